@@ -149,9 +149,10 @@ pub async fn start(
     let auditor = routes.auditor(supervisor);
     let offers = Offers::new();
     let receipts = attachments.as_ref().map(|attachments| attachments.receipts().clone());
-    let (inbox, deferred) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
+    let (inbox, deferred, crowds) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
     let inbox = Arc::new(inbox);
     spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));
+    spawn(supervisor, "pushes to crowds", crowds.run(routes.clone(), inbox.clone()));
     let checks = Checks {
         setup: setup.clone(),
         config: config.clone(),

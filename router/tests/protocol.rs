@@ -9,8 +9,8 @@ use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     EventKind, GroupBody, ReactionBody, ReactionChange,
     client::{
-        BlockChanged, ClientEventKind, Command, DeleteMessage, ErrorCode, Format, Mark, PresenceQuery, PresenceState,
-        ProfileQuery, Push, Receipt, Reply, SetTyping, TypingState,
+        BlockChanged, ClientEventKind, Command, DeleteMessage, ErrorCode, Format, Mark, Outbound, PresenceQuery,
+        PresenceState, ProfileQuery, Push, Receipt, Reply, SetReceipts, SetTyping, TypingState, encode_without_reply,
     },
     cluster::{Action, Authority, BlockChange, Presence, PushItem, Refusal, Standing, Typing},
     encode_group, encode_message, encode_reaction,
@@ -19,7 +19,7 @@ use tertulia_wire::{
 use crate::fake::{
     self, Cluster,
     client::{TestClient, message, user},
-    node::{Act, event, profile},
+    node::{Act, SEQ_TOO_HIGH, event, profile},
 };
 
 const CONVERSATION: ConversationId = ConversationId::from_u128(1);
@@ -30,8 +30,8 @@ async fn pushed(client: &mut TestClient) -> Vec<Push> {
     let mut pushes = Vec::new();
     loop {
         match client.next().await {
-            tertulia_wire::client::Outbound::Push(push) => pushes.push(push),
-            tertulia_wire::client::Outbound::Reply { id: Some(it), reply: Reply::Pong } if it == id => return pushes,
+            Outbound::Push(push) => pushes.push(push),
+            Outbound::Reply { id: Some(it), reply: Reply::Pong } if it == id => return pushes,
             other => panic!("unexpected: {other:?}"),
         }
     }
@@ -105,6 +105,44 @@ async fn an_event_is_acked_as_it_was_committed_and_marks_as_they_are() {
     let id = alice.send(&Command::Typing(SetTyping { conversation_id, typing: true })).await;
     assert_eq!(alice.reply(id).await, Reply::Ok);
     node.until("typing arrived", |memory| memory.typing.len() == 1).await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn marks_and_typing_with_no_reply_are_carried_out_and_only_their_errors_are_sent() {
+    let cluster = Cluster::start(&[]).await;
+    let node = cluster.node(1).await;
+    let mark = |seq| Mark { conversation_id: CONVERSATION, seq };
+    for (format, count) in Format::ALL.into_iter().zip(1..) {
+        let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", format).await;
+        let typing = Command::Typing(SetTyping { conversation_id: CONVERSATION, typing: true });
+        for command in [typing, Command::Delivered(mark(Seq::new(4))), Command::Read(mark(SEQ_TOO_HIGH))] {
+            alice.send_frame(encode_without_reply(format, &command)).await;
+        }
+        let Outbound::Reply { id: None, reply: Reply::Error(error) } = alice.next().await else { panic!("no error") };
+        assert_eq!(error.code, ErrorCode::BadRequest);
+        node.until("both arrived", |memory| memory.typing.len() == count && memory.marks.len() == count).await;
+        alice.send_frame(encode_without_reply(format, &Command::Ping)).await;
+        assert_eq!(alice.next().await, Outbound::Reply { id: None, reply: Reply::Pong }, "others are answered");
+    }
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_session_without_receipts_still_gets_those_of_its_own_user() {
+    let cluster = Cluster::start(&[]).await;
+    let node = cluster.node(1).await;
+    let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
+    for (enabled, first) in [(false, "alice"), (true, "bob")] {
+        let id = alice.send(&Command::Receipts(SetReceipts::new(enabled))).await;
+        assert_eq!(alice.reply(id).await, Reply::Ok);
+        for user in ["bob", "alice"].map(user) {
+            let (delivered_seq, read_seq, read_message_no) = (Seq::new(1), Seq::ZERO, MessageNo::new(0));
+            let standing = Standing { user, delivered_seq, read_seq, read_message_no, blocks_peer: false };
+            node.push_item(welcome.session_id, PushItem::Receipt { conversation: CONVERSATION, standing });
+        }
+        assert!(matches!(alice.push().await, Push::Receipt(it) if it.user_id == user(first)));
+    }
     cluster.stop().await;
 }
 

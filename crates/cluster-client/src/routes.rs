@@ -206,6 +206,13 @@ impl Routes {
         self.table.load().target(key)
     }
 
+    /// Sends the current owner a call that may be lost, and that gets no answer.
+    pub fn send_one_way(&self, key: Key, call: Call) {
+        if let Ok((client, ..)) = self.table.load().owner(key) {
+            let _dropped = client.send_one_way(call);
+        }
+    }
+
     /// Waits until the key's target is another than `known`.
     async fn moves(&self, key: Key, known: Option<Attachment>) {
         let mut changes = self.changes();

@@ -58,6 +58,20 @@ async fn a_call_is_answered_with_its_caller_and_trace_known() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_one_way_call_keeps_its_place_among_the_calls_and_needs_a_connection() {
+    let authority = Authority::new();
+    let node = Process::serving(&authority, NODE).await;
+    let router = Process::calling(&authority, ROUTER);
+    let client = router.client_of(&node, Class::Data);
+    assert_eq!(client.send_one_way(echo(1)), Err(CallError::Unreachable));
+    client.call(echo(2), PATIENT).await.unwrap();
+    client.send_one_way(echo(3)).unwrap();
+    assert_eq!(client.call(echo(4), PATIENT).await, Ok(echoed(4)));
+    let seen = Vec::from_iter(node.service.calls.lock().unwrap().iter().map(|it| it.call.clone()));
+    assert_eq!(seen, [2, 3, 4].map(echo));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ten_thousand_calls_at_once_arrive_in_the_order_of_their_start() {
     const CALLS: u64 = 10_000;
     let authority = Authority::new();

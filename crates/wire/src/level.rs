@@ -20,7 +20,8 @@ use tertulia_shard_map::Level;
 /// - 14: [`APP_DATA`] and [`MEDIA`].
 /// - 15: [`REQUIRED_ENCRYPTION`].
 /// - 16: [`WRITE_BEHIND`].
-pub const LEVEL: Level = WRITE_BEHIND;
+/// - 17: [`CROWDS`].
+pub const LEVEL: Level = CROWDS;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -81,3 +82,6 @@ pub const REQUIRED_ENCRYPTION: Level = Level::new(15);
 
 /// The level at which a busy node may write inbox rows seconds after it has folded them.
 pub const WRITE_BEHIND: Level = Level::new(16);
+
+/// The level at which a node collects the events of a crowded room, and names its sessions once for all of them.
+pub const CROWDS: Level = Level::new(17);

@@ -48,7 +48,6 @@ pub struct AnnounceCall {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum What {
     Event,
-    Typing,
     Live,
 }
 
@@ -90,16 +89,15 @@ impl Announcer {
         calls
     }
 
-    pub fn typing(&mut self, typing: &DeliverTyping, map: &ShardMap) -> Vec<BoxFuture<'static, AnnounceCall>> {
-        let mut by_node = by_owner(&typing.recipients, map);
-        let of_node = |recipients| DeliverTyping { typing: typing.typing.clone(), recipients };
-        if let Some(own) = by_node.remove(&self.node) {
-            self.mailboxes.typing(of_node(own));
+    pub fn typing(&self, typing: &DeliverTyping, map: &ShardMap) {
+        for (node, recipients) in by_owner(&typing.recipients, map) {
+            let part = DeliverTyping { typing: typing.typing.clone(), recipients };
+            if node == self.node {
+                self.mailboxes.typing(part);
+            } else if let Some(client) = self.peers.data(node) {
+                let _dropped = client.send_one_way(Call::DeliverTyping(part));
+            }
         }
-        let calls = by_node
-            .into_iter()
-            .filter_map(|(node, users)| self.call(node, What::Typing, Call::DeliverTyping(of_node(users))));
-        calls.collect()
     }
 
     pub fn live(&mut self, live: &DeliverLive, map: &ShardMap) -> Vec<BoxFuture<'static, AnnounceCall>> {

@@ -1,6 +1,7 @@
 //! Tails the committed log of every slot of this node and sends it to the mailboxes of the members. The committed events
 //! are the outbox: there is no other.
 
+pub mod addressed;
 mod announce;
 mod backlog;
 mod interest;
@@ -143,7 +144,7 @@ enum Done {
         purpose: Purpose,
         number: u32,
     },
-    /// An announcement, or typing, is off.
+    /// An announcement was answered, or given up.
     Announced(AnnounceCall),
 }
 
@@ -266,10 +267,10 @@ impl Driver {
         self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
 
-    fn tell_typing(&mut self, typing: &DeliverTyping) {
-        let Some(map) = &self.current_map else { return };
-        let sent = self.announcer.typing(typing, map);
-        self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
+    fn tell_typing(&self, typing: &DeliverTyping) {
+        if let Some(map) = &self.current_map {
+            self.announcer.typing(typing, map);
+        }
     }
 
     fn deliver_live(&mut self, live: &DeliverLive) {

@@ -3,9 +3,12 @@
 use std::collections::HashMap;
 
 use tertulia_shard_map::EventId;
-use tertulia_wire::cluster::{Deliver, DeliverStream, Delivery};
+use tertulia_wire::cluster::{Deliver, DeliverStream, Delivery, Few};
 
-use super::tail::{Addressed, Priority, RECIPIENT_BYTES, SendId};
+use super::{
+    addressed::{Addressed, RECIPIENT_BYTES},
+    tail::{Priority, SendId},
+};
 
 /// What an entry adds to a send beyond the body, in bytes.
 const ENTRY_BYTES: usize = 256;
@@ -25,9 +28,9 @@ impl Default for Outgoing {
 }
 
 impl Outgoing {
-    pub fn add(&mut self, id: SendId, previous: Option<EventId>, items: Vec<Addressed>, priority: Priority) {
+    pub fn add(&mut self, id: SendId, previous: Option<EventId>, items: Few<Addressed>, priority: Priority) {
         self.deliver.may_wait &= priority == Priority::MayWait;
-        let mut deliveries = Vec::with_capacity(items.len());
+        let mut deliveries = Few::with_capacity(items.len());
         for Addressed { entry, recipients } in items {
             let (entries, bytes) = (&mut self.deliver.entries, &mut self.bytes);
             let place = *self.places.entry(entry.id()).or_insert_with(|| {

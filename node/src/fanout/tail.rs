@@ -9,14 +9,12 @@
 //! - A busy mailbox acknowledges seconds late, unless the send is [urgent](Priority::Urgent).
 //! - The cursor is the id up to which every stream has acknowledged everything.
 
-use std::{
-    collections::{BTreeMap, HashMap, VecDeque},
-    sync::Arc,
-};
+use std::collections::{HashMap, VecDeque};
 
 use tertulia_shard_map::{Epoch, EventId, Slot, SlotCount};
-use tertulia_wire::cluster::{DeliverEntry, Recipient};
+use tertulia_wire::cluster::Few;
 
+use super::addressed::{Addressed, by_mailbox_slot};
 use crate::{
     known_faults::KnownFault,
     log::append::Committed,
@@ -27,8 +25,6 @@ use crate::{
 const STREAM_ENTRIES_MAX: usize = 2048;
 /// A send grows no further once it has so many bytes of bodies.
 pub const SEND_BYTES_MAX: usize = 1024 * 1024;
-/// What a recipient adds to a send, in bytes.
-pub const RECIPIENT_BYTES: usize = 32;
 /// Entries in a page of the log. A shorter page is the end of the log.
 pub const PAGE_ENTRIES: u32 = 500;
 
@@ -49,13 +45,6 @@ pub enum Purpose {
     Stream(Slot),
 }
 
-/// An entry and those of its recipients whose mailboxes are in one slot.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Addressed {
-    pub entry: Arc<LogEntry>,
-    pub recipients: Vec<Recipient>,
-}
-
 /// Whether a send needs its acknowledgement soon.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Priority {
@@ -69,7 +58,7 @@ pub enum Effect {
     Send {
         id: SendId,
         previous: Option<EventId>,
-        items: Vec<Addressed>,
+        items: Few<Addressed>,
         priority: Priority,
     },
     Read {
@@ -368,7 +357,7 @@ impl Tail {
     }
 
     /// On a stream that keeps up.
-    fn send(&mut self, to: Slot, items: Vec<Addressed>, effects: &mut Vec<Effect>) {
+    fn send(&mut self, to: Slot, items: Few<Addressed>, effects: &mut Vec<Effect>) {
         let head = self.head;
         let stream = self.streams.entry(to).or_default();
         if stream.behind.is_some() {
@@ -385,20 +374,20 @@ impl Tail {
         self.send_now(to, items, effects);
     }
 
-    fn send_now(&mut self, to: Slot, items: Vec<Addressed>, effects: &mut Vec<Effect>) {
-        let (mut chunk, mut bytes) = (Vec::new(), 0);
+    fn send_now(&mut self, to: Slot, items: Few<Addressed>, effects: &mut Vec<Effect>) {
+        let (mut chunk, mut bytes) = (Few::new(), 0);
         for item in items {
             if bytes > SEND_BYTES_MAX {
                 self.send_chunk(to, std::mem::take(&mut chunk), effects);
                 bytes = 0;
             }
-            bytes += item.entry.body_bytes() + RECIPIENT_BYTES * item.recipients.len();
+            bytes += item.bytes();
             chunk.push(item);
         }
         self.send_chunk(to, chunk, effects);
     }
 
-    fn send_chunk(&mut self, to: Slot, items: Vec<Addressed>, effects: &mut Vec<Effect>) {
+    fn send_chunk(&mut self, to: Slot, items: Few<Addressed>, effects: &mut Vec<Effect>) {
         let (Some(first), Some(last)) = (items.first(), items.last()) else { return };
         let (first, last) = (first.entry.id(), last.entry.id());
         self.sends += 1;
@@ -407,7 +396,7 @@ impl Tail {
         stream.entries += items.len();
         let is_urgent = stream.behind.is_some()
             || stream.entries > STREAM_ENTRIES_MAX / 2
-            || items.iter().any(|item| is_imported(&item.entry));
+            || items.iter().any(Addressed::is_imported);
         let priority = if is_urgent { Priority::Urgent } else { Priority::MayWait };
         stream.unacked.push_back(Sent {
             number: self.sends,
@@ -486,23 +475,4 @@ impl Tail {
 /// The greatest id below `event`: whether an entry has it does not matter to a cursor.
 fn sent_before(event: EventId) -> EventId {
     EventId::from_u128(event.to_u128().saturating_sub(1))
-}
-
-fn is_imported(entry: &LogEntry) -> bool {
-    matches!(&entry.entry, DeliverEntry::Event(event) if event.record.is_imported())
-}
-
-fn by_mailbox_slot(entries: Vec<LogEntry>, slots: SlotCount) -> BTreeMap<Slot, Vec<Addressed>> {
-    let mut grouped: BTreeMap<Slot, Vec<Addressed>> = BTreeMap::new();
-    for entry in entries {
-        let entry = Arc::new(entry);
-        for recipient in entry.recipients.iter().copied() {
-            let of_slot = grouped.entry(slots.of_user(recipient.user)).or_default();
-            match of_slot.last_mut() {
-                Some(last) if Arc::ptr_eq(&last.entry, &entry) => last.recipients.push(recipient),
-                _ => of_slot.push(Addressed { entry: entry.clone(), recipients: vec![recipient] }),
-            }
-        }
-    }
-    grouped
 }

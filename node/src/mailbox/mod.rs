@@ -126,7 +126,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     }
     let parts = PresenceParts { inputs: presence_inputs, stores, redis: redis_handle };
     supervisor.spawn(TaskSpec::fatal("presence"), presence::run(parts, token.clone()));
-    let (interest, parts) = InterestHandle::new(peers, news);
+    let (interest, parts) = InterestHandle::new(peers.clone(), news);
     supervisor.spawn(TaskSpec::fatal("interest in large groups"), interest::run(parts, token.clone()));
 
     let (inputs, received) = mpsc::channel(CHANNEL);
@@ -143,6 +143,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
         notify,
         interest,
         traces,
+        peers,
         attached: attached.clone(),
     };
     supervisor.spawn(TaskSpec::fatal("sessions"), sessions::run(parts, token));

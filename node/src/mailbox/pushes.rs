@@ -7,7 +7,7 @@ use tertulia_runtime::rpc::ConnectionId;
 use tertulia_shard_map::{EventId, Seq, SessionId, UserId};
 use tertulia_wire::{
     EventRecord, Trace,
-    cluster::{PushBatch, PushItem, PushTarget, Reader},
+    cluster::{Few, PushBatch, PushItem, PushTarget, Reader},
 };
 
 use super::deletion;
@@ -31,7 +31,7 @@ enum Form {
 
 struct Item {
     item: PushItem,
-    sessions: Vec<SessionId>,
+    sessions: Few<SessionId>,
     trace: Option<Trace>,
 }
 
@@ -65,7 +65,7 @@ impl Pushes {
     ) {
         let batch = self.by_connection.entry(connection).or_default();
         let place = *batch.places.entry(entry).or_insert_with(|| {
-            batch.items.push(Item { item: item(), sessions: Vec::new(), trace });
+            batch.items.push(Item { item: item(), sessions: Few::new(), trace });
             batch.items.len() - 1
         });
         batch.items[place].sessions.push(session);
@@ -82,20 +82,19 @@ impl Pushes {
         if record.kind.behind_shadow().is_some() && record.sender == user {
             let mut own = record.clone();
             own.reveal(Reader::Member(user));
-            return self.add(connection, vec![session], PushItem::Event(own));
+            return self.add(connection, [session].into(), PushItem::Event(own));
         }
-        if record.body.len() <= deletion::BODY_BYTES_MAX && record.ends_conversation() {
-            return self.add(connection, vec![session], PushItem::Event(deletion::pushed_to(user, record)));
+        if is_deletion(record) {
+            return self.add(connection, [session].into(), PushItem::Event(deletion::pushed_to(user, record)));
         }
         if joined_seq.is_some_and(|seq| record.edits_before(seq)) {
-            let emptied = || PushItem::Event(EventRecord { body: Bytes::new(), ..record.clone() });
-            return self.add_form(connection, session, (record.id, Form::Emptied), trace, emptied);
+            return self.add_form(connection, session, (record.id, Form::Emptied), trace, || emptied(record));
         }
         self.add_entry(connection, session, (record.id, trace), || PushItem::Event(record.clone()));
     }
 
     /// Adds any other item for these sessions of one connection.
-    pub fn add(&mut self, connection: ConnectionId, sessions: Vec<SessionId>, item: PushItem) {
+    pub fn add(&mut self, connection: ConnectionId, sessions: Few<SessionId>, item: PushItem) {
         let batch = self.by_connection.entry(connection).or_default();
         batch.targets += sessions.len();
         batch.items.push(Item { item, sessions, trace: None });
@@ -132,6 +131,16 @@ impl Batch {
         parts.push(part);
         parts
     }
+}
+
+/// Whether the event deletes its conversation. Each member gets another form of it.
+pub(super) fn is_deletion(record: &EventRecord) -> bool {
+    record.body.len() <= deletion::BODY_BYTES_MAX && record.ends_conversation()
+}
+
+/// An edit, for a member who may not read its message.
+pub(super) fn emptied(record: &EventRecord) -> PushItem {
+    PushItem::Event(EventRecord { body: Bytes::new(), ..record.clone() })
 }
 
 fn item_bytes(item: &PushItem) -> usize {

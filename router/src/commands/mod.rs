@@ -42,7 +42,7 @@ pub use self::{
 };
 
 /// Typing that has not reached its owner by then is not interesting any more.
-pub(crate) const TYPING_DEADLINE: Duration = Duration::from_secs(1);
+const TYPING_DEADLINE: Duration = Duration::from_secs(1);
 
 /// The caller, and whose rights apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

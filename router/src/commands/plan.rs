@@ -124,6 +124,7 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> R
         Command::Hello(_) | Command::Ping => Err(not_expected("`hello` and `ping` require a session")),
         Command::Renew(_) => Err(not_expected("`session:renew` requires a session")),
         Command::Idle(_) => Err(not_expected("`session:idle` requires a session")),
+        Command::Receipts(_) => Err(not_expected("`session:receipts` requires a session")),
     }
 }
 

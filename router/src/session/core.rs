@@ -28,7 +28,9 @@ use tertulia_runtime::{config::PushConfig, telemetry::traces::Traces};
 use tertulia_shard_map::{SessionId, SlotCount, UserId};
 use tertulia_wire::{
     SignIn, Trace,
-    client::{self, ClientVersion, CloseCode, Command, CommandId, ErrorCode, ErrorReply, Format, Push, Reply},
+    client::{
+        self, ClientVersion, CloseCode, Command, CommandId, ErrorCode, ErrorReply, Format, Push, Reply, SetReceipts,
+    },
     cluster::{Authority, RelayOrigin, SessionDetails},
 };
 
@@ -85,7 +87,6 @@ pub struct Shared {
     pub push: PushConfig,
     pub moderation: Screener,
     pub stored_texts: Arc<StoredExternalIds>,
-    /// Only for the cluster's level.
     pub routes: Arc<Routes>,
     pub held: HeldBytes,
     pub meter: Meter,
@@ -140,6 +141,9 @@ pub enum Effect {
         /// Where the client has named one for the command.
         trace: Option<Trace>,
     },
+    /// A call that may be lost, and has no outcome.
+    OneWay(Routed),
+    SetReceipts(SetReceipts),
     Ping,
     /// After everything before it was sent.
     Close(CloseCode),
@@ -210,6 +214,7 @@ struct Waiting {
     id: Option<CommandId>,
     command: Command,
     trace: Option<Trace>,
+    no_reply: bool,
     held: HeldPermit,
 }
 
@@ -245,6 +250,8 @@ pub struct Core {
     next_ticket: u32,
     /// What the client has named for the command at hand.
     trace: Option<Trace>,
+    /// Whether that command has `no_reply`.
+    no_reply: bool,
     last_heard: Instant,
     next_ping: Instant,
     /// Set while the router stops: close by then, or earlier once nothing is in flight.
@@ -270,6 +277,7 @@ impl Core {
             typing: None,
             next_ticket: 0,
             trace: None,
+            no_reply: false,
             last_heard: now.instant,
             next_ping,
             leave: None,
@@ -293,12 +301,12 @@ impl Core {
                     if matches!(self.phase, Phase::Closed) {
                         return;
                     }
-                    self.trace = decoded.trace;
+                    (self.trace, self.no_reply) = (decoded.trace, decoded.no_reply);
                     match decoded.command {
                         Ok(command) => self.command(decoded.id, command, now, effects),
                         Err(error) => self.complain(decoded.id, error, effects),
                     }
-                    self.trace = None;
+                    (self.trace, self.no_reply) = (None, false);
                 }
             }
             Err(error) => self.complain(None, error.to_reply(), effects),
@@ -329,6 +337,10 @@ impl Core {
             (Phase::Active { .. }, Command::Renew(renew)) => self.renew(id, &renew.token, now, effects),
             (Phase::Active { .. }, Command::Idle(it)) => {
                 self.is_idle = it.idle;
+                self.answer(id, kind, Reply::Ok, effects);
+            }
+            (Phase::Active { .. }, Command::Receipts(setting)) => {
+                effects.push(Effect::SetReceipts(setting));
                 self.answer(id, kind, Reply::Ok, effects);
             }
             (Phase::Active { identity, .. }, command) => {

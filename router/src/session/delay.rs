@@ -1,8 +1,7 @@
 //! On a busy router, receipts and the replies to marks and typing wait for the session's next write. Pure.
 //!
 //! They are five of the eight frames that a direct message causes, and a write costs more than all that a router does
-//! for its frame. So do the events of a crowded room that follow each other closely. The order of envelopes never changes: any other
-//! envelope takes the waiting ones along.
+//! for its frame. The order of envelopes never changes: any other envelope takes the waiting ones along.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -17,16 +16,13 @@ const MEMORY_US: u64 = 1_000_000;
 const REPLIES_MAX: u8 = 4;
 /// Far below the smallest `router.session_queue_bytes`, so that what waits never keeps a session from reading.
 pub const DELAYED_BYTES_MAX: usize = 8 * 1024;
-/// An event that one node sends to so many of this router's sessions is for a crowd.
-pub const CROWD_SESSIONS: usize = 32;
-/// A session gets one write of such events in this time.
-const CROWD_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How soon a push must be written. Later variants are more urgent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Urgency {
     #[default]
     Receipt,
+    /// At the session's turn in a [crowd](super::crowds).
     Crowd,
     Now,
 }
@@ -62,8 +58,6 @@ pub enum Output {
     Delayed {
         until: Instant,
         replies: u8,
-        /// The most urgent of what waits.
-        urgency: Urgency,
     },
     Due,
 }
@@ -72,30 +66,12 @@ impl Output {
     /// Adds envelopes that may wait, of which so many are replies.
     pub fn add_delayable(&mut self, new_replies: u8, pace: &Pace, now: Instant) {
         *self = match (*self, pace.deadline(now)) {
-            (Self::Nothing, Some(until)) => Self::Delayed { until, replies: new_replies, urgency: Urgency::Receipt },
-            (Self::Delayed { until, replies, urgency }, _) if replies + new_replies < REPLIES_MAX => {
-                Self::Delayed { until, replies: replies + new_replies, urgency }
+            (Self::Nothing, Some(until)) => Self::Delayed { until, replies: new_replies },
+            (Self::Delayed { until, replies }, _) if replies + new_replies < REPLIES_MAX => {
+                Self::Delayed { until, replies: replies + new_replies }
             }
             _ => Self::Due,
         };
-    }
-
-    /// Adds events for a crowd. They are written at once, unless that was done just before. `next_turn` is the session's own, and is
-    /// only for this.
-    pub fn add_for_crowd(&mut self, next_turn: &mut Instant, pace: &Pace, now: Instant) {
-        let turn = if pace.deadline(now).is_some() { now.max(*next_turn) } else { now };
-        let (until, replies) = match *self {
-            Self::Due | Self::Delayed { urgency: Urgency::Crowd, .. } => return,
-            Self::Delayed { until, replies, .. } => (until.min(turn), replies),
-            Self::Nothing => (turn, 0),
-        };
-        *next_turn = until + CROWD_INTERVAL.min(pace.delay);
-        *self = if until > now { Self::Delayed { until, replies, urgency: Urgency::Crowd } } else { Self::Due };
-    }
-
-    /// The pushes that can stay in their queue until the delay is over: this one, and less urgent ones.
-    pub const fn sleeps_through(self) -> Option<Urgency> {
-        if let Self::Delayed { urgency, .. } = self { Some(urgency) } else { None }
     }
 
     pub const fn delayed_until(self) -> Option<Instant> {
@@ -139,39 +115,5 @@ mod tests {
         assert_eq!(output, Output::Due);
         output.add_delayable(0, &pace, start);
         assert_eq!(output, Output::Due, "nothing holds back what is due");
-    }
-
-    #[test]
-    fn a_crowds_first_event_is_written_at_once_and_later_ones_once_in_each_interval() {
-        let start = Instant::now();
-        let (pace, mut next_turn) = (busy(DELAY, start), start);
-        let mut add = |mut output: Output, after: Duration| {
-            output.add_for_crowd(&mut next_turn, &pace, start + after);
-            output
-        };
-        let waits = |intervals| Output::Delayed {
-            until: start + intervals * CROWD_INTERVAL,
-            replies: 0,
-            urgency: Urgency::Crowd,
-        };
-        // Keeps the router busy meanwhile.
-        (0..BURST).for_each(|_| assert!(pace.deadline(start).is_some()));
-        assert_eq!(add(Output::Nothing, Duration::ZERO), Output::Due);
-        assert_eq!(add(Output::Nothing, CROWD_INTERVAL / 4), waits(1));
-        assert_eq!(add(waits(1), CROWD_INTERVAL / 2), waits(1));
-        let receipt = Output::Delayed { until: start + 2 * DELAY, replies: 0, urgency: Urgency::Receipt };
-        assert_eq!(add(receipt, CROWD_INTERVAL), waits(2), "an event does not wait as long as a receipt");
-        assert_eq!(add(Output::Nothing, 3 * CROWD_INTERVAL), Output::Due, "the room has calmed down");
-    }
-
-    #[test]
-    fn a_quiet_router_writes_a_crowds_events_at_once() {
-        let start = Instant::now();
-        let (pace, mut next_turn) = (Pace::new(DELAY, start), start);
-        for _ in 0..3 {
-            let mut output = Output::Nothing;
-            output.add_for_crowd(&mut next_turn, &pace, start);
-            assert_eq!(output, Output::Due);
-        }
     }
 }

@@ -40,7 +40,11 @@ use super::{
     push_queue::{PushQueue, Queued},
     sessions::End,
 };
-use crate::{commands::Outcome, metrics::RESYNCS, pipe::Carrier};
+use crate::{
+    commands::{Outcome, Routed},
+    metrics::RESYNCS,
+    pipe::Carrier,
+};
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
@@ -62,7 +66,6 @@ pub(super) struct Driver<S, F> {
     /// The times of the events that are in a frame which the socket has not taken yet.
     unwritten: Vec<NonZeroI64>,
     output: Output,
-    next_crowd_turn: Instant,
     /// What was taken out of them last.
     fragments: Fragments,
     ping: bool,
@@ -101,7 +104,6 @@ where
             out_bytes: 0,
             unwritten: Vec::new(),
             output: Output::Nothing,
-            next_crowd_turn: now.instant,
             fragments: Fragments::default(),
             ping: false,
             unflushed: false,
@@ -147,9 +149,6 @@ where
         if self.out.len() > before {
             match taken.urgency {
                 Urgency::Receipt => self.delay(0),
-                Urgency::Crowd if self.out_bytes < DELAYED_BYTES_MAX => {
-                    self.output.add_for_crowd(&mut self.next_crowd_turn, &self.shared.pace, Instant::now());
-                }
                 Urgency::Crowd | Urgency::Now => self.output = Output::Due,
             }
         }
@@ -232,6 +231,8 @@ where
                 self.core.started(ticket, trace);
                 self.work.push(Box::pin(work));
             }
+            Effect::OneWay(Routed { key, call }) => self.shared.routes.send_one_way(key, call),
+            Effect::SetReceipts(setting) => self.push_queue.set_receipts(&setting),
             Effect::Ping => self.ping = true,
             Effect::Close(code) => {
                 self.closing = Some(Closing::new(code));
@@ -345,6 +346,7 @@ where
             only.envelope
         } else {
             let mut frame = FrameBuilder::new(self.push_queue.format, FRAME_BYTES);
+            frame.reserve(self.out.len(), self.out_bytes);
             while let Some(Queued { envelope, since_ms }) = self.out.front()
                 && frame.fits(envelope.len())
             {
@@ -472,8 +474,8 @@ where
         if this.blocked.is_none() && this.next_kind().is_some() {
             cx.waker().wake_by_ref();
         }
-        if let Some(urgency) = this.output.sleeps_through() {
-            this.push_queue.sleep_through(urgency);
+        if this.output.delayed_until().is_some() {
+            this.push_queue.sleep_through_receipts();
         }
         // Room for four of them is a third of what an idle session has.
         this.effects = Vec::new();

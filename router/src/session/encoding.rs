@@ -1,25 +1,35 @@
-//! Encodes what a session itself sends, for the drivers of all transports.
+//! Encodes replies and pushes, for the drivers of all transports.
+
+use std::cell::RefCell;
 
 use bytes::Bytes;
 use tertulia_shard_map::{UserId, with_missing_texts};
 use tertulia_wire::client::{CommandId, Format, Push, Reply, ResyncReason, encode_push, encode_reply};
 
-const ENVELOPE_BYTES_USUAL: usize = 512;
+/// An envelope up to this size is copied out of the thread's buffer. A larger one takes the buffer along.
+const COPIED_BYTES_MAX: usize = 4 * 1024;
+
+thread_local! {
+    static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
 
 /// A reply's envelope, and the users in it whose texts this router lacks.
 pub(crate) fn encoded_reply(format: Format, id: Option<CommandId>, reply: &Reply) -> (Bytes, Vec<UserId>) {
     with_missing_texts(|| envelope(|buffer| encode_reply(format, id, reply, buffer)))
 }
 
-/// For pushes that name no user. Those from nodes are encoded in [`pushes`](super::pushes).
+/// A user whose text this router lacks gets a stand-in.
 pub(crate) fn encoded_push(format: Format, push: &Push) -> Bytes {
     envelope(|buffer| encode_push(format, push, buffer))
 }
 
+/// Makes one allocation, of the envelope's size.
 fn envelope(encode: impl FnOnce(&mut Vec<u8>)) -> Bytes {
-    let mut buffer = Vec::with_capacity(ENVELOPE_BYTES_USUAL);
-    encode(&mut buffer);
-    buffer.into()
+    BUFFER.with_borrow_mut(|buffer| {
+        buffer.clear();
+        encode(buffer);
+        if buffer.len() <= COPIED_BYTES_MAX { Bytes::copy_from_slice(buffer) } else { std::mem::take(buffer).into() }
+    })
 }
 
 /// The label of a `resync` in metrics.

@@ -18,6 +18,8 @@ pub struct PendingMark {
     /// The command's type.
     pub kind: &'static str,
     pub mark: Mark,
+    /// Only an error is sent to the client.
+    pub no_reply: bool,
     pub received: Instant,
     pub deadline: Instant,
 }
@@ -154,7 +156,7 @@ mod tests {
             };
             let deadline = self.start + Duration::from_secs(ticket.into());
             let (id, kind, received) = (Some(ticket.into()), "dm:delivered", self.start);
-            self.marks.accept(Ticket(ticket), PendingMark { id, kind, mark, received, deadline })
+            self.marks.accept(Ticket(ticket), PendingMark { id, kind, mark, no_reply: false, received, deadline })
         }
 
         /// The ids answered, and the watermarks of the next call.

@@ -7,6 +7,7 @@
 mod attachments;
 mod closing;
 mod core;
+mod crowds;
 mod deferred_pushes;
 mod delay;
 mod detaches;
@@ -20,6 +21,7 @@ mod marks;
 mod meter;
 mod perform;
 mod presence;
+mod push_items;
 mod push_queue;
 mod pushes;
 mod registry;

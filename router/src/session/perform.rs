@@ -57,6 +57,10 @@ pub async fn perform(
                 None => routes.attempt(key, call, deadline, trace).await.0.into(),
             }
         }
+        // As frequent as messages. It has no limit, and no further step.
+        Job::Hold(Work::Call(Routed { key, call: call @ Call::Mark(_) })) => {
+            routes.retry(key, &call, deadline, trace).await.0.into()
+        }
         other => Box::pin(held(routes, limiter, push_queue, other, deadline, trace)).await,
     };
     end(step, &outcome);

@@ -20,7 +20,7 @@ use tertulia_cluster_client::Attachment;
 use tertulia_shard_map::{Level, SessionId, UserId};
 use tertulia_wire::{
     SignIn,
-    client::{Format, ResyncReason},
+    client::{Format, ResyncReason, SetReceipts},
     cluster::{APP_USERS, Presence, ProfileRecord, SessionDetails},
 };
 
@@ -54,8 +54,10 @@ struct State {
     queued_bytes: usize,
     /// Of the most urgent push.
     urgency: Urgency,
-    /// Such pushes do not wake the session's task: its timer will.
-    sleeps_through: Option<Urgency>,
+    /// Receipts do not wake the session's task: its timer will.
+    sleeps_through_receipts: bool,
+    /// The client wants only its own user's receipts.
+    omits_receipts: bool,
     resync: Option<ResyncReason>,
     /// Until the session's task has taken it.
     leave: Option<Box<Leave>>,
@@ -133,7 +135,7 @@ impl PushQueue {
         self.push_with(push, Urgency::Now)
     }
 
-    /// A less urgent push may [wait for the next write](super::delay).
+    /// A receipt may [wait for the next write](super::delay). A push for a crowd waits for [`wake`](Self::wake).
     pub fn push_with(&self, push: impl Into<Queued>, urgency: Urgency) -> Pushed {
         let push = push.into();
         let cost = push.envelope.len() + PUSH_OVERHEAD_BYTES;
@@ -147,7 +149,12 @@ impl PushQueue {
                 state.queued_bytes += cost;
                 state.urgency = state.urgency.max(urgency);
                 state.pushes.push_back(push);
-                if Some(urgency) <= state.sleeps_through && state.queued_bytes < DELAYED_BYTES_MAX {
+                let may_wait = match urgency {
+                    Urgency::Receipt => state.sleeps_through_receipts && state.queued_bytes < DELAYED_BYTES_MAX,
+                    Urgency::Crowd => state.queued_bytes < self.queue_bytes_max / 2,
+                    Urgency::Now => false,
+                };
+                if may_wait {
                     return Pushed::Queued;
                 }
                 Pushed::Queued
@@ -155,6 +162,22 @@ impl PushQueue {
         };
         self.waker.wake();
         outcome
+    }
+
+    /// Wakes the session's task, unless it has taken its pushes already.
+    pub fn wake(&self) {
+        if !self.state().pushes.is_empty() {
+            self.waker.wake();
+        }
+    }
+
+    pub fn set_receipts(&self, setting: &SetReceipts) {
+        self.state().omits_receipts = !setting.enabled;
+    }
+
+    pub fn wants_receipts_of(&self, user: UserId) -> bool {
+        let state = self.state();
+        !state.omits_receipts || state.user.is_some_and(|it| it.user == user)
     }
 
     /// Whether an earlier push has yet to be queued, so that a new one must wait behind it.
@@ -383,8 +406,8 @@ impl PushQueue {
     }
 
     /// The session's task has a timer for delayed output. Holds until the next [`take`](Self::take).
-    pub fn sleep_through(&self, urgency: Urgency) {
-        self.state().sleeps_through = Some(urgency);
+    pub fn sleep_through_receipts(&self) {
+        self.state().sleeps_through_receipts = true;
     }
 
     /// Moves up to `bytes_max` of pushes into `into`, at least one where there is any and room at all. `resync` is given out
@@ -399,7 +422,7 @@ impl PushQueue {
             into.push_back(push);
         }
         let urgency = if state.pushes.is_empty() { std::mem::take(&mut state.urgency) } else { state.urgency };
-        state.sleeps_through = None;
+        state.sleeps_through_receipts = false;
         let resync = if bytes_max > 0 && state.pushes.is_empty() {
             // A burst must not hold its memory for as long as the session lives.
             state.pushes.shrink_to(IDLE_CAPACITY);

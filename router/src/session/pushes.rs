@@ -1,9 +1,9 @@
 //! Handles notices from nodes: maps go to the follower, and everything else to the sessions that it names.
 //!
-//! It runs inline in the reader of a node's connection, so nothing here waits. Each item is decoded once and encoded
-//! once per format, however many sessions receive it. One that needs the text of a user id is [deferred](super::deferred_pushes).
+//! It runs inline in the reader of a node's connection, so nothing here waits. An item that needs the text of a user id is
+//! [deferred](super::deferred_pushes), and [crowds](super::crowds) have a task of their own.
 
-use std::num::NonZeroI64;
+use std::{num::NonZeroI64, sync::Arc};
 
 use bytes::Bytes;
 use tertulia_cluster_client::Offers;
@@ -12,28 +12,25 @@ use tertulia_runtime::{
     rpc::Inbox,
     telemetry::traces::{Step, Traces},
 };
-use tertulia_shard_map::{UserId, with_missing_texts};
+use tertulia_shard_map::SessionId;
 use tertulia_wire::{
-    EventKind, EventRecord, Trace,
-    client::{
-        BlockChanged, Event, EventPush, Format, KeptConversation, KeysWaiting, NewMessage, Push, Receipt, ResyncReason,
-        TypingState, encode_push,
-    },
-    cluster::{BlockChange, LivePush, Notice, PushBatch, PushItem},
-    limits::TYPING_EXPIRES_MS,
+    Trace,
+    client::{Format, ResyncReason},
+    cluster::{CrowdBatch, Few, Notice, PushBatch, PushItem},
 };
 use tokio::sync::mpsc;
 
 use super::{
+    crowds::CrowdPushes,
     deferred_pushes::{DeferredPush, DeferredPushes},
-    delay::{CROWD_SESSIONS, Urgency},
+    delay::Urgency,
+    push_items::LazyPush,
     push_queue::{PushQueue, Pushed},
     registry::Registry,
 };
 use crate::{
     attachments::Receipts,
-    commands::{presence_state, profile},
-    metrics::{EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED, PUSHES_UNREADABLE},
+    metrics::{EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED},
 };
 
 /// The router's end of every connection to a node.
@@ -46,6 +43,7 @@ pub struct RouterInbox {
     traces: Traces,
     receipts: Option<Receipts>,
     deferred: mpsc::Sender<DeferredPush>,
+    crowds: mpsc::Sender<CrowdBatch>,
 }
 
 impl RouterInbox {
@@ -55,8 +53,8 @@ impl RouterInbox {
         offers: Offers,
         traces: Traces,
         receipts: Option<Receipts>,
-    ) -> (Self, DeferredPushes) {
-        let (deferred, task) = DeferredPushes::new();
+    ) -> (Self, DeferredPushes, CrowdPushes) {
+        let ((deferred, deferred_task), (crowds, crowds_task)) = (DeferredPushes::new(), CrowdPushes::new());
         let inbox = Self {
             registry,
             offers,
@@ -66,46 +64,75 @@ impl RouterInbox {
             traces,
             receipts,
             deferred,
+            crowds,
         };
-        (inbox, task)
+        (inbox, deferred_task, crowds_task)
     }
 
     fn deliver(&self, batch: &PushBatch) {
-        let mut items: Vec<Lazy<'_>> = batch.items.iter().map(|item| Lazy::new(item, self.receipts.as_ref())).collect();
         for target in &batch.targets {
-            let place = target.item as usize;
-            let Some(item) = items.get_mut(place) else { continue };
-            let trace = batch.traces.get(place).copied().flatten();
-            let _step = trace.map(|trace| self.follow(trace, item.item, target.sessions.len()));
-            let urgency = if target.sessions.len() >= CROWD_SESSIONS { Urgency::Crowd } else { Urgency::Now };
-            let mut behind = Vec::new();
-            // A session that is not found just ended: the node will hear of it.
-            for push_queue in target.sessions.iter().filter_map(|session| self.registry.get(*session)) {
-                if !Self::is_for_client(item.item, &push_queue) {
-                    continue;
-                }
-                let envelope = item.encoded(push_queue.format);
-                if item.missing.is_empty() && !push_queue.is_behind() {
-                    self.hand_over((item.item, trace), envelope, urgency, &push_queue);
-                } else {
-                    push_queue.fall_behind();
-                    behind.push(push_queue);
-                }
-            }
-            if !behind.is_empty() {
-                let push =
-                    DeferredPush { item: item.item.clone(), trace, missing: item.missing.clone(), sessions: behind };
-                self.deferred.try_send(push).unwrap_or_else(|full| self.give_up(full.into_inner()));
+            self.deliver_item(&batch.items, &batch.traces, target.item, &target.sessions);
+        }
+    }
+
+    /// For a crowd whose task is too far behind. These pushes overtake the waiting ones.
+    fn deliver_now(&self, batch: &CrowdBatch) {
+        for audience in &batch.audiences {
+            for &index in &audience.items {
+                self.deliver_item(&batch.items, &batch.traces, index, &audience.sessions);
             }
         }
     }
 
+    fn deliver_item(&self, items: &[PushItem], traces: &[Option<Trace>], index: u32, sessions: &[SessionId]) {
+        let Some(item) = items.get(index as usize) else { return };
+        let mut push = self.lazy(item, traces.get(index as usize).copied().flatten());
+        let _step = self.follow(&push, sessions.len());
+        let encode = if sessions.len() == 1 { LazyPush::take } else { LazyPush::shared };
+        self.offer(&mut push, encode, &self.queues_of(sessions), Urgency::Now);
+    }
+
+    pub(super) fn lazy<'a>(&'a self, item: &'a PushItem, trace: Option<Trace>) -> LazyPush<'a> {
+        LazyPush::new(item, trace, self.receipts.as_ref())
+    }
+
+    /// A session that is not found has just ended, which the node will learn.
+    pub(super) fn queues_of(&self, sessions: &[SessionId]) -> Few<Arc<PushQueue>> {
+        sessions.iter().filter_map(|session| self.registry.get(*session)).collect()
+    }
+
+    /// Queues the push for these sessions, or defers it. `urgency` is for an event.
+    pub(super) fn offer<'a>(
+        &self,
+        push: &mut LazyPush<'a>,
+        encode: fn(&mut LazyPush<'a>, Format) -> Bytes,
+        queues: &[Arc<PushQueue>],
+        urgency: Urgency,
+    ) {
+        let (item, mut behind) = (push.item, Vec::new());
+        for push_queue in queues.iter().filter(|it| Self::is_for_client(item, it)) {
+            let envelope = encode(push, push_queue.format);
+            if push.missing.is_empty() && !push_queue.is_behind() {
+                self.hand_over(push, envelope, urgency, push_queue);
+            } else {
+                push_queue.fall_behind();
+                behind.push(push_queue.clone());
+            }
+        }
+        if !behind.is_empty() {
+            let push =
+                DeferredPush { item: item.clone(), trace: push.trace, missing: push.missing.clone(), sessions: behind };
+            self.deferred.try_send(push).unwrap_or_else(|full| self.give_up(full.into_inner()));
+        }
+    }
+
     /// Hands over a push that has waited.
-    pub(super) fn resume(&self, push: DeferredPush) {
-        let mut item = Lazy::new(&push.item, self.receipts.as_ref());
-        for push_queue in push.sessions {
-            if !matches!(&push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
-                self.hand_over((&push.item, push.trace), item.encoded(push_queue.format), Urgency::Now, &push_queue);
+    pub(super) fn resume(&self, deferred: DeferredPush) {
+        let mut push = self.lazy(&deferred.item, deferred.trace);
+        for push_queue in deferred.sessions {
+            if !matches!(push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
+                let envelope = push.shared(push_queue.format);
+                self.hand_over(&push, envelope, Urgency::Now, &push_queue);
             }
             push_queue.catch_up();
         }
@@ -128,13 +155,13 @@ impl RouterInbox {
     }
 
     /// The last step of an event's way. When a client reads it is not known here.
-    fn follow(&self, trace: Trace, item: &PushItem, sessions: usize) -> Step {
-        let mut step = self.traces.step("push", Some(trace));
+    pub(super) fn follow(&self, push: &LazyPush<'_>, sessions: usize) -> Option<Step> {
+        let mut step = self.traces.step("push", Some(push.trace?));
         step.count("sessions", sessions as u64);
-        if let PushItem::Event(event) = item {
+        if let PushItem::Event(event) = push.item {
             tracing::debug!(trace_id = step.id(), event = %event.id, sessions, "delivering an event to sessions");
         }
-        step
+        Some(step)
     }
 
     /// Tells the session what concerns itself, which never waits. Returns whether its client gets the item.
@@ -147,19 +174,13 @@ impl RouterInbox {
                 push_queue.set_flags(flags);
                 stays
             }
+            PushItem::Receipt { standing, .. } => push_queue.wants_receipts_of(standing.user),
             _ => true,
         }
     }
 
-    /// `urgency` is for an event.
-    fn hand_over(
-        &self,
-        (item, trace): (&PushItem, Option<Trace>),
-        envelope: Bytes,
-        urgency: Urgency,
-        push_queue: &PushQueue,
-    ) {
-        let (pushed, dropped) = match item {
+    fn hand_over(&self, push: &LazyPush<'_>, envelope: Bytes, urgency: Urgency, push_queue: &PushQueue) {
+        let (pushed, dropped) = match push.item {
             PushItem::Presence(presence) => (push_queue.push_presence(presence, envelope), &self.ephemeral_dropped),
             PushItem::Typing(_) | PushItem::KeysWaiting(_) | PushItem::Live(_) => {
                 (push_queue.push_ephemeral(envelope), &self.ephemeral_dropped)
@@ -167,7 +188,7 @@ impl RouterInbox {
             PushItem::Receipt { .. } => (push_queue.push_with(envelope, Urgency::Receipt), &self.dropped),
             PushItem::Event(record) => {
                 // An event that was read from the log again, or has passed an older release, counts from its commit.
-                let since_ms = trace.and_then(|it| it.received_at_ms).or(NonZeroI64::new(record.created_at_ms));
+                let since_ms = push.trace.and_then(|it| it.received_at_ms).or(NonZeroI64::new(record.created_at_ms));
                 (push_queue.push_with(super::Queued { envelope, since_ms }, urgency), &self.dropped)
             }
             _ => (push_queue.push(envelope), &self.dropped),
@@ -186,99 +207,7 @@ impl Inbox for RouterInbox {
             Notice::Check => self.offers.want_check(),
             Notice::Describe => self.offers.want_facts(),
             Notice::Push(batch) => self.deliver(&batch),
+            Notice::Crowd(batch) => self.crowds.try_send(batch).unwrap_or_else(|it| self.deliver_now(&it.into_inner())),
         }
     }
 }
-
-/// Something that is decoded and encoded when first needed.
-struct Lazy<'a> {
-    item: &'a PushItem,
-    receipts: Option<&'a Receipts>,
-    push: Option<Box<Push>>,
-    json: Option<Bytes>,
-    message_pack: Option<Bytes>,
-    /// The users for whom an encoding has stand-ins.
-    missing: Vec<UserId>,
-}
-
-impl<'a> Lazy<'a> {
-    fn new(item: &'a PushItem, receipts: Option<&'a Receipts>) -> Self {
-        Self { item, receipts, push: None, json: None, message_pack: None, missing: Vec::new() }
-    }
-
-    fn encoded(&mut self, format: Format) -> Bytes {
-        let push = self.push.get_or_insert_with(|| Box::new(push_of(self.item, self.receipts)));
-        let encoded = match format {
-            Format::Json => &mut self.json,
-            Format::MessagePack => &mut self.message_pack,
-        };
-        let body_bytes = if let PushItem::Event(record) = self.item { record.body.len() } else { 0 };
-        let bytes = encoded.get_or_insert_with(|| {
-            let mut buffer = Vec::with_capacity(ENVELOPE_BYTES_MOST + body_bytes);
-            self.missing.extend(with_missing_texts(|| encode_push(format, push, &mut buffer)).1);
-            buffer.into()
-        });
-        bytes.clone()
-    }
-}
-
-/// What clients are told.
-fn push_of(item: &PushItem, receipts: Option<&Receipts>) -> Push {
-    match item {
-        PushItem::Event(record) => event_push(record, receipts),
-        PushItem::Receipt { conversation, standing } => Push::Receipt(Receipt {
-            conversation_id: *conversation,
-            user_id: standing.user,
-            delivered_seq: standing.delivered_seq,
-            read_seq: standing.read_seq,
-            read_message_no: standing.read_message_no,
-        }),
-        PushItem::Blocked { user, change } => {
-            Push::BlockChanged(BlockChanged { user_id: *user, blocked: *change == BlockChange::Block })
-        }
-        PushItem::Kept { conversation, kept } => {
-            Push::Kept(KeptConversation { conversation_id: *conversation, kept: kept.value() })
-        }
-        // Only ever sent to the user's own sessions.
-        PushItem::Profile(record) => Push::ProfileChanged(profile(record.clone(), record.user)),
-        PushItem::Typing(typing) => Push::Typing(TypingState {
-            conversation_id: typing.conversation,
-            user_id: typing.user,
-            typing: typing.typing,
-            expires_in_ms: if typing.typing { TYPING_EXPIRES_MS } else { 0 },
-        }),
-        PushItem::Presence(presence) => Push::Presence(presence_state(*presence)),
-        PushItem::Live(push) => match &**push {
-            LivePush::Signal(signal) => Push::Signal(signal.clone()),
-            LivePush::Delta(delta) => Push::StreamDelta(delta.clone()),
-        },
-        PushItem::KeysWaiting(device) => Push::KeysWaiting(KeysWaiting { device_id: *device }),
-    }
-}
-
-fn event_push(record: &EventRecord, receipts: Option<&Receipts>) -> Push {
-    let (mut event, unreadable) = Event::of_record(record);
-    if let Some(error) = unreadable {
-        metrics::counter!(PUSHES_UNREADABLE).increment(1);
-        tracing::warn!(event = %record.id, %error, "failed to decode an event");
-    }
-    if let Some(receipts) = receipts {
-        receipts.add_to(&mut event);
-    }
-    match record.kind {
-        EventKind::Message => Push::New(NewMessage { message: event }),
-        EventKind::Edit => Push::Edited(EventPush { event }),
-        EventKind::Delete => Push::Deleted(EventPush { event }),
-        EventKind::Reaction => Push::Reacted(EventPush { event }),
-        EventKind::Created
-        | EventKind::Renamed
-        | EventKind::Joined
-        | EventKind::Left
-        | EventKind::RoleChanged
-        | EventKind::Updated
-        | EventKind::Later(_) => Push::ConversationChanged(EventPush { event }),
-    }
-}
-
-/// An envelope without its text is rarely larger; where it is, the buffer grows.
-const ENVELOPE_BYTES_MOST: usize = 400;

@@ -296,6 +296,8 @@ where
                 self.work.push(Box::pin(work));
             }
             // The library's heartbeat pings.
+            Effect::OneWay(routed) => self.shared.routes.send_one_way(routed.key, routed.call),
+            Effect::SetReceipts(setting) => self.push_queue.set_receipts(&setting),
             Effect::Ping => {}
             Effect::Close(code) => {
                 self.work.clear();

@@ -54,13 +54,16 @@ impl TestClient {
 
     pub async fn send(&mut self, command: &Command) -> u64 {
         self.next_id += 1;
-        let frame = encode_commands(self.format, &[(self.next_id, command)]);
+        self.send_frame(encode_commands(self.format, &[(self.next_id, command)])).await;
+        self.next_id
+    }
+
+    pub async fn send_frame(&mut self, frame: Vec<u8>) {
         let message = match self.format {
             Format::Json => Message::text(String::from_utf8(frame).unwrap()),
             Format::MessagePack => Message::binary(frame),
         };
         self.socket.send(message).await.unwrap();
-        self.next_id
     }
 
     pub async fn next(&mut self) -> Outbound {

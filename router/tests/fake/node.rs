@@ -145,7 +145,7 @@ impl FakeNode {
 
     pub fn push_item(&self, session: SessionId, item: PushItem) {
         let to = self.memory().attached[&session].1.clone();
-        let targets = vec![PushTarget { item: 0, sessions: vec![session] }];
+        let targets = vec![PushTarget { item: 0, sessions: [session].into() }];
         to.notify(Notice::Push(PushBatch { items: vec![item], targets, traces: vec![] })).unwrap();
     }
 
@@ -155,6 +155,9 @@ impl FakeNode {
         self.supervisor.drain(WITHIN).await;
     }
 }
+
+/// A read mark that the node refuses.
+pub const SEQ_TOO_HIGH: Seq = Seq::new(1 << 40);
 
 pub fn event(seq: u64, kind: EventKind, body: bytes::Bytes) -> EventRecord {
     EventRecord {
@@ -232,6 +235,7 @@ impl Service for Scripted {
                 reply.send(Answer::Detach);
             }
             Call::Append(append) => memory.append(*append, reply),
+            Call::Mark(mark) if mark.read == SEQ_TOO_HIGH => reply.refuse(Refusal::Invalid("too high".into())),
             Call::Mark(mark) => {
                 let marked = Marked { delivered: mark.delivered.max(mark.read), read: mark.read };
                 memory.marks.push(mark);

@@ -124,6 +124,7 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
         &[
             "session:renew",
             "session:idle",
+            "session:receipts",
             "session:sign_out",
             "POST /v1/session/sign_out",
             "POST /v1/app/users/{user_id}/sign-out",

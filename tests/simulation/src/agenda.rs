@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use tertulia_node::{
-    fanout::tail,
+    fanout::{addressed::Addressed, tail},
     log::append::Request,
     store::{TakenSlot, entry::LogEntry},
 };
@@ -65,7 +65,7 @@ pub enum Message {
         id: tail::SendId,
         by: Process,
         previous: Option<EventId>,
-        items: Vec<tail::Addressed>,
+        items: Vec<Addressed>,
         priority: tail::Priority,
     },
     Delivered {

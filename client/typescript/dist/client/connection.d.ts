@@ -21,6 +21,8 @@ export class Connection {
      * @returns {Promise<any>}
      */
     request(type: string, data?: object, heard?: (reply: any) => void): Promise<any>;
+    /** Sends a command that may be lost. A router before 0.4 replies all the same, without an id. */
+    sendWithoutReply(type: string, data: object): void;
     #private;
 }
 export type Welcome = import("../protocol.js").Welcome;

@@ -1,9 +1,9 @@
 export class Typing {
     /**
-     * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void }} parts
+     * @param {{ connection: Pick<import("./connection.js").Connection, "sendWithoutReply">, changed: () => void }} parts
      */
     constructor({ connection, changed }: {
-        connection: Pick<import("./connection.js").Connection, "request">;
+        connection: Pick<import("./connection.js").Connection, "sendWithoutReply">;
         changed: () => void;
     });
     /** Ids of those who are typing. */

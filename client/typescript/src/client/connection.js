@@ -164,6 +164,11 @@ export class Connection {
     });
   }
 
+  /** Sends a command that may be lost. A router before 0.4 replies all the same, without an id. */
+  sendWithoutReply(/** @type {string} */ type, /** @type {object} */ data) {
+    if (this.isOnline) this.#send(JSON.stringify({ type, data, no_reply: true }));
+  }
+
   #pump() {
     while (this.#waiting.size < this.#inFlightMax) {
       const request = this.#queue.shift();
@@ -183,6 +188,10 @@ export class Connection {
     }
     const timer = setTimeout(() => this.#lost(), REPLY_TIMEOUT_MS);
     this.#waiting.set(id, { ...request, timer });
+    this.#send(frame);
+  }
+
+  #send(/** @type {string} */ frame) {
     try {
       this.#socket?.send(frame);
     } catch {

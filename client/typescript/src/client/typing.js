@@ -20,7 +20,7 @@ export class Typing {
   #lastSaidMs = -PAUSE_MS;
 
   /**
-   * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void }} parts
+   * @param {{ connection: Pick<import("./connection.js").Connection, "sendWithoutReply">, changed: () => void }} parts
    */
   constructor({ connection, changed }) {
     this.#connection = connection;
@@ -90,7 +90,6 @@ export class Typing {
    */
   #say(conversationId, typing) {
     this.#lastSaidMs = monotonicMs();
-    // Nobody misses one that is lost.
-    this.#connection.request("dm:typing", { conversation_id: conversationId, typing }).catch(() => {});
+    this.#connection.sendWithoutReply("dm:typing", { conversation_id: conversationId, typing });
   }
 }

@@ -147,6 +147,15 @@ impl Client {
         outcome
     }
 
+    /// Queues a call that gets no answer, behind the earlier ones. It is dropped if the connection is down or busy.
+    /// The metrics count it as answered once it is queued.
+    pub fn send_one_way(&self, call: Call) -> Result<(), CallError> {
+        let counted = Counted { shared: &self.shared, kind: call.kind(), started: Instant::now(), ended: false };
+        let outcome = self.shared.link().ok_or(CallError::Unreachable).and_then(|link| link.send_one_way(call));
+        counted.end(outcome.as_ref().err().map_or(CallEnd::Answered, CallError::outcome));
+        outcome
+    }
+
     async fn call_uncounted(&self, call: Call, deadline: Instant, trace: Option<Trace>) -> Result<Answer, CallError> {
         let deadline = deadline.into();
         let link = match self.shared.link() {

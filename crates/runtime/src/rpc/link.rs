@@ -13,7 +13,7 @@ use std::{
 use tertulia_backoff::Backoff;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, CodecError, Frame, Introduction, LEVEL, UnknownFrame, Version},
+    cluster::{Answer, Call, CodecError, Frame, Introduction, LEVEL, ONE_WAY, UnknownFrame, Version},
 };
 use tokio::{
     net::lookup_host,
@@ -376,8 +376,16 @@ impl Link {
             id
         };
         let sent = Sent { link: self.clone(), id, answer };
-        match self.outbox.push(&Frame::Call { id, trace, call }, Bound::Limited) {
-            Ok(()) => Ok(sent),
+        self.push(&Frame::Call { id, trace, call }, Bound::Limited).map(|()| sent)
+    }
+
+    pub fn send_one_way(&self, call: Call) -> Result<(), CallError> {
+        self.push(&Frame::Call { id: ONE_WAY, trace: None, call }, Bound::Spare)
+    }
+
+    fn push(&self, frame: &Frame, bound: Bound) -> Result<(), CallError> {
+        match self.outbox.push(frame, bound) {
+            Ok(()) => Ok(()),
             Err(PushError::Full) => Err(CallError::TooManyInFlight),
             Err(PushError::Closed) => Err(CallError::Unreachable),
             Err(PushError::Codec(CodecError::TooLarge { .. })) => Err(CallError::TooLarge),

@@ -15,7 +15,8 @@ use tertulia_shard_map::JoinTokenId;
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, CallKind, CodecError, Dismissal, Frame, Introduction, Notice, Refusal, UnknownFrame, join,
+        Answer, Call, CallKind, CodecError, Dismissal, Frame, Introduction, Notice, ONE_WAY, Refusal, UnknownFrame,
+        join,
     },
 };
 use tokio::{
@@ -180,7 +181,9 @@ impl Responder {
     fn answer(&mut self, answer: Answer) {
         self.answered = true;
         let outcome = if matches!(answer, Answer::Refused(_)) { CallEnd::Refused } else { CallEnd::Answered };
-        let outcome = match self.connection.outbox.push(&Frame::Answer { id: self.id, answer }, Bound::Unlimited) {
+        let frame = Frame::Answer { id: self.id, answer };
+        let pushed = if self.id == ONE_WAY { Ok(()) } else { self.connection.outbox.push(&frame, Bound::Unlimited) };
+        let outcome = match pushed {
             Ok(()) => outcome,
             Err(PushError::Closed | PushError::Full) => CallEnd::Closed,
             Err(PushError::Codec(error)) => {

@@ -204,7 +204,11 @@ impl Notices {
 
 pub fn numbered(number: u64) -> Notice {
     let sessions = vec![SessionId::from_u128(number.into())];
-    Notice::Push(PushBatch { items: vec![], targets: vec![PushTarget { item: 0, sessions }], traces: vec![] })
+    Notice::Push(PushBatch {
+        items: vec![],
+        targets: vec![PushTarget { item: 0, sessions: Vec::into(sessions) }],
+        traces: vec![],
+    })
 }
 
 /// Waits for a state, and fails where it does not come.

@@ -78,6 +78,9 @@ pub struct DecodedCommand {
     pub id: Option<CommandId>,
     /// The trace id that the client supplied for the cluster's logs and traces.
     pub trace: Option<Trace>,
+    /// Whether the client wants no reply to a mark or to typing, unless it is an error.
+    #[cfg(feature = "v0_4")]
+    pub no_reply: bool,
     pub command: Result<Command, ErrorReply>,
 }
 
@@ -94,7 +97,13 @@ pub fn decode_commands(format: Format, frame: &[u8]) -> Result<Vec<DecodedComman
         return Err(FrameError::TooBig { max_bytes: CLIENT_FRAME_BYTES });
     }
     let envelopes = envelope::split(format, frame)?;
-    let decoded = |it: Envelope<'_>| DecodedCommand { id: it.id, trace: it.trace, command: command(format, &it) };
+    let decoded = |it: Envelope<'_>| DecodedCommand {
+        id: it.id,
+        trace: it.trace,
+        #[cfg(feature = "v0_4")]
+        no_reply: it.no_reply,
+        command: command(format, &it),
+    };
     Ok(envelopes.into_iter().map(decoded).collect())
 }
 
@@ -228,6 +237,25 @@ pub fn encode_commands(format: Format, commands: &[(CommandId, &Command)]) -> Ve
         frame.push(&envelope);
     }
     frame.finish().into()
+}
+
+/// Encodes a client's frame of one command that has `no_reply`, and no `id`.
+pub fn encode_without_reply(format: Format, command: &Command) -> Vec<u8> {
+    let mut buffer = Vec::with_capacity(256);
+    command.write(&mut EnvelopeWriter { format, id: None, buffer: &mut buffer });
+    match format {
+        Format::Json => {
+            buffer.pop();
+            buffer.extend_from_slice(b",\"no_reply\":true}");
+        }
+        Format::MessagePack => {
+            // The marker of so small a map holds its length.
+            buffer[0] += 1;
+            rmp::encode::write_str(&mut buffer, "no_reply").expect(ENCODES);
+            rmp::encode::write_bool(&mut buffer, true).expect(ENCODES);
+        }
+    }
+    buffer
 }
 
 /// Decodes a frame from a router, on the client's side. Returns its envelopes in order, and skips those of unknown

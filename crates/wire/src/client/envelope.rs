@@ -8,6 +8,7 @@ use std::borrow::Cow;
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
+use smallvec::SmallVec;
 
 use super::{CommandId, Format, FrameError};
 use crate::{
@@ -21,13 +22,18 @@ pub(super) struct Envelope<'a> {
     pub id: Option<CommandId>,
     /// An invalid trace id is ignored, as are unknown fields.
     pub trace: Option<Trace>,
+    /// Any value other than `true` is ignored.
+    #[cfg_attr(not(feature = "v0_4"), expect(dead_code))]
+    pub no_reply: bool,
     pub kind: Cow<'a, str>,
     pub data: Option<&'a [u8]>,
     pub error: Option<&'a [u8]>,
 }
 
+type Envelopes<'a> = SmallVec<[Envelope<'a>; 1]>;
+
 /// The envelopes of a frame: one, or the items of a list.
-pub(super) fn split(format: Format, frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
+pub(super) fn split(format: Format, frame: &[u8]) -> Result<Envelopes<'_>, FrameError> {
     match format {
         Format::Json => split_json(frame),
         Format::MessagePack => split_message_pack(frame),
@@ -48,6 +54,8 @@ struct JsonEnvelope<'a> {
     id: Option<CommandId>,
     #[serde(borrow, default)]
     trace: Option<&'a RawValue>,
+    #[serde(borrow, default)]
+    no_reply: Option<&'a RawValue>,
     #[serde(borrow, rename = "type")]
     kind: Cow<'a, str>,
     #[serde(borrow, default)]
@@ -56,10 +64,10 @@ struct JsonEnvelope<'a> {
     error: Option<&'a RawValue>,
 }
 
-fn split_json(frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
+fn split_json(frame: &[u8]) -> Result<Envelopes<'_>, FrameError> {
     let text = std::str::from_utf8(frame).map_err(|_| FrameError::Malformed("not UTF-8".into()))?;
     if !text.trim_ascii_start().starts_with('[') {
-        return Ok(vec![json_envelope(text)?]);
+        return Ok([json_envelope(text)?].into());
     }
     let items: Vec<&RawValue> = serde_json::from_str(text).map_err(FrameError::malformed)?;
     check_count(items.len() as u64)?;
@@ -77,13 +85,14 @@ fn json_envelope(text: &str) -> Result<Envelope<'_>, FrameError> {
     Ok(Envelope {
         id: envelope.id,
         trace: envelope.trace.and_then(text),
+        no_reply: envelope.no_reply.is_some_and(|value| value.get() == "true"),
         kind: envelope.kind,
         data: data.map(str::as_bytes),
         error: error.map(str::as_bytes),
     })
 }
 
-fn split_message_pack(frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
+fn split_message_pack(frame: &[u8]) -> Result<Envelopes<'_>, FrameError> {
     let mut rest = frame;
     let count = match take_token(&mut rest)? {
         Token::Array(count) => {
@@ -104,13 +113,14 @@ fn message_pack_envelope<'a>(rest: &mut &'a [u8]) -> Result<Envelope<'a>, FrameE
     let Token::Map(entries) = take_token(rest)? else {
         return Err(FrameError::NotAnEnvelope("expected a map"));
     };
-    let (mut id, mut trace, mut kind, mut data, mut error) = (None, None, None, None, None);
+    let [mut id, mut trace, mut no_reply, mut kind, mut data, mut error] = [None; 6];
     for _ in 0..entries {
         let key = take_value(rest)?;
         let value = take_value(rest)?;
         let part = match text_of(key) {
             Some("id") => &mut id,
             Some("trace") => &mut trace,
+            Some("no_reply") => &mut no_reply,
             Some("type") => &mut kind,
             Some("data") => &mut data,
             Some("error") => &mut error,
@@ -131,7 +141,8 @@ fn message_pack_envelope<'a>(rest: &mut &'a [u8]) -> Result<Envelope<'a>, FrameE
     let kind = kind.and_then(text_of).ok_or(FrameError::NotAnEnvelope("`type` is required and must be a string"))?;
     let present = |value: Option<&'a [u8]>| value.filter(|value| !is_nil(value));
     let trace = trace.and_then(text_of).and_then(|text| text.parse().ok());
-    Ok(Envelope { id, trace, kind: kind.into(), data: present(data), error: present(error) })
+    let no_reply = no_reply.is_some_and(|value| value == [rmp::Marker::True.to_u8()]);
+    Ok(Envelope { id, trace, no_reply, kind: kind.into(), data: present(data), error: present(error) })
 }
 
 fn check_count(count: u64) -> Result<(), FrameError> {

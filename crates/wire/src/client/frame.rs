@@ -25,6 +25,11 @@ impl FrameBuilder {
         Self { format, max_bytes, envelopes: 0, buffer: Vec::new() }
     }
 
+    /// Makes room for envelopes of so many bytes, within the frame's bound.
+    pub fn reserve(&mut self, envelopes: usize, bytes: usize) {
+        self.buffer.reserve((MESSAGE_PACK_HEAD_BYTES + bytes + envelopes).min(self.max_bytes));
+    }
+
     pub fn is_empty(&self) -> bool {
         self.envelopes == 0
     }

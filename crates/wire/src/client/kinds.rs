@@ -265,6 +265,8 @@ commands! {
         /// → `ok`
         Idle(SetIdle) = "session:idle" in "v0_4",
         /// → `ok`
+        Receipts(SetReceipts) = "session:receipts" in "v0_4",
+        /// → `ok`
         Signal(SendSignal) = "signal:send",
         /// → `ok`
         AppendStream(AppendStream) = "stream:append",

@@ -32,7 +32,7 @@ mod version;
 
 pub use codec::{
     DecodedCommand, Format, FrameError, Outbound, decode_commands, decode_outbound, encode_commands, encode_outbound,
-    encode_push, encode_reply,
+    encode_push, encode_reply, encode_without_reply,
 };
 pub use conversation::*;
 pub use event::*;

@@ -114,6 +114,22 @@ impl SetIdle {
     }
 }
 
+/// `session:receipts`: whether this session is notified of other members' watermarks.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SetReceipts {
+    /// `false` stops the `dm:receipt` pushes of other users. A session begins with `true`.
+    pub enabled: bool,
+}
+
+impl SetReceipts {
+    pub const fn new(enabled: bool) -> Self {
+        Self { enabled }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Renewed {

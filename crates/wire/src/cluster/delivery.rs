@@ -1,10 +1,14 @@
 //! Committed entries on their way to mailboxes, and from there to sessions.
 
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, Level, MessageNo, Seq, SessionId, Slot, UserId};
 
 use super::{BlockChange, ConversationView, GroupSize, ON_BEHALF, Presence, ProfileRecord, Typing, WRITE_BEHIND};
 use crate::{EventKind, EventRecord, Open, Trace, client::Kept};
+
+/// A list that nearly always has one item, which then needs no allocation. It is encoded like any other.
+pub type Few<T> = SmallVec<[T; 1]>;
 
 /// Committed entries of the log for the mailboxes of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,14 +67,14 @@ pub struct DeliverStream {
     /// The last entry sent on this stream and not yet acknowledged: what the receiver must have seen just before.
     /// `None` where all that was sent is acknowledged.
     pub previous: Option<EventId>,
-    pub deliveries: Vec<Delivery>,
+    pub deliveries: Few<Delivery>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
     /// Index into [`Deliver::entries`].
     pub entry: u32,
-    pub recipients: Vec<Recipient>,
+    pub recipients: Few<Recipient>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -182,5 +186,23 @@ pub enum PushItem {
 pub struct PushTarget {
     /// Index into [`PushBatch::items`].
     pub item: u32,
+    pub sessions: Few<SessionId>,
+}
+
+/// The events that a crowded room has had since its last push, for the sessions of one router. Since level 17.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CrowdBatch {
+    pub items: Vec<PushItem>,
+    /// The items' traces, in order.
+    pub traces: Vec<Option<Trace>>,
+    /// No session is in two of them.
+    pub audiences: Vec<Audience>,
+}
+
+/// Sessions that receive the same events.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Audience {
+    /// Indexes into [`CrowdBatch::items`], in the order of the pushes.
+    pub items: Vec<u32>,
     pub sessions: Vec<SessionId>,
 }

@@ -17,6 +17,9 @@ pub enum Frame {
     Notice(Notice),
 }
 
+/// The `id` of a call whose answer nobody reads. It is not answered, except by releases up to 0.3.0.
+pub const ONE_WAY: u64 = u64::MAX;
+
 /// How long an interest in a large conversation holds, in milliseconds.
 pub const INTEREST_MS: u64 = 10_000;
 
@@ -141,6 +144,8 @@ pub enum Notice {
     Check,
     /// The same for `ProcessCall::Facts`. Since level 12.
     Describe,
+    /// As `Push`, but the router's other work goes first. Since level 17.
+    Crowd(CrowdBatch),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

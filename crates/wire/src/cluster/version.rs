@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{JoinTokenId, Level, NodeId};
 
-use super::{Answer, Call, Deliver, DeliverEntry, Frame, Notice, PushBatch};
+use super::{Answer, Call, CrowdBatch, Deliver, DeliverEntry, Frame, Notice, PushBatch};
 use crate::Trace;
 
 /// The first thing that a process sends on each connection.
@@ -121,7 +121,9 @@ impl Frame {
                     _ => {}
                 }
             }
-            Self::Notice(Notice::Push(PushBatch { traces, .. })) => traces.iter_mut().for_each(change),
+            Self::Notice(Notice::Push(PushBatch { traces, .. }) | Notice::Crowd(CrowdBatch { traces, .. })) => {
+                traces.iter_mut().for_each(change);
+            }
             Self::Answer { .. } | Self::Notice(Notice::Map(_) | Notice::Check | Notice::Describe) => {}
         }
     }

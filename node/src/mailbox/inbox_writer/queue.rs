@@ -6,7 +6,7 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Epoch, Rev, SessionId, Slot, UserId};
 use tertulia_wire::{
     SignIn,
-    cluster::{Answer, DeliverStanding, ImportProfile, Keep, Membership, MergedProfile, Refusal, SetProfile},
+    cluster::{Answer, DeliverStanding, Few, ImportProfile, Keep, Membership, MergedProfile, Refusal, SetProfile},
     sanctions::SanctionChange,
 };
 use tokio::{
@@ -78,7 +78,7 @@ pub struct FoldJob {
     pub slot: Slot,
     pub epoch: Epoch,
     pub start: Start,
-    pub items: Vec<FoldItem>,
+    pub items: Few<FoldItem>,
     pub ticket: Arc<Ticket>,
     /// Which stream of the ticket.
     pub stream: usize,
@@ -384,7 +384,7 @@ mod tests {
         let ticket = Ticket::new(3, DeliverReply::Local(oneshot::channel().0), handle.reserve(1).unwrap(), Vec::new());
         for (stream, slot) in [1, 2, 1].map(Slot::new).into_iter().enumerate() {
             let (epoch, start, ticket) = (Epoch::new(1), Start::Following, ticket.clone());
-            assert!(handle.fold(FoldJob { from: slot, slot, epoch, start, items: Vec::new(), ticket, stream }));
+            assert!(handle.fold(FoldJob { from: slot, slot, epoch, start, items: Few::new(), ticket, stream }));
         }
         let flush = FlushJob { slot: Slot::new(1), scope: FlushScope::Slot, done: oneshot::channel().0 };
         handle.write_soon();
@@ -405,7 +405,7 @@ mod tests {
         let ticket = Ticket::new(1, DeliverReply::Local(reply), bytes, Vec::new());
         let (from, slot) = (Slot::new(1), Slot::new(2));
         let (epoch, start) = (Epoch::new(1), Start::Following);
-        assert!(handle.fold(FoldJob { from, slot, epoch, start, items: Vec::new(), ticket, stream: 0 }));
+        assert!(handle.fold(FoldJob { from, slot, epoch, start, items: Few::new(), ticket, stream: 0 }));
         let flushing = tokio::spawn(async move { handle.flush(slot, FlushScope::Slot).await.is_some() });
 
         let mut broken = HashSet::new();

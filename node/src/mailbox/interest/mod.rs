@@ -136,10 +136,14 @@ impl Interest {
         Some(conversation)
     }
 
-    /// The attached users who may see this event.
-    pub fn members(&self, conversation: ConversationId, seq: Seq) -> impl Iterator<Item = UserId> + '_ {
+    /// The attached members, each with the first event to push to them.
+    pub fn members(&self, conversation: ConversationId) -> impl Iterator<Item = (UserId, Seq)> + '_ {
         let members = self.groups.get(&conversation).into_iter().flat_map(|group| &group.members);
-        members.filter(move |(_, since)| **since <= seq).map(|(user, _)| *user)
+        members.map(|(user, since)| (*user, *since))
+    }
+
+    pub fn member_count(&self, conversation: ConversationId) -> usize {
+        self.groups.get(&conversation).map_or(0, |group| group.members.len())
     }
 
     pub fn announced(&mut self, conversation: ConversationId, seq: Seq) {

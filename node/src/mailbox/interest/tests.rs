@@ -23,7 +23,7 @@ fn head(last_seq: u64, last_at_ms: i64) -> Head {
 }
 
 fn members(interest: &Interest, at: u64) -> Vec<UserId> {
-    let mut members: Vec<UserId> = interest.members(GROUP, seq(at)).collect();
+    let mut members = Vec::from_iter(interest.members(GROUP).filter(|it| it.1 <= seq(at)).map(|it| it.0));
     members.sort();
     members
 }

@@ -171,7 +171,7 @@ impl Driver {
             match effect {
                 Effect::Push { connection, session, presence } => {
                     told.entry(connection).or_default().push((session, presence.user));
-                    pushes.add(connection, vec![session], PushItem::Presence(presence));
+                    pushes.add(connection, [session].into(), PushItem::Presence(presence));
                 }
                 Effect::Answer { ticket, states } => {
                     if let Some(reply) = self.replies.remove(&ticket) {

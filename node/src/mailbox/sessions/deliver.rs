@@ -7,7 +7,8 @@ use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     EventKind,
     cluster::{
-        Deliver, DeliverEntry, DeliverEvent, DeliverStanding, DeliverStream, GroupSize, Membership, PushItem, Recipient,
+        Deliver, DeliverEntry, DeliverEvent, DeliverStanding, DeliverStream, Few, GroupSize, Membership, PushItem,
+        Recipient,
     },
 };
 
@@ -96,8 +97,8 @@ impl Sessions {
         entries: &[DeliverEntry],
         shared: &[Arc<FoldEntry>],
         pushes: &mut Pushes,
-    ) -> Vec<FoldItem> {
-        let mut items = Vec::with_capacity(stream.deliveries.iter().map(|delivery| delivery.recipients.len()).sum());
+    ) -> Few<FoldItem> {
+        let mut items = Few::with_capacity(stream.deliveries.iter().map(|delivery| delivery.recipients.len()).sum());
         let mut last = None;
         for delivery in &stream.deliveries {
             let place = delivery.entry as usize;

@@ -1,29 +1,70 @@
 //! Pushes events of large groups to the members attached here, without a commit or a new rev. A client detects a missed
 //! event by its seq.
 
+use std::collections::HashMap;
+
+use tertulia_runtime::rpc::ConnectionId;
 use tertulia_shard_map::{ConversationId, SessionId, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, Trace,
-    cluster::{Announcement, Head},
+    cluster::{Announcement, Audience, CROWDS, CrowdBatch, Head, Notice},
 };
+use tokio::time::Instant;
 
-use super::{super::pushes::Pushes, Sessions};
+use super::{
+    super::pushes::{Pushes, is_deletion},
+    Sessions,
+    crowds::{Run, Selection, with_own_stream},
+};
 
 impl Sessions {
     pub(super) fn announce(&mut self, announcement: Announcement, pushes: &mut Pushes) {
-        let Announcement { event, joining, leaving } = announcement;
-        let record = &event.record;
-        let trace_id = event.trace.map(tracing::field::display);
+        let record = &announcement.event.record;
+        let trace_id = announcement.event.trace.map(tracing::field::display);
         tracing::debug!(trace_id, event = %record.id, "large group event announced");
-        for user in &leaving {
+        for user in &announcement.leaving {
             let dropped = self.large.leaves(*user, record.conversation, record.seq);
             self.interest.remove(dropped);
         }
         self.large.announced(record.conversation, record.seq);
-        // They, and the sender, get it by their own stream.
-        self.push_to_members((record, event.trace), event.origin, pushes, |user| {
-            user == record.sender || joining.contains(&user) || leaving.contains(&user)
-        });
+        if self.level < CROWDS || record.is_imported() || is_deletion(record) {
+            return self.push_announcement(&announcement, pushes);
+        }
+        let members = self.large.member_count(record.conversation);
+        if let Some(announcement) = self.crowds.offer(announcement, members, Instant::now()) {
+            self.push_announcement(&announcement, pushes);
+        }
+    }
+
+    fn push_announcement(&self, announcement: &Announcement, pushes: &mut Pushes) {
+        let event = &announcement.event;
+        let except = |user| with_own_stream(announcement).any(|it| it == user);
+        self.push_to_members((&event.record, event.trace), event.origin, pushes, except);
+    }
+
+    pub(super) fn push_to_crowds(&mut self) {
+        while let Some(run) = self.crowds.take_due(Instant::now()) {
+            self.push_run(&run);
+        }
+    }
+
+    fn push_run(&self, run: &Run) {
+        let mut by_router: HashMap<ConnectionId, HashMap<Selection, Vec<SessionId>>> = HashMap::new();
+        for (user, since) in self.large.members(run.conversation) {
+            let Some(slot) = self.slot_of.get(&user) else { continue };
+            let selection = run.select(user, since, || self.large.joined_seq(user, run.conversation));
+            for attached in self.sessions_of(*slot, user) {
+                let of_router = by_router.entry(attached.connection).or_default();
+                of_router.entry(selection.clone()).or_default().push(attached.session);
+            }
+        }
+        for (router, audiences) in by_router {
+            let audience = |(selection, sessions)| Audience { items: run.indexes(selection), sessions };
+            let audiences = Vec::from_iter(audiences.into_iter().map(audience));
+            let pushes = audiences.iter().map(|it| it.items.len() * it.sessions.len()).sum();
+            let (items, traces) = run.items().unzip();
+            self.notify_router(router, pushes, [Notice::Crowd(CrowdBatch { items, traces, audiences })]);
+        }
     }
 
     fn push_to_members(
@@ -36,7 +77,8 @@ impl Sessions {
         if record.is_imported() {
             return;
         }
-        for user in self.large.members(record.conversation, record.seq).filter(|user| !except(*user)) {
+        let members = self.large.members(record.conversation);
+        for (user, _) in members.filter(|&(user, since)| since <= record.seq && !except(user)) {
             let Some(slot) = self.slot_of.get(&user) else { continue };
             let is_edit = record.kind == EventKind::Edit;
             let joined_seq = is_edit.then(|| self.large.joined_seq(user, record.conversation)).flatten();

@@ -4,6 +4,7 @@
 //! push is dropped and the router must reconnect, so that its clients resync. Ephemeral pushes are simply dropped.
 
 mod attached;
+mod crowds;
 mod deliver;
 mod large;
 #[cfg(test)]
@@ -18,14 +19,17 @@ use tertulia_runtime::{
     rpc::{Connection, ConnectionId, Responder},
     telemetry::traces::Traces,
 };
-use tertulia_shard_map::{Epoch, EventId, KeyDeviceId, SessionId, Slot, StoreId, UserId};
+use tertulia_shard_map::{Epoch, EventId, KeyDeviceId, Level, SessionId, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{
-    Announcement, Answer, Attach, Deliver, DeliverLive, DeliverTyping, Notice, PushItem, Refusal, SessionDetails,
+    Announcement, Answer, Attach, Deliver, DeliverLive, DeliverTyping, Few, Notice, PushItem, Refusal, SessionDetails,
 };
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::{
+    sync::{OwnedSemaphorePermit, mpsc, oneshot},
+    time::{Instant, sleep_until},
+};
 use tokio_util::sync::CancellationToken;
 
-use self::attached::Router;
+use self::{attached::Router, crowds::Crowds};
 use super::{
     delivery::DeliverReply,
     inbox_writer::InboxWriterHandle,
@@ -34,7 +38,7 @@ use super::{
     presence::PresenceHandle,
     pushes::Pushes,
 };
-use crate::{jobs::notify::NotifyHandle, metrics as names, store::PerStore};
+use crate::{cluster::peers::Peers, jobs::notify::NotifyHandle, metrics as names, store::PerStore};
 
 const INPUTS_AT_ONCE: usize = 256;
 
@@ -71,6 +75,7 @@ pub struct SessionsParts {
     pub(super) notify: NotifyHandle,
     pub(super) interest: InterestHandle,
     pub(super) traces: Traces,
+    pub(super) peers: Peers,
     pub(super) attached: Arc<AtomicU64>,
 }
 
@@ -98,6 +103,9 @@ struct Sessions {
     presence: PresenceHandle,
     notify: NotifyHandle,
     large: Interest,
+    crowds: Crowds,
+    /// The cluster's.
+    level: Level,
     interest: InterestHandle,
     traces: Traces,
 }
@@ -105,7 +113,7 @@ struct Sessions {
 /// Runs until `stop`.
 pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Result<()> {
     let SessionsParts { mut inputs, mut control, mut news, mut passing, .. } = parts;
-    let SessionsParts { inbox_writers, presence, notify, interest, traces, attached, .. } = parts;
+    let SessionsParts { inbox_writers, presence, notify, interest, traces, attached, peers, .. } = parts;
     let mut sessions = Sessions {
         inbox_writers,
         slots: HashMap::new(),
@@ -115,12 +123,15 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
         presence,
         notify,
         large: Interest::default(),
+        crowds: Crowds::default(),
+        level: Level::ZERO,
         interest,
         traces,
     };
     let (mut received, mut told) = (Vec::new(), Vec::new());
     loop {
         let (mut pushes, mut ephemeral) = (Pushes::default(), Pushes::default());
+        let crowd_due = sessions.crowds.due_at();
         tokio::select! {
             biased;
             () = stop.cancelled() => break,
@@ -130,9 +141,11 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
             },
             _ = news.recv_many(&mut told, INPUTS_AT_ONCE) => {}
             count = inputs.recv_many(&mut received, INPUTS_AT_ONCE) => if count == 0 { break },
+            () = async { sleep_until(crowd_due.unwrap_or_else(Instant::now)).await }, if crowd_due.is_some() => {}
             // Last: never ahead of a message.
             Some(passing) = passing.recv() => sessions.passing(passing, &mut ephemeral),
         }
+        sessions.level = peers.level();
         for news in told.drain(..) {
             sessions.news(news, &mut pushes);
         }
@@ -141,6 +154,7 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
         }
         sessions.push(pushes);
         sessions.push_ephemeral(ephemeral);
+        sessions.push_to_crowds();
     }
     // Whoever waits is told at once to look for another owner.
     inputs.close();
@@ -205,7 +219,7 @@ impl Sessions {
 
     /// All sessions of the user but the one that knows.
     fn tell(&self, slot: Slot, user: UserId, origin: Option<SessionId>, item: PushItem, pushes: &mut Pushes) {
-        let mut by_connection: BTreeMap<ConnectionId, Vec<SessionId>> = BTreeMap::new();
+        let mut by_connection: BTreeMap<ConnectionId, Few<SessionId>> = BTreeMap::new();
         for attached in self.sessions_of(slot, user) {
             if Some(attached.session) != origin {
                 by_connection.entry(attached.connection).or_default().push(attached.session);
@@ -236,7 +250,7 @@ impl Sessions {
 
     /// Each router gets the content once.
     fn live(&self, deliver: &DeliverLive, pushes: &mut Pushes) {
-        let mut by_connection: BTreeMap<ConnectionId, Vec<SessionId>> = BTreeMap::new();
+        let mut by_connection: BTreeMap<ConnectionId, Few<SessionId>> = BTreeMap::new();
         for user in &deliver.recipients {
             let Some(slot) = self.slot_of.get(user) else { continue };
             for attached in self.sessions_of(*slot, *user).iter().filter(|it| Some(it.session) != deliver.origin) {
@@ -250,14 +264,18 @@ impl Sessions {
 
     fn push(&self, pushes: Pushes) {
         for (id, batch) in pushes.into_batches() {
-            let Some(router) = self.routers.get(&id) else { continue };
-            metrics::counter!(names::PUSHES_TOTAL).increment(batch.targets() as u64);
-            let sent = batch.finish().into_iter().try_for_each(|part| router.connection.notify(Notice::Push(part)));
-            if let Err(error) = sent {
-                // Closed: the router re-attaches, and its clients are told to resync. Full: likewise, once we hang up.
-                tracing::warn!(router = %router.connection.peer(), %error, "pushes dropped; closing the connection to the router");
-                router.connection.close("pushes were dropped");
-            }
+            self.notify_router(id, batch.targets(), batch.finish().into_iter().map(Notice::Push));
+        }
+    }
+
+    /// Sends the notices, which have so many pushes to sessions.
+    fn notify_router(&self, id: ConnectionId, pushes: usize, notices: impl IntoIterator<Item = Notice>) {
+        let Some(router) = self.routers.get(&id) else { return };
+        metrics::counter!(names::PUSHES_TOTAL).increment(pushes as u64);
+        if let Err(error) = notices.into_iter().try_for_each(|notice| router.connection.notify(notice)) {
+            // Closed: the router re-attaches, and its clients are told to resync. Full: likewise, once we hang up.
+            tracing::warn!(router = %router.connection.peer(), %error, "pushes dropped; closing the connection to the router");
+            router.connection.close("pushes were dropped");
         }
     }
 

@@ -1,4 +1,4 @@
-use tertulia_wire::cluster::{DeliverStream, StreamResult};
+use tertulia_wire::cluster::{DeliverStream, Few, StreamResult};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::{super::inbox_writer::InboxWriterInputs, *};
@@ -18,6 +18,8 @@ fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
         presence: PresenceHandle::new().0,
         notify: NotifyHandle::off(),
         large: Interest::default(),
+        crowds: Crowds::default(),
+        level: Level::ZERO,
         interest: InterestHandle::unheard(),
         traces: Traces::default(),
     };
@@ -29,7 +31,7 @@ fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
 
 fn deliver(sessions: &mut Sessions, to: u16, bytes: usize) -> oneshot::Receiver<Vec<StreamResult>> {
     let (reply, answer) = oneshot::channel();
-    let stream = DeliverStream { from: Slot::new(9), to: Slot::new(to), previous: None, deliveries: Vec::new() };
+    let stream = DeliverStream { from: Slot::new(9), to: Slot::new(to), previous: None, deliveries: Few::new() };
     let deliver = Deliver { entries: Vec::new(), streams: vec![stream], may_wait: true };
     sessions.deliver(deliver, DeliverReply::Local(reply), bytes, &mut Pushes::default());
     answer

@@ -16,10 +16,7 @@ use tertulia_wire::{
 use super::{Core, Effect, Job, Now, OVERLOADED_RETRY_AFTER_MS, PendingQuery, Phase, typing::Throttle};
 use crate::{
     attachments::Attachments,
-    commands::{
-        Asked, Caller, Failure, Ordered, Outcome, Planned, Query, Routed, Screened, TYPING_DEADLINE, Work, overloaded,
-        plan,
-    },
+    commands::{Asked, Caller, Failure, Ordered, Outcome, Planned, Query, Routed, Screened, Work, overloaded, plan},
     metrics::EPHEMERAL_DROPPED,
     session::{
         lanes::{End, Pending, State, Ticket},
@@ -73,7 +70,11 @@ impl Core {
             }
             Ok(Planned::Typing(typing)) => {
                 self.type_on(typing, now, effects);
-                self.answer(id, kind, Reply::Ok, effects);
+                if self.no_reply {
+                    self.shared.meter.answered(kind, &Reply::Ok, Duration::ZERO);
+                } else {
+                    self.answer(id, kind, Reply::Ok, effects);
+                }
                 Ok(())
             }
             Ok(Planned::Watch(users)) => {
@@ -154,7 +155,7 @@ impl Core {
 
     fn mark(&mut self, id: Option<CommandId>, kind: &'static str, mark: Mark, now: Now, effects: &mut Vec<Effect>) {
         let (ticket, deadline) = (self.ticket(), now.instant + self.shared.policy.hold);
-        let pending = PendingMark { id, kind, mark, received: now.instant, deadline };
+        let pending = PendingMark { id, kind, mark, no_reply: self.no_reply, received: now.instant, deadline };
         let flight = self.marks.accept(ticket, pending);
         self.start_marks(flight.map(|flight| (ticket, flight)), now, effects);
     }
@@ -188,11 +189,7 @@ impl Core {
             return;
         }
         let routed = Routed { key: Key::Conversation(typing.conversation), call: Call::Typing(typing) };
-        // Nobody waits for its end.
-        let ticket = self.ticket();
-        let deadline = now.instant + TYPING_DEADLINE;
-        let job = Job::Attempt { routed, attempt: 0 };
-        effects.push(Effect::Start { ticket, job, deadline, trace: self.trace });
+        effects.push(Effect::OneWay(routed));
     }
 
     fn query(
@@ -292,7 +289,11 @@ impl Core {
         for done in answered {
             let reply = Asked::Mark(done.mark.conversation).reply(outcome.clone());
             let after = now.instant.saturating_duration_since(done.received);
-            self.answer_after(after, done.id, done.kind, reply, effects);
+            if done.no_reply && matches!(reply, Reply::Marked(_)) {
+                self.shared.meter.answered(done.kind, &reply, after);
+            } else {
+                self.answer_after(after, done.id, done.kind, reply, effects);
+            }
         }
         if let Some(calls) = &mut self.mark_calls {
             calls.under_way -= 1;

@@ -83,7 +83,7 @@ impl Core {
         let held = self.hold(bytes + OVERHEAD_BYTES)?;
         match &mut self.phase {
             Phase::Attaching { waiting, .. } if waiting.len() < ATTACHING_COMMANDS_MAX => {
-                waiting.push(Waiting { id, command, trace: self.trace, held });
+                waiting.push(Waiting { id, command, trace: self.trace, no_reply: self.no_reply, held });
                 Ok(())
             }
             _ => Err(overloaded(
@@ -125,12 +125,12 @@ impl Core {
                 let welcome = self.welcome(identity, attached, now);
                 let after = now.instant.saturating_duration_since(received);
                 self.answer_after(after, hello, HELLO, Reply::Welcome(welcome), effects);
-                for Waiting { id, command, trace, held } in waiting {
+                for Waiting { id, command, trace, no_reply, held } in waiting {
                     drop(held);
-                    self.trace = trace;
+                    (self.trace, self.no_reply) = (trace, no_reply);
                     self.command(id, command, now, effects);
                 }
-                self.trace = None;
+                (self.trace, self.no_reply) = (None, false);
                 return;
             }
             Outcome::Answered(_) => internal(),

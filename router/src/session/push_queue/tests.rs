@@ -108,7 +108,7 @@ fn a_word_to_the_session_is_given_out_once() {
 }
 
 #[test]
-fn a_session_with_a_timer_is_woken_only_by_what_is_more_urgent_or_too_much() {
+fn pushes_that_can_wait_wake_a_session_only_when_they_are_too_much() {
     struct Wakes(AtomicU32);
     impl std::task::Wake for Wakes {
         fn wake(self: std::sync::Arc<Self>) {
@@ -121,11 +121,11 @@ fn a_session_with_a_timer_is_woken_only_by_what_is_more_urgent_or_too_much() {
         slot.push_with(envelope, urgency);
         wakes.0.swap(0, Ordering::Relaxed) == 1
     };
-    slot.sleep_through(Urgency::Receipt);
-    assert_eq!([Urgency::Receipt, Urgency::Crowd].map(|it| wakes_for(envelope(), it)), [false, true]);
-    slot.sleep_through(Urgency::Crowd);
-    assert_eq!([Urgency::Crowd, Urgency::Now].map(|it| wakes_for(envelope(), it)), [false, true]);
+    slot.sleep_through_receipts();
+    let urgencies = [Urgency::Receipt, Urgency::Crowd, Urgency::Now];
+    assert_eq!(urgencies.map(|it| wakes_for(envelope(), it)), [false, false, true]);
     assert!(wakes_for(vec![0; DELAYED_BYTES_MAX].into(), Urgency::Receipt));
+    assert!(wakes_for(vec![0; 128 * 1024].into(), Urgency::Crowd));
     assert_eq!(slot.take(usize::MAX, &mut VecDeque::new()).urgency, Urgency::Now);
     assert!(wakes_for(envelope(), Urgency::Receipt), "the timer may be over");
 }

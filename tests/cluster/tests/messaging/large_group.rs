@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use serde_json::json;
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_test_support::{
     Cluster, Member,
@@ -278,5 +279,43 @@ async fn a_group_that_grows_over_the_limit_says_so_in_one_event() {
     assert_eq!(row.kind, ConversationKind::LargeGroup);
     // A session that begins now is told that its user is in one: see `welcome`.
     assert!(cluster.connect(1, "bea").await.welcome().in_large_group);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_crowd_receives_what_each_member_may_read_in_order() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("limits.enabled", false);
+    let cluster = builder.set("node.fanout_limit", 20).patient().start().await;
+    cluster.wait_for_level().await;
+    let mut crowd = Vec::new();
+    for (number, transport) in (0..110).zip([Transport::NativeJson, Transport::NativeMessagePack].into_iter().cycle()) {
+        crowd.push(Actor::connect(&cluster, 1, &format!("viewer{number}"), transport).await);
+    }
+    let [mut ana, mut late, mut gone] = [(); 3].map(|()| crowd.pop().expect("a viewer"));
+    let members = Vec::from_iter(crowd.iter().chain([&gone]).map(Actor::user));
+    let room = ana.create("g", "us", &members).await.conversation_id;
+    for viewer in crowd.iter_mut().chain([&mut gone]) {
+        viewer.hear(|push| event_of(push).map(drop)).await;
+    }
+    let early = ana.send_in(room, "early", "before the newcomer").await;
+    everybody_hears(&mut crowd, &early).await;
+    let joined = ana.make(Command::AddMembers(change(room, "+", &[late.user()]))).await;
+    late.hear_event(joined.id).await;
+
+    let edit = json!({ "conversation_id": room, "message_id": early.id, "temp_id": "edit", "content": "secret" });
+    let mut events = vec![joined, ana.make(Command::Edit(serde_json::from_value(edit).unwrap())).await];
+    events.push(ana.make(Command::RemoveMembers(change(room, "-", &[gone.user()]))).await);
+    for number in 0..20 {
+        events.push(ana.send_in(room, &number.to_string(), "hello").await);
+    }
+    for viewer in &mut crowd {
+        for event in &events {
+            assert_eq!(viewer.hear(|push| event_of(push).filter(|it| it.seq > early.seq).cloned()).await, *event);
+        }
+    }
+    assert_eq!(late.hear_event(events[1].id).await.content, None, "the edit of a message before joining");
+    gone.hear_event(events[2].id).await;
+    let after = gone.pushes_so_far().await;
+    assert!(after.iter().filter_map(event_of).all(|it| it.seq <= events[2].seq), "{after:?}");
     cluster.assert_no_errors();
 }

@@ -46,7 +46,7 @@ impl World {
         for effect in effects {
             match effect {
                 Effect::Send { id, previous, items, priority } => {
-                    self.deliver(at, id, Message::Deliver { id, by: at, previous, items, priority });
+                    self.deliver(at, id, Message::Deliver { id, by: at, previous, items: items.into_vec(), priority });
                 }
                 Effect::Read { slot, purpose, after } => self.read(at, slot, purpose, after),
                 Effect::Pause { slot, purpose, number } => self.pause(at, slot, purpose, number),

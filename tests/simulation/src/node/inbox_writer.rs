@@ -8,7 +8,10 @@ use std::{
 };
 
 use tertulia_node::{
-    fanout::tail::{Addressed, Priority, SendId, SendOutcome},
+    fanout::{
+        addressed::Addressed,
+        tail::{Priority, SendId, SendOutcome},
+    },
     mailbox::fold::{EventFacts, Folded, fold, is_told, stand},
 };
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};

@@ -4,10 +4,24 @@ use super::*;
 fn an_unknown_type_is_answered_under_its_id_and_its_neighbours_are_carried_out() {
     let commands =
         json(r#"[{"id":1,"type":"ping"},{"id":2,"type":"dm:fly","data":{"x":[[]]}},{"type":"ping","data":{}}]"#);
-    assert_eq!(commands[0], DecodedCommand { id: Some(1), trace: None, command: Ok(Command::Ping) });
+    assert_eq!((commands[0].id, &commands[0].command), (Some(1), &Ok(Command::Ping)));
     assert_eq!(commands[1].id, Some(2));
     assert_eq!(commands[1].command.as_ref().unwrap_err().code, ErrorCode::UnknownType);
-    assert_eq!(commands[2], DecodedCommand { id: None, trace: None, command: Ok(Command::Ping) });
+    assert_eq!((commands[2].id, &commands[2].command), (None, &Ok(Command::Ping)));
+}
+
+#[cfg(feature = "v0_4")]
+#[test]
+fn only_true_is_no_reply_and_any_other_value_is_ignored_as_it_was() {
+    for (value, expected) in [("true", true), ("false", false), ("null", false), ("1", false), (r#""true""#, false)] {
+        assert_eq!(json(&format!(r#"{{"type":"ping", "no_reply": {value} }}"#))[0].no_reply, expected, "{value}");
+    }
+    let command =
+        json(r#"{"type":"dm:read","data":{"conversation_id":"6MNRABV4JAQK84KD7DKFJANS4C","seq":1}}"#).remove(0);
+    for format in Format::ALL {
+        let frame = encode_without_reply(format, command.command.as_ref().unwrap());
+        assert_eq!(decode_commands(format, &frame).unwrap(), [DecodedCommand { no_reply: true, ..command.clone() }]);
+    }
 }
 
 #[test]

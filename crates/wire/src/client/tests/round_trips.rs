@@ -169,7 +169,7 @@ proptest! {
         for format in Format::ALL {
             let decoded = decode_commands(format, &encode_commands(format, &borrowed)).unwrap();
             let want: Vec<_> = commands.iter().cloned()
-                .map(|(id, command)| DecodedCommand { id: Some(id), trace: None, command: Ok(command) }).collect();
+                .map(|(id, command)| DecodedCommand { id: Some(id), trace: None, #[cfg(feature = "v0_4")] no_reply: false, command: Ok(command) }).collect();
             prop_assert_eq!(decoded, want);
         }
     }

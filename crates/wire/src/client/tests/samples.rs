@@ -47,6 +47,7 @@ const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"conversation:online","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
     r#"{"id":7,"type":"session:renew","data":{"token":"t"}}"#,
     r#"{"id":7,"type":"session:idle","data":{"idle":true}}"#,
+    r#"{"id":7,"type":"session:receipts","data":{"enabled":false}}"#,
     r#"{"id":7,"type":"signal:send","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","name":"ring","data":{},"user_ids":["01JBBBBBBBBBBBBBBBBBBBBBBB"]}}"#,
     r#"{"id":7,"type":"stream:append","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","offset":2,"text":"Hi","thread":"01JEEEEEEEEEEEEEEEEEEEEEEE","if_last_message_no":3}}"#,
     r#"{"id":7,"type":"stream:cancel","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t"}}"#,

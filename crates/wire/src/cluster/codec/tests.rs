@@ -11,8 +11,9 @@ use super::*;
 use crate::{
     EventKind, EventRecord, SpanId, Target, Trace, TraceId,
     cluster::{
-        Action, Answer, Append, Authority, Call, ConversationView, Deliver, DeliverEntry, DeliverEvent, DeliverStream,
-        Delivery, GroupSize, Membership, Notice, PushBatch, PushItem, PushTarget, Recipient, Refusal, Version,
+        Action, Answer, Append, Audience, Authority, Call, ConversationView, CrowdBatch, Deliver, DeliverEntry,
+        DeliverEvent, DeliverStream, Delivery, GroupSize, Membership, Notice, PushBatch, PushItem, PushTarget,
+        Recipient, Refusal, Version,
     },
 };
 
@@ -79,14 +80,15 @@ fn deliver() -> impl Strategy<Value = Deliver> {
         DeliverEntry::Event(DeliverEvent { record, view, origin, trace })
     });
     let recipient = user().prop_map(|user| Recipient { user, membership: Membership::Stays });
-    let delivery = (any::<u32>(), vec(recipient, 0..3)).prop_map(|(entry, recipients)| Delivery { entry, recipients });
+    let delivery = (any::<u32>(), vec(recipient, 0..3))
+        .prop_map(|(entry, recipients)| Delivery { entry, recipients: recipients.into() });
     let stream =
         (any::<(u16, u16, Option<u128>)>(), vec(delivery, 0..3)).prop_map(|((from, to, previous), deliveries)| {
             DeliverStream {
                 from: Slot::new(from),
                 to: Slot::new(to),
                 previous: previous.map(EventId::from_u128),
-                deliveries,
+                deliveries: deliveries.into(),
             }
         });
     let entry = prop_oneof![event, prop::sample::select(samples::entries())];
@@ -108,7 +110,8 @@ fn answer() -> impl Strategy<Value = Answer> {
 }
 
 fn frame() -> impl Strategy<Value = Frame> {
-    let target = (any::<u32>(), vec(session(), 0..3)).prop_map(|(item, sessions)| PushTarget { item, sessions });
+    let target = (any::<u32>(), vec(session(), 0..3))
+        .prop_map(|(item, sessions)| PushTarget { item, sessions: sessions.into() });
     let item = prop_oneof![record().prop_map(PushItem::Event), prop::sample::select(samples::push_items())];
     let push = (vec(item, 0..3), vec(target, 0..3), vec(trace(), 0..3));
     let push = push.prop_map(|(items, targets, traces)| PushBatch { items, targets, traces });
@@ -323,6 +326,14 @@ fn frames_on_the_wire_are_what_they_were_in_version_1() {
         (
             Frame::Notice(Notice::Push(PushBatch { items: vec![], targets: vec![], traces: vec![] })),
             &["00000011", "81a64e6f7469636581a450757368929090"][..],
+        ),
+        (
+            Frame::Notice(Notice::Crowd(CrowdBatch {
+                items: vec![],
+                traces: vec![None],
+                audiences: vec![Audience { items: vec![0, 2], sessions: vec![] }],
+            })),
+            &["00000019", "81a64e6f7469636581a543726f7764939091c0919292000290"][..],
         ),
     ];
     for (frame, expected) in golden {

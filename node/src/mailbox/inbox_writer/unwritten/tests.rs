@@ -1,5 +1,5 @@
 use tertulia_shard_map::{Epoch, EventId, MessageNo, Seq};
-use tertulia_wire::cluster::{GroupSize, StreamResult};
+use tertulia_wire::cluster::{Few, GroupSize, StreamResult};
 use tokio::sync::oneshot;
 
 use super::*;
@@ -43,7 +43,7 @@ fn call() -> (Vec<FoldJob>, oneshot::Receiver<Vec<StreamResult>>) {
         slot: Slot::new(stream as u16 + 1),
         epoch: Epoch::new(1),
         start: Start::Afresh,
-        items: Vec::new(),
+        items: Few::new(),
         ticket: ticket.clone(),
         stream,
     };

@@ -161,9 +161,7 @@ fn typing_is_answered_at_once_and_passed_on_once_a_second() {
     assert_eq!(typing(&mut it, 5), [ok]);
     assert_eq!(typing(&mut it, 6).len(), 2, "another conversation");
     it.pass(Duration::from_secs(1));
-    let effects = typing(&mut it, 5);
-    assert_eq!(effects.len(), 2);
-    assert!(it.done(ticket(&effects), held()).is_empty(), "nobody waits for its end");
+    assert!(matches!(typing(&mut it, 5)[..], [Effect::OneWay(_), _]));
     assert_eq!(it.core.in_flight(), 0);
 }
 

@@ -219,6 +219,7 @@ fn append(effects: &[Effect]) -> (Ticket, &Append, u32) {
 fn call(effects: &[Effect]) -> &Call {
     let mut calls = effects.iter().filter_map(|effect| match effect {
         Effect::Start { job: Job::Attempt { routed, .. } | Job::Hold(Work::Call(routed)), .. } => Some(&routed.call),
+        Effect::OneWay(routed) => Some(&routed.call),
         _ => None,
     });
     let call = calls.next().expect("a call was started");
