@@ -5,9 +5,10 @@ use std::{net::SocketAddr, time::Duration};
 use anyhow::{Context as _, bail, ensure};
 use futures_util::{SinkExt, StreamExt};
 use serde::Deserialize;
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{Rev, UserId};
 use tertulia_wire::client::{
     ClientInfo, Command, CommandId, Format, Hello, Outbound, Reply, decode_outbound, encode_commands,
+    encode_without_reply,
 };
 use tokio::{
     io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
@@ -15,7 +16,7 @@ use tokio::{
 };
 use tokio_tungstenite::{
     WebSocketStream,
-    tungstenite::{Message, client::IntoClientRequest, http::HeaderValue, protocol::WebSocketConfig},
+    tungstenite::{Bytes, Message, client::IntoClientRequest, http::HeaderValue, protocol::WebSocketConfig},
 };
 
 const OPEN_LIMIT: Duration = Duration::from_secs(30);
@@ -84,6 +85,8 @@ pub struct Session {
     format: Format,
     last_id: CommandId,
     pub user: UserId,
+    /// The mailbox's, at the `welcome`.
+    pub rev: Rev,
 }
 
 /// How much the kernel takes for a session that reads nothing.
@@ -131,13 +134,13 @@ impl Session {
         request.headers_mut().insert("Sec-WebSocket-Protocol", HeaderValue::from_static(format.subprotocol()));
         let config = WebSocketConfig::default().read_buffer_size(SOCKET_BUFFER_BYTES).write_buffer_size(0);
         let (socket, _) = tokio_tungstenite::client_async_with_config(request, stream, Some(config)).await?;
-        let mut this = Self { socket, format, last_id: 0, user: signed_in.user.user_id };
+        let mut this = Self { socket, format, last_id: 0, user: signed_in.user.user_id, rev: Rev::ZERO };
         let client = ClientInfo { platform: "bench".into(), version: env!("CARGO_PKG_VERSION").into() };
         this.send(&Command::Hello(Hello { token: Some(signed_in.token.clone()), client, rev: None })).await?;
         loop {
             match this.receive().await?.into_iter().next() {
                 None => {}
-                Some(Outbound::Reply { reply: Reply::Welcome(_), .. }) => return Ok(this),
+                Some(Outbound::Reply { reply: Reply::Welcome(it), .. }) => return Ok(Self { rev: it.rev, ..this }),
                 Some(other) => bail!("expected a welcome, got {other:?}"),
             }
         }
@@ -150,7 +153,15 @@ impl Session {
     /// Under this id.
     pub async fn send_as(&mut self, id: CommandId, command: &Command) -> anyhow::Result<()> {
         self.last_id = id;
-        let frame = encode_commands(self.format, &[(id, command)]);
+        self.send_frame(encode_commands(self.format, &[(id, command)])).await
+    }
+
+    /// For a mark, or typing.
+    pub async fn send_without_reply(&mut self, command: &Command) -> anyhow::Result<()> {
+        self.send_frame(encode_without_reply(self.format, command)).await
+    }
+
+    async fn send_frame(&mut self, frame: Vec<u8>) -> anyhow::Result<()> {
         let message = match self.format {
             Format::Json => Message::text(String::from_utf8(frame)?),
             Format::MessagePack => Message::binary(frame),
@@ -165,11 +176,16 @@ impl Session {
 
     /// The next frame's envelopes; none for a ping, which is answered on the way. Safe to cancel.
     pub async fn receive(&mut self) -> anyhow::Result<Vec<Outbound>> {
+        let frame = self.receive_frame().await?;
+        Ok(if frame.is_empty() { Vec::new() } else { decode_outbound(self.format, &frame)? })
+    }
+
+    /// As [`receive`](Self::receive), without decoding.
+    pub async fn receive_frame(&mut self) -> anyhow::Result<Bytes> {
         match self.socket.next().await.context("the router has dropped the connection")?? {
-            Message::Text(text) => Ok(decode_outbound(self.format, text.as_bytes())?),
-            Message::Binary(bytes) => Ok(decode_outbound(self.format, &bytes)?),
+            message @ (Message::Text(_) | Message::Binary(_)) => Ok(message.into_data()),
             Message::Close(frame) => bail!("the router has closed the session: {frame:?}"),
-            Message::Ping(_) | Message::Pong(_) | Message::Frame(_) => Ok(Vec::new()),
+            Message::Ping(_) | Message::Pong(_) | Message::Frame(_) => Ok(Bytes::new()),
         }
     }
 }

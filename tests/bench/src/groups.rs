@@ -6,7 +6,7 @@ use anyhow::{Context as _, bail};
 use tertulia_bench::connection::Session;
 use tertulia_shard_map::{ConversationId, DevName, Seq, UserId};
 use tertulia_wire::{
-    client::{Command, CreateConversation, MembersChange, Outbound, Reply},
+    client::{Command, CreateConversation, Event, MembersChange, Outbound, Reply},
     limits::GROUP_CHANGE_USERS_MAX,
 };
 use tokio::time::{sleep, timeout};
@@ -42,13 +42,13 @@ pub async fn create_with(session: &mut Session, peer: UserId, name: &str, others
         user_ids: vec![peer],
         settings: None,
     };
-    let mut group = acked(session, Command::Create(create)).await?;
+    let mut last = acked(session, Command::Create(create)).await?;
     for (user_ids, number) in others.chunks(GROUP_CHANGE_USERS_MAX).zip(0..) {
         let temp_id = format!("{name}+{number}");
-        let add = MembersChange { conversation_id: group.id, temp_id, user_ids: user_ids.to_vec() };
-        group = acked(session, Command::AddMembers(add)).await?;
+        let add = MembersChange { conversation_id: last.conversation_id, temp_id, user_ids: user_ids.to_vec() };
+        last = acked(session, Command::AddMembers(add)).await?;
     }
-    Ok(group)
+    Ok(Group { id: last.conversation_id, last_seq: last.seq })
 }
 
 /// Waits until all members have their groups in their mailboxes. That work is no part of what a message costs.
@@ -66,15 +66,13 @@ pub async fn delivered(stores: &[String]) -> anyhow::Result<()> {
         .context("timed out waiting for the groups to reach their members' mailboxes")?
 }
 
-async fn acked(session: &mut Session, command: Command) -> anyhow::Result<Group> {
+pub async fn acked(session: &mut Session, command: Command) -> anyhow::Result<Event> {
     session.send(&command).await?;
     let answer = async {
         loop {
             for outbound in session.receive().await? {
                 match outbound {
-                    Outbound::Reply { reply: Reply::Ack(ack), .. } => {
-                        return Ok(Group { id: ack.message.conversation_id, last_seq: ack.message.seq });
-                    }
+                    Outbound::Reply { reply: Reply::Ack(ack), .. } => return Ok(ack.message),
                     Outbound::Reply { reply, .. } => bail!("expected an ack, got {reply:?}"),
                     Outbound::Push(_) => {}
                 }

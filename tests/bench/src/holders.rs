@@ -1,38 +1,42 @@
-//! Processes that hold idle sessions, since one may open only so many files. Each does what a line on its standard input says, and answers
-//! with a line of JSON.
+//! Processes that hold sessions, since one may open only so many files. Each carries out the orders on its standard input, and
+//! answers each with a line of JSON. [`held`](crate::held) is their side.
 
 use std::{
-    cell::Cell,
     io::{BufRead, BufReader, Write as _},
     net::SocketAddr,
     process::{Child, ChildStdin, ChildStdout, Command, Stdio},
-    rc::Rc,
-    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, ensure};
 use clap::ValueEnum as _;
-use futures_util::{StreamExt, stream::FuturesUnordered};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use tertulia_bench::connection::{Session, SignIn, SignedIn};
-use tertulia_wire::client::{Format, Outbound, Push};
-use tokio::{sync::Semaphore, task::JoinSet};
-use tokio_tungstenite::tungstenite;
 
-use crate::Options;
+use crate::{Options, room::viewer::Visit};
 
-/// Of each process.
-const OPENING_AT_ONCE: usize = 64;
-/// Who is told to come again so late gives up: the router may be full for good.
-const COME_WITHIN: Duration = Duration::from_secs(120);
 /// Files that are not sessions.
 const FILES_KEPT_FREE: u64 = 64;
-const FAULTS_SHOWN: u64 = 5;
 
-/// Opens all sessions, after those that are open were cut off.
-const OPEN: &str = "open";
-/// Asks how many are connected.
-const COUNT: &str = "count";
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Order {
+    /// Gives each user so many conversations. No session may be open.
+    Fill(u32),
+    /// Cuts off the sessions that are open, and opens all.
+    Open,
+    /// All users visit a room.
+    Visit(Visit),
+    Count,
+}
+
+/// What the sessions have seen since they were opened.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Seen {
+    pub connected: u32,
+    pub errors: u64,
+    pub resyncs: u64,
+    pub bytes: u64,
+    /// The viewers who have received their room's last message.
+    pub ends: u32,
+}
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Opened {
@@ -46,7 +50,7 @@ pub struct Holders(Vec<Holder>);
 
 struct Holder {
     child: Child,
-    words: ChildStdin,
+    orders: ChildStdin,
     answers: BufReader<ChildStdout>,
 }
 
@@ -72,7 +76,7 @@ impl Holders {
 
     /// How long it takes is how long the last of them takes.
     pub fn open(&mut self) -> anyhow::Result<Opened> {
-        let opened = self.tell::<Opened>(OPEN)?;
+        let opened = self.ask::<Opened>(&Order::Open)?;
         Ok(opened.into_iter().fold(Opened::default(), |all, one| Opened {
             sessions: all.sessions + one.sessions,
             errors: all.errors + one.errors,
@@ -80,13 +84,25 @@ impl Holders {
         }))
     }
 
-    pub fn connected(&mut self) -> anyhow::Result<u32> {
-        Ok(self.tell::<u32>(COUNT)?.into_iter().sum())
+    /// For an order that has no result.
+    pub fn order(&mut self, order: &Order) -> anyhow::Result<()> {
+        self.ask::<()>(order).map(drop)
     }
 
-    fn tell<A: DeserializeOwned>(&mut self, word: &str) -> anyhow::Result<Vec<A>> {
+    pub fn seen(&mut self) -> anyhow::Result<Seen> {
+        Ok(self.ask::<Seen>(&Order::Count)?.into_iter().fold(Seen::default(), |all, one| Seen {
+            connected: all.connected + one.connected,
+            errors: all.errors + one.errors,
+            resyncs: all.resyncs + one.resyncs,
+            bytes: all.bytes + one.bytes,
+            ends: all.ends + one.ends,
+        }))
+    }
+
+    fn ask<A: DeserializeOwned>(&mut self, order: &Order) -> anyhow::Result<Vec<A>> {
+        let line = serde_json::to_string(order)?;
         for holder in &mut self.0 {
-            writeln!(holder.words, "{word}").context("a process that holds sessions has ended")?;
+            writeln!(holder.orders, "{line}").context("a process that holds sessions has ended")?;
         }
         self.hear()
     }
@@ -106,9 +122,9 @@ impl Holder {
         }
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("failed to start a child process")?;
-        let words = child.stdin.take().context("the child process has no standard input")?;
+        let orders = child.stdin.take().context("the child process has no standard input")?;
         let answers = BufReader::new(child.stdout.take().context("the child process has no standard output")?);
-        Ok(Self { child, words, answers })
+        Ok(Self { child, orders, answers })
     }
 
     fn hear<A: DeserializeOwned>(&mut self) -> anyhow::Result<A> {
@@ -130,92 +146,4 @@ fn open_files_limit() -> anyhow::Result<u64> {
     let line = limits.lines().find(|line| line.starts_with("Max open files")).context("open-file limit not found")?;
     let soft = line.split_whitespace().nth(3).unwrap_or("unlimited");
     Ok(soft.parse().unwrap_or(u64::MAX))
-}
-
-/// What such a process does, until its standard input ends.
-pub async fn hold(options: &Options, count: u32) -> anyhow::Result<()> {
-    let (router, run, format) = (options.routers[0], rand::random::<u32>(), options.format.format());
-    let mut sign_in = SignIn::connect(router).await?;
-    let mut users = Vec::new();
-    for user in 0..count {
-        users.push(sign_in.sign_in(&format!("idle-{run:08x}-{user}")).await?);
-    }
-    drop(sign_in);
-    answer(&())?;
-    let connected = Rc::new(Cell::new(0));
-    let mut sessions = JoinSet::new();
-    while let Some(word) = tokio::task::spawn_blocking(|| std::io::stdin().lines().next()).await? {
-        match word?.as_str() {
-            OPEN => {
-                sessions.shutdown().await;
-                connected.set(0);
-                answer(&open(router, format, &users, &connected, &mut sessions).await)?;
-            }
-            COUNT => answer(&connected.get())?,
-            word => anyhow::bail!("unknown command: {word}"),
-        }
-    }
-    Ok(())
-}
-
-fn answer(value: &impl Serialize) -> anyhow::Result<()> {
-    println!("{}", serde_json::to_string(value)?);
-    Ok(())
-}
-
-async fn open(
-    router: SocketAddr,
-    format: Format,
-    users: &[SignedIn],
-    connected: &Rc<Cell<u32>>,
-    sessions: &mut JoinSet<()>,
-) -> Opened {
-    let (began, mut errors) = (Instant::now(), 0);
-    let places = Semaphore::new(OPENING_AT_ONCE);
-    let mut opening: FuturesUnordered<_> = users.iter().map(|user| come(router, format, user, &places)).collect();
-    while let Some(session) = opening.next().await {
-        match session {
-            Ok(session) => {
-                connected.set(connected.get() + 1);
-                sessions.spawn_local(stay(session, connected.clone()));
-            }
-            Err(error) => {
-                errors += 1;
-                if errors <= FAULTS_SHOWN {
-                    eprintln!("fault: {error:#}");
-                }
-            }
-        }
-    }
-    Opened { sessions: connected.get(), errors, seconds: began.elapsed().as_secs_f64() }
-}
-
-/// As apps do: who is told to come again later, does.
-async fn come(router: SocketAddr, format: Format, user: &SignedIn, places: &Semaphore) -> anyhow::Result<Session> {
-    let end = Instant::now() + COME_WITHIN;
-    loop {
-        let place = places.acquire().await?;
-        let opened = Session::open(router, format, user).await;
-        drop(place);
-        match opened.as_ref().err().and_then(retry_after) {
-            Some(wait) if Instant::now() + wait < end => tokio::time::sleep(wait).await,
-            _ => return opened,
-        }
-    }
-}
-
-fn retry_after(error: &anyhow::Error) -> Option<Duration> {
-    let Some(tungstenite::Error::Http(refusal)) = error.downcast_ref() else { return None };
-    let seconds = refusal.headers().get("Retry-After")?.to_str().ok()?.parse().ok()?;
-    Some(Duration::from_secs(seconds))
-}
-
-/// Answers pings until the router ends the session.
-async fn stay(mut session: Session, connected: Rc<Cell<u32>>) {
-    while let Ok(frame) = session.receive().await {
-        if frame.iter().any(|outbound| matches!(outbound, Outbound::Push(Push::GoAway(_)))) {
-            break;
-        }
-    }
-    connected.set(connected.get() - 1);
 }

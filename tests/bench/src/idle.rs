@@ -10,8 +10,8 @@ use tertulia_bench::processes::{Kind, Processes};
 use tokio::task::spawn_blocking;
 
 use crate::{
-    Options,
-    holders::{Holders, Opened},
+    Options, groups,
+    holders::{Holders, Opened, Order},
     load::{self, WARM_UP},
     report::{CpuEach, IdleReport, Returned},
 };
@@ -26,6 +26,10 @@ pub async fn run(options: &Options, sessions: u32) -> anyhow::Result<IdleReport>
     let processes = Processes::find(&options.data)?;
     let routers: &[SocketAddr] = if options.all_routers { &options.routers } else { &options.routers[..1] };
     let mut holders = Holders::start(options, routers, sessions)?;
+    if options.mailbox > 0 {
+        holders.order(&Order::Fill(options.mailbox))?;
+        groups::delivered(&options.stores).await?;
+    }
     let (router_before, node_before) = settled(&processes).await?;
     let cpu_before = processes.cpu()?;
     let opened = holders.open()?;
@@ -45,7 +49,7 @@ pub async fn run(options: &Options, sessions: u32) -> anyhow::Result<IdleReport>
     Ok(IdleReport {
         sessions,
         opened: opened.sessions,
-        still_connected: holders.connected()?,
+        still_connected: holders.seen()?.connected,
         errors: opened.errors + returned.as_ref().map_or(0, |it| it.errors),
         opened_per_s: f64::from(opened.sessions) / opened.seconds,
         router_kb_per_session: each(router_before, router_after),

@@ -4,6 +4,7 @@
 //! fails (exit code 1) where a message was lost, doubled, out of order or altered, or where anything was refused.
 
 mod groups;
+mod held;
 mod holders;
 mod idle;
 mod ledger;
@@ -11,6 +12,7 @@ mod load;
 mod old;
 mod reads;
 mod report;
+mod room;
 mod traffic;
 mod writes;
 
@@ -24,7 +26,7 @@ use tertulia_wire::client;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Measures a running cluster, and checks that nothing is lost, doubled or out of order.
-#[derive(Debug, Parser)]
+#[derive(Debug, Clone, Parser)]
 #[command(name = "tertulia-bench")]
 pub struct Options {
     /// The running cluster's data folder: its pid files say whose processor time and memory to count.
@@ -45,6 +47,9 @@ pub struct Options {
     /// With --profile: send neither marks nor typing.
     #[arg(long, requires = "profile")]
     no_receipts: bool,
+    /// With --profile: ask for no reply to typing and `dm:delivered`. In the large group, send only a read every 5 s.
+    #[arg(long, requires = "profile", conflicts_with = "no_receipts")]
+    lean: bool,
     /// With --profile apps: measure from the first message on. Run the profile once, and restart the nodes to empty their caches.
     #[arg(long, requires = "profile")]
     cold: bool,
@@ -73,6 +78,12 @@ pub struct Options {
     /// With --idle: then cut all of them off while pairs chat, and see how soon they are back.
     #[arg(long, requires = "idle", requires = "rate")]
     back: bool,
+    /// With --back: give each user N conversations first. Each then syncs one changed row when it is back.
+    #[arg(long, value_name = "N", default_value_t = 0, requires = "back", value_parser = clap::value_parser!(u32).range(..=1000))]
+    mailbox: u32,
+    /// While the pairs chat, N connected users join a room one by one, read, and react. Compares the pairs' latency with and without it.
+    #[arg(long, value_name = "N", requires = "rate", conflicts_with_all = ["idle", "profile", "reads", "members", "format"], value_parser = clap::value_parser!(u32).range(1..100_000))]
+    room: Option<u32>,
     /// Hold so many idle sessions for another process of this kind.
     #[arg(long, hide = true)]
     held: Option<u32>,
@@ -155,19 +166,23 @@ fn run(options: &Options) -> anyhow::Result<Verdict> {
         tokio::runtime::Builder::new_current_thread().enable_all().build().context("failed to start the runtime")?;
     let tasks = tokio::task::LocalSet::new();
     if let Some(held) = options.held {
-        runtime.block_on(tasks.run_until(holders::hold(options, held)))?;
+        runtime.block_on(tasks.run_until(held::hold(options, held)))?;
         return Ok(Verdict::Kept);
     }
-    let (value, text, verdict) = match (options.idle, options.reads) {
-        (_, Some(messages)) => {
+    let (value, text, verdict) = match (options.idle, options.reads, options.room) {
+        (.., Some(viewers)) => {
+            let report = runtime.block_on(tasks.run_until(room::run(options, viewers)))?;
+            (serde_json::to_value(&report)?, report.to_string(), report.verdict())
+        }
+        (_, Some(messages), None) => {
             let report = runtime.block_on(tasks.run_until(reads::run(options, messages)))?;
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())
         }
-        (Some(sessions), None) => {
+        (Some(sessions), None, None) => {
             let report = runtime.block_on(tasks.run_until(idle::run(options, sessions)))?;
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())
         }
-        (None, None) => {
+        (None, None, None) => {
             let report = match options.profile {
                 Some(profile) => runtime.block_on(tasks.run_until(traffic::run(options, profile)))?,
                 None => runtime.block_on(tasks.run_until(load::run(options)))?,

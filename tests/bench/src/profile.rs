@@ -8,6 +8,8 @@ use clap::ValueEnum;
 pub const OPEN_MARKS_PER_USER: usize = 2;
 /// From a message's arrival until it is marked as read.
 pub const READ_AFTER: Duration = Duration::from_secs(1);
+/// The clients send a large group's reads no more often.
+pub const LARGE_READ_EVERY: Duration = Duration::from_secs(5);
 /// Consecutive messages are this many conversations apart. It is a prime above every count of them, so all get their turn.
 const STRIDE: u64 = 1_000_003;
 

@@ -32,7 +32,7 @@ pub struct LoadReport {
     acked_per_s: f64,
     delivered_per_s: f64,
     pub ack_ms: Percentiles,
-    deliver_ms: Percentiles,
+    pub deliver_ms: Percentiles,
     cpu_us_per_message: CpuEach,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub written_per_message: Option<WrittenEach>,

@@ -1,6 +1,8 @@
 //! What servers do for each message between reading it from one socket and writing it to the next, each part by itself, so that its
 //! processor instructions can be counted: `tests/baseline.rs` does.
 
+pub mod store;
+
 use std::hint::black_box;
 
 use bytes::BytesMut;

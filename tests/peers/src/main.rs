@@ -70,6 +70,12 @@ pub struct Measure {
     /// Another number of users than the profile's.
     #[arg(long, requires = "profile", value_parser = clap::value_parser!(u16).range(100..=5000))]
     users: Option<u16>,
+    /// Tertulia's clients ask for fewer replies, as with `scripts/bench --lean`. The other servers send none to marks anyway.
+    #[arg(long, requires = "profile")]
+    lean: bool,
+    /// Measure from the first message on, without a warm-up.
+    #[arg(long, requires = "profile", conflicts_with = "warm_up")]
+    cold: bool,
     /// Messages a second over all pairs, instead of one in flight in each.
     #[arg(long, value_name = "PER_SECOND", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rate: Option<u32>,
@@ -116,7 +122,7 @@ fn main() -> anyhow::Result<()> {
 
 impl Measure {
     fn warm_up(&self) -> Duration {
-        Duration::from_secs(self.warm_up)
+        Duration::from_secs(if self.cold { 0 } else { self.warm_up })
     }
 
     fn duration(&self) -> Duration {

@@ -74,6 +74,7 @@ fn of_tertulia(options: &Measure, population: Population) -> anyhow::Result<(u64
     bench.arg("--data").arg(&options.data).args(options.addresses.iter().map(|at| format!("--router={at}")));
     let (profile, users, Measure { seconds, bytes, .. }) = (population.profile, population.users, options);
     let load = format!("--profile {profile:?} --users {users} --seconds {seconds} --bytes {bytes} --json -");
+    bench.args(options.lean.then_some("--lean")).args(options.cold.then_some("--cold"));
     let output =
         bench.args(load.to_lowercase().split(' ')).stderr(Stdio::inherit()).output().context("tertulia-bench")?;
     ensure!(output.status.success(), "tertulia-bench failed: {}", String::from_utf8_lossy(&output.stdout));

@@ -4,6 +4,7 @@
 mod crowd;
 mod gaps;
 mod phone;
+mod reads;
 mod record;
 
 use std::{
@@ -42,8 +43,17 @@ const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 struct Shared {
     record: RefCell<Record>,
-    has_receipts: bool,
+    receipts: Receipts,
     progress: Notify,
+}
+
+/// Which marks and typing the apps send.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Receipts {
+    None,
+    Every,
+    /// Only reads have replies. A large group gets no `dm:delivered`, and few reads.
+    Lean,
 }
 
 #[derive(Clone, Copy)]
@@ -102,7 +112,12 @@ impl Driver {
         let (sessions, now) = (crowd.open_all().await?, Instant::now());
         let bodies = Bodies::new(options.bytes.map(|bytes| bytes as usize));
         let record = RefCell::new(Record::new(population, bodies, Tally::new(Window { start: now, end: now })?));
-        let shared = Rc::new(Shared { record, has_receipts: !options.no_receipts, progress: Notify::new() });
+        let receipts = match (options.no_receipts, options.lean) {
+            (true, _) => Receipts::None,
+            (false, true) => Receipts::Lean,
+            (false, false) => Receipts::Every,
+        };
+        let shared = Rc::new(Shared { record, receipts, progress: Notify::new() });
         let (mut phones, mut tasks) = (Vec::new(), JoinSet::new());
         for (user, session) in sessions.into_iter().enumerate() {
             let (phone, commands) = mpsc::unbounded_channel();
@@ -156,9 +171,8 @@ impl Driver {
 
     fn send_reads(&self) {
         let (record, now) = (&mut *self.shared.record.borrow_mut(), Instant::now());
-        let due = record.reads.partition_point(|(at, ..)| *at <= now);
-        record.open_marks += due;
-        for (_, user, mark) in record.reads.drain(..due) {
+        while let Some((user, mark)) = record.reads.take_due(now) {
+            record.open_marks += 1;
             self.send(user, Command::Read(mark));
         }
     }
@@ -185,7 +199,7 @@ impl Driver {
             Profile::Groups | Profile::Large => message.conversation_id = Some(conversations[conversation]),
         }
         self.send(population.member(conversation, nth), Command::Send(message));
-        if self.shared.has_receipts && population.profile == Profile::Apps {
+        if self.shared.receipts != Receipts::None && population.profile == Profile::Apps {
             // For a later message: people type well before they send, so the two never share a packet.
             let (conversation, nth) = population.turn(number + population.users / 4);
             let typing = SetTyping { conversation_id: conversations[conversation], typing: true };
@@ -204,7 +218,7 @@ impl Driver {
         loop {
             self.drive(Pace::Silence, LOOK_EVERY).await?;
             let record = &mut *self.shared.record.borrow_mut();
-            let receipts = if self.shared.has_receipts { record.missing_receipts() } else { 0 };
+            let receipts = if self.shared.receipts == Receipts::None { 0 } else { record.missing_receipts() };
             let marks = record.open_marks + record.reads.len();
             if record.open + marks + receipts == 0 || start.elapsed() > MESSAGE_LIMIT {
                 if marks + receipts > 0 {

@@ -3,12 +3,12 @@
 use std::{collections::HashMap, rc::Rc, time::Instant};
 
 use anyhow::{Context as _, bail};
-use tertulia_bench::{connection::Session, profile::READ_AFTER};
+use tertulia_bench::connection::Session;
 use tertulia_shard_map::Seq;
 use tertulia_wire::client::{Command, CommandId, Mark, Outbound, Push, Reply};
 use tokio::sync::mpsc;
 
-use super::Shared;
+use super::{Receipts, Shared};
 
 pub struct Phone {
     user: usize,
@@ -40,6 +40,9 @@ impl Phone {
     }
 
     async fn send(&mut self, command: &Command) -> anyhow::Result<()> {
+        if self.shared.receipts == Receipts::Lean && matches!(command, Command::Delivered(_) | Command::Typing(_)) {
+            return self.session.send_without_reply(command).await;
+        }
         self.last_id += 1;
         if let Command::Delivered(mark) | Command::Read(mark) = command {
             self.marks.insert(self.last_id, (mark.seq, Instant::now()));
@@ -52,11 +55,16 @@ impl Phone {
         let (record, now) = (&mut *self.shared.record.borrow_mut(), Instant::now());
         match outbound {
             Outbound::Push(Push::New(new)) => {
-                if record.delivered(self.user, &new.message, now)? && self.shared.has_receipts {
-                    let mark = || Mark { conversation_id: new.message.conversation_id, seq: new.message.seq };
-                    record.reads.push_back((now + READ_AFTER, self.user, mark()));
-                    record.open_marks += 1;
-                    return Ok(Some(mark()));
+                let is_new = record.delivered(self.user, &new.message, now)?;
+                let mark = || Mark { conversation_id: new.message.conversation_id, seq: new.message.seq };
+                match self.shared.receipts {
+                    receipts if !is_new || receipts == Receipts::None => {}
+                    Receipts::Lean if record.gaps.is_some() => record.reads.add_merged(self.user, mark(), now),
+                    receipts => {
+                        record.reads.add(self.user, mark(), now);
+                        record.open_marks += usize::from(receipts == Receipts::Every);
+                        return Ok(Some(mark()));
+                    }
                 }
             }
             Outbound::Reply { reply: Reply::Ack(ack), .. } => record.acked(self.user, &ack.message, now)?,

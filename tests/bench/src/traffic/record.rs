@@ -2,7 +2,7 @@
 //! In the large group a message may instead be fetched, after a later one has revealed the gap.
 
 use std::{
-    collections::{HashMap, VecDeque},
+    collections::HashMap,
     time::{Duration, Instant},
 };
 
@@ -13,9 +13,9 @@ use tertulia_bench::{
     profile::{Population, Profile},
 };
 use tertulia_shard_map::{ConversationId, Seq};
-use tertulia_wire::client::{Event, Mark, Receipt, SendMessage};
+use tertulia_wire::client::{Event, Receipt, SendMessage};
 
-use super::gaps::Gaps;
+use super::{gaps::Gaps, reads::Reads};
 use crate::load::Tally;
 
 struct Message {
@@ -49,8 +49,7 @@ pub struct Record {
     /// Marks that lack their reply.
     pub open_marks: usize,
     pub mark_us: Histogram<u64>,
-    /// The `dm:read`s to send, with their times and users.
-    pub reads: VecDeque<(Instant, usize, Mark)>,
+    pub reads: Reads,
 }
 
 impl Record {
@@ -67,7 +66,7 @@ impl Record {
             tally,
             open: 0,
             open_marks: 0,
-            reads: VecDeque::new(),
+            reads: Reads::default(),
         }
     }
 

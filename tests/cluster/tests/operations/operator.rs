@@ -250,8 +250,9 @@ async fn the_bench_makes_the_traffic_of_apps_and_every_mark_is_confirmed() {
     let limited = Cluster::builder().set("limits.enabled", true).set("limits.sends", 10_000);
     let cluster = limited.set("node.fanout_limit", 50).patient().start().await;
     cluster.write_pid_files();
-    for (profile, others) in [("apps", 1), ("groups", 49), ("large", 59)] {
-        let report = bench_of_some(&cluster, "marks", &["--profile", profile, "--users", "60", "--churn", "3"]).await;
+    for (profile, others) in [("apps", 1), ("apps --lean", 1), ("groups", 49), ("large", 59), ("large --lean", 59)] {
+        let arguments = format!("--users 60 --churn 3 --profile {profile}");
+        let report = bench_of_some(&cluster, "marks", &Vec::from_iter(arguments.split(' '))).await;
         assert_eq!(report["delivered"], report["sent"].as_u64().unwrap() * others, "{report}");
         let has_measured = report["acked_per_s"].as_f64() > Some(0.0);
         assert_eq!(report["written_per_message"]["wal_bytes"].as_f64() > Some(0.0), has_measured, "{report}");
@@ -276,9 +277,20 @@ async fn the_bench_has_groups_old_conversations_and_sessions_that_come_back() {
     assert!(verified.status.success(), "as the cluster would have written them: {}", stdout(&verified));
 
     let back = ["--idle", "41", "--seconds", "1", "--all-routers", "--back", "--rate", "20", "--pairs", "4"];
-    let idle = bench(&cluster, &back).await;
+    let idle = bench(&cluster, &[&back[..], &["--mailbox", "4"]].concat()).await;
     assert_eq!((&idle["still_connected"], &idle["errors"]), (&41.into(), &0.into()), "{idle}");
     assert!(idle["returned"]["seconds"].as_f64() > Some(0.0), "{idle}");
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_bench_fills_a_room_and_every_viewer_receives_its_last_message() {
+    let builder = Cluster::builder().nodes(1).set("limits.enabled", false).set("node.fanout_limit", 20);
+    let cluster = builder.patient().start().await;
+    cluster.write_pid_files();
+    cluster.wait_for_level().await;
+    let room = bench(&cluster, &["--room", "130", "--seconds", "5", "--rate", "10", "--pairs", "2"]).await;
+    assert_eq!([&room["complete"], &room["errors"], &room["others_faults"]], [130, 0, 0], "{room}");
     cluster.assert_no_errors();
 }
 
