@@ -1,6 +1,7 @@
 //! Commands and pushes of a real router, over real sockets, against nodes that do what the test says.
 
 use bytes::Bytes;
+use futures_util::SinkExt;
 use tertulia_router::{
     commands::{self, Caller},
     limits::Limits,
@@ -10,11 +11,13 @@ use tertulia_wire::{
     EventKind, GroupBody, ReactionBody, ReactionChange,
     client::{
         BlockChanged, ClientEventKind, Command, DeleteMessage, ErrorCode, Format, Mark, Outbound, PresenceQuery,
-        PresenceState, ProfileQuery, Push, Receipt, Reply, SetReceipts, SetTyping, TypingState, encode_without_reply,
+        PresenceState, ProfileQuery, Push, Receipt, Reply, SetReceipts, SetTyping, TypingState, encode_commands,
+        encode_without_reply,
     },
     cluster::{Action, Authority, BlockChange, Presence, PushItem, Refusal, Standing, Typing},
     encode_group, encode_message, encode_reaction,
 };
+use tokio_tungstenite::tungstenite::Message;
 
 use crate::fake::{
     self, Cluster,
@@ -125,6 +128,20 @@ async fn marks_and_typing_with_no_reply_are_carried_out_and_only_their_errors_ar
         alice.send_frame(encode_without_reply(format, &Command::Ping)).await;
         assert_eq!(alice.next().await, Outbound::Reply { id: None, reply: Reply::Pong }, "others are answered");
     }
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn marks_that_are_followed_at_once_by_the_end_of_their_session_reach_the_owner() {
+    let cluster = Cluster::start(&[]).await;
+    let node = cluster.node(1).await;
+    let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
+    let mark = Mark { conversation_id: CONVERSATION, seq: Seq::new(4) };
+    // The read waits for the delivery's answer. The close is in the same packet.
+    let marks = encode_commands(Format::Json, &[(1, &Command::Delivered(mark.clone())), (2, &Command::Read(mark))]);
+    alice.socket.feed(Message::text(String::from_utf8(marks).unwrap())).await.unwrap();
+    alice.socket.close(None).await.unwrap();
+    node.until("the read arrived", |memory| memory.marks.iter().any(|it| it.read == Seq::new(4))).await;
     cluster.stop().await;
 }
 

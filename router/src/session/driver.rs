@@ -426,6 +426,12 @@ where
     }
 }
 
+impl<S, F> Drop for Driver<S, F> {
+    fn drop(&mut self) {
+        self.core.last_calls().for_each(|it| self.shared.routes.send_one_way(it.key, it.call));
+    }
+}
+
 enum Next {
     Envelopes,
     Ping,

@@ -67,6 +67,10 @@ impl Marks {
         flight
     }
 
+    pub fn pending(&self) -> impl Iterator<Item = &Mark> {
+        self.entries.iter().map(|it| &it.pending.mark)
+    }
+
     pub fn has(&self, ticket: Ticket) -> bool {
         self.entries.iter().any(|it| it.flight == Some(ticket))
     }

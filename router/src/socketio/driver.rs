@@ -470,6 +470,12 @@ fn emit(socket: &SocketRef, envelope: &[u8], to: Option<AckSender>) -> Result<()
     }
 }
 
+impl<S, F> Drop for Driver<S, F> {
+    fn drop(&mut self) {
+        self.core.last_calls().for_each(|it| self.shared.routes.send_one_way(it.key, it.call));
+    }
+}
+
 impl<S, F> Future for Driver<S, F>
 where
     S: Fn(Ticket, Job, Instant, Option<Trace>) -> (Trace, F) + Unpin,

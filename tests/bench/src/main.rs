@@ -82,7 +82,7 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 0, requires = "back", value_parser = clap::value_parser!(u32).range(..=1000))]
     mailbox: u32,
     /// While the pairs chat, N connected users join a room one by one, read, and react. Compares the pairs' latency with and without it.
-    #[arg(long, value_name = "N", requires = "rate", conflicts_with_all = ["idle", "profile", "reads", "members", "format"], value_parser = clap::value_parser!(u32).range(1..100_000))]
+    #[arg(long, value_name = "N", requires = "rate", conflicts_with_all = ["idle", "profile", "lean", "cold", "no_receipts", "reads", "members", "format"], value_parser = clap::value_parser!(u32).range(1..100_000))]
     room: Option<u32>,
     /// Hold so many idle sessions for another process of this kind.
     #[arg(long, hide = true)]

@@ -107,11 +107,10 @@ impl Interest {
 
     /// Records that a user left a group. Returns the group if it has no attached member left.
     pub fn leaves(&mut self, user: UserId, conversation: ConversationId, seq: Seq) -> Option<ConversationId> {
-        let places = self.users.get_mut(&user)?;
-        let since = self.groups.get(&conversation).and_then(|group| group.members.get(&user));
-        if since.is_some_and(|since| *since > seq) {
+        if self.since(user, conversation).is_some_and(|since| since > seq) {
             return None;
         }
+        let places = self.users.get_mut(&user)?;
         let at = match places.get(&conversation) {
             Some(Place::Gone { at }) => seq.max(*at),
             Some(Place::Member { .. }) | None => seq,
@@ -140,6 +139,11 @@ impl Interest {
     pub fn members(&self, conversation: ConversationId) -> impl Iterator<Item = (UserId, Seq)> + '_ {
         let members = self.groups.get(&conversation).into_iter().flat_map(|group| &group.members);
         members.map(|(user, since)| (*user, *since))
+    }
+
+    /// The first event to push to an attached member.
+    pub fn since(&self, user: UserId, conversation: ConversationId) -> Option<Seq> {
+        self.groups.get(&conversation)?.members.get(&user).copied()
     }
 
     pub fn member_count(&self, conversation: ConversationId) -> usize {

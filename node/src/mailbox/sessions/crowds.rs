@@ -63,6 +63,10 @@ impl Crowds {
         None
     }
 
+    pub fn waiting(&self, conversation: ConversationId) -> &[Announcement] {
+        self.rooms.get(&conversation).map_or(&[], |room| &room.waiting)
+    }
+
     pub fn due_at(&self) -> Option<Instant> {
         self.due.first().map(|(at, _)| *at)
     }

@@ -135,6 +135,9 @@ impl Sessions {
             ),
             Membership::Stays | Membership::Leaves => None,
         };
+        if is_large && to.membership == Membership::Leaves {
+            self.leave(to.user, &event.record, pushes);
+        }
         for attached in self.sessions_of(slot, to.user) {
             if Some(attached.session) != event.origin && is_pushed {
                 pushes.add_event(
@@ -144,18 +147,13 @@ impl Sessions {
                 );
             }
         }
-        if is_large {
-            let (conversation, seq) = (event.record.conversation, event.record.seq);
-            if to.membership == Membership::Leaves {
-                let dropped = self.large.leaves(to.user, conversation, seq);
-                self.interest.remove(dropped);
-            } else {
-                // Also the event with which the group became large, and the user's own, which prove a membership.
-                let added = self.large.joins(to.user, conversation, seq, clock::unix_ms());
-                self.interest.add(added);
-                if let Some(joined_seq) = joined_seq {
-                    self.large.set_joined_seq(to.user, conversation, joined_seq);
-                }
+        if is_large && to.membership != Membership::Leaves {
+            // Also the event with which the group became large, and the user's own, which prove a membership.
+            let conversation = event.record.conversation;
+            let added = self.large.joins(to.user, conversation, event.record.seq, clock::unix_ms());
+            self.interest.add(added);
+            if let Some(joined_seq) = joined_seq {
+                self.large.set_joined_seq(to.user, conversation, joined_seq);
             }
         }
     }

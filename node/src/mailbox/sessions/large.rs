@@ -23,8 +23,7 @@ impl Sessions {
         let trace_id = announcement.event.trace.map(tracing::field::display);
         tracing::debug!(trace_id, event = %record.id, "large group event announced");
         for user in &announcement.leaving {
-            let dropped = self.large.leaves(*user, record.conversation, record.seq);
-            self.interest.remove(dropped);
+            self.leave(*user, record, pushes);
         }
         self.large.announced(record.conversation, record.seq);
         if self.level < CROWDS || record.is_imported() || is_deletion(record) {
@@ -34,6 +33,20 @@ impl Sessions {
         if let Some(announcement) = self.crowds.offer(announcement, members, Instant::now()) {
             self.push_announcement(&announcement, pushes);
         }
+    }
+
+    /// The user gets the room's waiting events now, because a former member cannot fetch them.
+    pub(super) fn leave(&mut self, user: UserId, left: &EventRecord, pushes: &mut Pushes) {
+        if let Some(since) = self.large.since(user, left.conversation) {
+            for waiting in self.crowds.waiting(left.conversation) {
+                let event = &waiting.event;
+                if (since..left.seq).contains(&event.record.seq) && with_own_stream(waiting).all(|it| it != user) {
+                    self.push_to_member(user, (&event.record, event.trace), event.origin, pushes);
+                }
+            }
+        }
+        let dropped = self.large.leaves(user, left.conversation, left.seq);
+        self.interest.remove(dropped);
     }
 
     fn push_announcement(&self, announcement: &Announcement, pushes: &mut Pushes) {
@@ -79,14 +92,22 @@ impl Sessions {
         }
         let members = self.large.members(record.conversation);
         for (user, _) in members.filter(|&(user, since)| since <= record.seq && !except(user)) {
-            let Some(slot) = self.slot_of.get(&user) else { continue };
-            let is_edit = record.kind == EventKind::Edit;
-            let joined_seq = is_edit.then(|| self.large.joined_seq(user, record.conversation)).flatten();
-            for attached in self.sessions_of(*slot, user) {
-                if Some(attached.session) != origin {
-                    pushes.add_event((attached.connection, attached.session), (user, joined_seq), (record, trace));
-                }
-            }
+            self.push_to_member(user, (record, trace), origin, pushes);
+        }
+    }
+
+    fn push_to_member(
+        &self,
+        user: UserId,
+        (record, trace): (&EventRecord, Option<Trace>),
+        origin: Option<SessionId>,
+        pushes: &mut Pushes,
+    ) {
+        let Some(slot) = self.slot_of.get(&user) else { return };
+        let is_edit = record.kind == EventKind::Edit;
+        let joined_seq = is_edit.then(|| self.large.joined_seq(user, record.conversation)).flatten();
+        for attached in self.sessions_of(*slot, user).iter().filter(|it| Some(it.session) != origin) {
+            pushes.add_event((attached.connection, attached.session), (user, joined_seq), (record, trace));
         }
     }
 

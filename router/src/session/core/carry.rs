@@ -169,10 +169,15 @@ impl Core {
             calls.under_way += 1;
             let latest = deadline + self.shared.policy.hold;
             let deadline = deadline.max(latest.min(now.instant + MARK_PATIENCE));
-            let routed = Routed { key: Key::Conversation(mark.conversation), call: Call::Mark(mark) };
+            let routed = routed_mark(mark);
             // Of several commands, perhaps: it is part of none of their traces.
             effects.push(Effect::Start { ticket, job: Job::Hold(Work::Call(routed)), deadline, trace: None });
         }
+    }
+
+    /// The calls for the marks that have no outcome yet. An app may close its connection right after a read.
+    pub fn last_calls(&self) -> impl Iterator<Item = Routed> {
+        self.marks.pending().cloned().map(routed_mark)
     }
 
     /// Typing is passed on once, or dropped.
@@ -373,6 +378,10 @@ impl Weight {
             Self::InTurn | Self::Live => 1,
         }
     }
+}
+
+const fn routed_mark(mark: Mark) -> Routed {
+    Routed { key: Key::Conversation(mark.conversation), call: Call::Mark(mark) }
 }
 
 fn count_hold(reason: HoldReason, attempts_before: u32) {

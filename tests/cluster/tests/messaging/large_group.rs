@@ -5,6 +5,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::join_all;
 use serde_json::json;
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_test_support::{
@@ -317,5 +318,18 @@ async fn a_crowd_receives_what_each_member_may_read_in_order() {
     gone.hear_event(events[2].id).await;
     let after = gone.pushes_so_far().await;
     assert!(after.iter().filter_map(event_of).all(|it| it.seq <= events[2].seq), "{after:?}");
+
+    // These messages are still waiting for the crowd when the removal comes.
+    let mut newest = events.last().expect("events").seq;
+    for round in ["a", "b", "c"] {
+        let mut leaver = crowd.pop().expect("a viewer");
+        let sends = join_all(crowd[..8].iter_mut().map(|sender| sender.send_in(room, round, "just before")));
+        let (sent, left) = tokio::join!(sends, ana.make(Command::RemoveMembers(change(room, round, &[leaver.user()]))));
+        let mut missing = BTreeSet::from_iter(newest.get() + 1..=left.seq.get());
+        while !missing.is_empty() {
+            missing.remove(&leaver.hear(|push| Some(event_of(push)?.seq.get())).await);
+        }
+        newest = sent.iter().map(|it| it.seq).fold(left.seq, Seq::max);
+    }
     cluster.assert_no_errors();
 }
