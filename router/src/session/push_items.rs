@@ -79,7 +79,7 @@ impl<'a> LazyPush<'a> {
     }
 }
 
-/// What clients are told.
+/// The push that clients receive for an item.
 fn push_of(item: &PushItem, receipts: Option<&Receipts>) -> Push {
     match item {
         PushItem::Event(record) => event_push(record, receipts),

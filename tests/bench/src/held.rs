@@ -26,7 +26,7 @@ use crate::{
 };
 
 const OPENING_AT_ONCE: usize = 64;
-/// Who is told to come again so late gives up: the router may be full for good.
+/// A session is not retried for longer: the router may stay full.
 const COME_WITHIN: Duration = Duration::from_secs(120);
 const FAULTS_SHOWN: u64 = 5;
 
@@ -127,7 +127,7 @@ impl Held {
     }
 }
 
-/// As apps do: who is told to come again later, does.
+/// Opens a session, and retries after `Retry-After` as apps do.
 async fn come(router: SocketAddr, format: Format, user: &SignedIn, places: &Semaphore) -> anyhow::Result<Session> {
     let end = Instant::now() + COME_WITHIN;
     loop {
