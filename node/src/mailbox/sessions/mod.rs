@@ -273,7 +273,7 @@ impl Sessions {
         let Some(router) = self.routers.get(&id) else { return };
         metrics::counter!(names::PUSHES_TOTAL).increment(pushes as u64);
         if let Err(error) = notices.into_iter().try_for_each(|notice| router.connection.notify(notice)) {
-            // Closed: the router re-attaches, and its clients are told to resync. Full: likewise, once we hang up.
+            // After it reconnects, the router attaches its sessions again and sends each a `resync`.
             tracing::warn!(router = %router.connection.peer(), %error, "pushes dropped; closing the connection to the router");
             router.connection.close("pushes were dropped");
         }
