@@ -104,7 +104,7 @@ read_endpoints() {
             worker) WORKERS+=("$id") ADDRESS[worker-$id]=$rest ;;
             store)
                 read -r PG_HOST PG_PORT PG_USER database <<<"$rest" && DATABASES+=("$database")
-                if has_standby; then tell_of_standby "$id"; fi
+                if has_standby; then add_standby_to_store "$id"; fi
                 ;;
             redis) REDIS_ADDRESS=$id ;;
             bucket) CONFIGURED_BUCKET="$id ($rest)" ;;
@@ -116,8 +116,8 @@ read_endpoints() {
 # Whether the stores have a standby (scripts/up --replicas).
 has_standby() { [[ -e $DATA/replicas ]]; }
 
-# tell_of_standby STORE: adds the standby to the store's settings, in the environment of processes started from now on.
-tell_of_standby() {
+# add_standby_to_store STORE: adds the standby to the store's settings, in the environment of processes started from now on.
+add_standby_to_store() {
     local options
     options=$(sed -n "s/[\\']/\\\\&/g; s/^store-options $1 \(.*\)/ options='\1'/p" <<<"$endpoints")
     export "TERTULIA__STORES__$1__DSN=host=$PG_HOST,$PG_HOST port=$PG_PORT,$((PG_PORT + 1)) user=$PG_USER dbname=$database$options"

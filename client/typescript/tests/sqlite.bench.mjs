@@ -1,4 +1,4 @@
-// Times the first screen and a search on databases of several sizes. Run it with `scripts/bench-sqlite`.
+// Times the first screen and a search on databases of several sizes. Run it with `scripts/bench sqlite`.
 
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -26,7 +26,7 @@ pub enum Kind {
     /// A second Postgres, of `scripts/up --replicas`.
     Standby,
     Redis,
-    /// Another server that is compared with this one, of `scripts/bench-peers`.
+    /// Another server that is compared with this one, of `scripts/bench peers`.
     Peer,
     Bench,
 }

@@ -1,7 +1,7 @@
 //! `tertulia-instructions PART TIMES`: does one part of the servers' work so many times.
 //!
 //! `tertulia-instructions store DSN`: replays a period of messages for each line `warm` or `cold` on standard input, and then prints
-//! their number. `scripts/bench-instructions` runs it.
+//! their number. `scripts/bench instructions` runs it.
 
 use std::{env, io, process::ExitCode};
 

@@ -1,4 +1,4 @@
-//! `tertulia-peers`: has the same people chat over Tertulia and over others that do its job, and compares what that takes. `scripts/bench-peers`
+//! `tertulia-peers`: has the same people chat over Tertulia and over others that do its job, and compares what that takes. `scripts/bench peers`
 //! starts and stops them.
 
 mod ceiling;

@@ -43,6 +43,9 @@ impl Manuals {
         let name = program.rsplit('/').next().unwrap();
         match program.trim_start_matches("./") {
             "scripts/chat" => self.check_program("tertulia", arguments),
+            "scripts/bench" if arguments.first().is_some_and(|kind| is_literal(kind)) => {
+                self.check_script(&format!("scripts/bench {}", arguments[0]), &arguments[1..])
+            }
             script if script.starts_with("scripts/") && is_literal(name) => self.check_script(script, arguments),
             _ if PROGRAMS.contains(&name) || TOOLS.contains(&name) => self.check_program(name, arguments),
             _ => Ok(()),
@@ -115,7 +118,11 @@ impl Manuals {
 }
 
 fn location(program: &str) -> PathBuf {
-    if program.starts_with("scripts/") { root().join(program) } else { binary(program) }
+    match program.strip_prefix("scripts/bench ") {
+        Some(kind) => root().join("scripts/lib/bench").join(kind),
+        None if program.starts_with("scripts/") => root().join(program),
+        None => binary(program),
+    }
 }
 
 fn is_name_letter(letter: char) -> bool {
@@ -145,10 +152,10 @@ fn help_knows_every_command_that_is_not_run() {
 #[test]
 fn unknown_scripts_subcommands_and_flags_are_found() {
     let text = "<!-- not run: a test -->\n```sh\n\
-        A=1 scripts/up --release; tertuliactl --config a store drain 1; scripts/bench-client open; ls --any\n\
+        A=1 scripts/up --release; tertuliactl --config a store drain 1; scripts/bench client open; ls --any\n\
         scripts/upp\n\
         scripts/up --rel\n\
-        scripts/bench-client close\n\
+        scripts/bench client close\n\
         target/release/tertuliactl store polish\n\
         echo \"$(tertuliactl status --yaml)\"\n\
         scripts/chat --as ana shout\n\
@@ -156,4 +163,14 @@ fn unknown_scripts_subcommands_and_flags_are_found() {
         `tertuliactl store add|drain ID` and `scripts/down [--erase]`\n\
         `scripts/down [--forget]`\n";
     assert_eq!(lines_of(&Manuals::default().faults(&Page::parse("a.md", text))), [4, 5, 6, 7, 8, 9, 12]);
+}
+
+#[test]
+fn the_released_names_of_benchmarks_still_work() {
+    let mut manuals = Manuals::default();
+    for kind in ["client", "growth", "import", "limits", "peers", "retention", "sqlite", "store"] {
+        let help = manuals.help(&[&format!("scripts/bench-{kind}")]);
+        assert!(help.contains(&format!("  scripts/bench {kind}")), "{help}");
+        assert_eq!(help, manuals.help(&["scripts/bench", kind]));
+    }
 }

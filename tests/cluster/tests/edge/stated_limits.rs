@@ -1,6 +1,6 @@
 //! Every stated limit is tried at its value, just above it and far above it, while others chat.
 //!
-//! Wrong answers are collected, so that one run shows all of them. What the refusals cost others is measured by `scripts/bench-limits`.
+//! Wrong answers are collected, so that one run shows all of them. What the refusals cost others is measured by `scripts/bench limits`.
 
 mod bystanders;
 mod connections;

@@ -12,7 +12,7 @@ use crate::{
     xml_stream::XmlStream,
 };
 
-/// Of `scripts/bench-peers`, which makes the users.
+/// Of `scripts/bench peers`, which makes the users.
 const HOST: &str = "localhost";
 const PASSWORD: &str = "secret";
 const OPEN: &str = "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='localhost' \
