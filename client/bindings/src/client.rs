@@ -1,4 +1,4 @@
-//! The objects: a client, and an observer of its changes.
+//! The exported client, and the subscription to its changes.
 
 use std::{
     str::FromStr,
@@ -406,7 +406,7 @@ impl TertuliaClient {
         Ok(())
     }
 
-    /// Ends those subscriptions.
+    /// Unsubscribes from these users' presence.
     pub fn unwatch(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.unwatch(ids(&user_ids)?);
         Ok(())

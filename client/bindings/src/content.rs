@@ -10,7 +10,7 @@ pub struct Media {
     /// Base64 of up to 64 levels from 0 to 255. It makes the file a voice message.
     #[uniffi(default = None)]
     pub waveform: Option<String>,
-    /// The index of the video that this picture stands for.
+    /// The index of the video whose thumbnail this picture is.
     #[uniffi(default = None)]
     pub thumbnail_of: Option<u32>,
 }

@@ -1,4 +1,4 @@
-//! What users may start, clearing, the badge, who reacted and who is online.
+//! Permissions, clearing history, the badge, and lists of reactions and online members.
 
 use tertulia_client::MessageId;
 
@@ -7,7 +7,7 @@ use crate::{
     client::{Fallible, id, ids, user},
 };
 
-/// What the cluster lets users start. The app's back end starts the rest.
+/// Which conversations users may create themselves. The app's back end creates the others.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Permissions {
     pub users_open_direct: bool,
@@ -32,7 +32,7 @@ pub struct UserReactions {
 impl TertuliaClient {
     // --- Conversations ---
 
-    /// What the cluster lets users start. None until this client has connected.
+    /// Which conversations users may create themselves. None until this client has connected.
     pub fn permissions(&self) -> Option<Permissions> {
         let tertulia_client::Permissions { users_open_direct, users_create_groups } = self.0.permissions()?;
         Some(Permissions { users_open_direct, users_create_groups })

@@ -31,7 +31,7 @@ pub struct NewFile {
 /// The progress of one file of an unsent message.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Upload {
-    /// Its place among the message's attachments.
+    /// The file's index among the message's attachments.
     pub index: u32,
     pub size_bytes: u64,
     /// It returns to 0 if the upload is interrupted.
@@ -50,7 +50,7 @@ pub struct NewThumbnail {
 /// A file of a message. Its sender chose the name and the type, so treat them as untrusted input.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct MessageFile {
-    /// Its place among the message's attachments.
+    /// The file's index among the message's attachments.
     pub index: u32,
     pub name: String,
     pub content_type: String,
@@ -58,7 +58,7 @@ pub struct MessageFile {
     pub width: Option<u32>,
     pub height: Option<u32>,
     pub duration_ms: Option<u64>,
-    /// If false, the server can read the file, and can have added it.
+    /// If false, the server can read the file, and could have added it.
     pub is_encrypted: bool,
     /// The media type of its thumbnail, if it has one.
     pub thumbnail_type: Option<String>,

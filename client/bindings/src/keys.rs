@@ -1,4 +1,4 @@
-//! End-to-end encryption, as apps in other languages see it. `docs/build/encryption.md` says what it protects from, and what not.
+//! The exported API for end-to-end encryption. `docs/build/encryption.md` explains it.
 
 use std::path::Path;
 

@@ -1,7 +1,7 @@
-//! The client for other languages: what `tertulia-client` has, with ids as text, errors as exceptions, and a stream of events that
-//! is asked for the next one. Names and types here are the API of the Kotlin, Swift and Python packages.
+//! The API of the Kotlin, Swift and Python packages. It wraps `tertulia-client`, with ids as text, errors as
+//! exceptions, and events that the app polls for.
 //!
-//! Every call may be made from any thread, and none from a UI's: each reads or writes the database.
+//! Calls are thread-safe, but must stay off the UI thread, because they read or write the database.
 
 mod client;
 mod content;

@@ -30,7 +30,7 @@ pub struct StreamedMessage {
     pub sender_id: String,
     /// The app's back end writes it in its own name.
     pub from_app: bool,
-    /// The finished message has the same one.
+    /// The finished message has the same `temp_id`.
     pub temp_id: String,
     pub text: String,
     /// The `event_id` of the thread's first message.

@@ -39,7 +39,7 @@ pub struct DeviceRegistration {
     /// The language of notifications, such as `es-MX`.
     #[uniffi(default = None)]
     pub language: Option<String>,
-    /// Notifications carry their event where it fits.
+    /// Notifications include the message's event, if it fits in the payload.
     #[uniffi(default = false)]
     pub events: bool,
     /// A silent push tells the app to remove the notification of a message that was read or deleted.

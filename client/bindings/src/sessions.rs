@@ -16,7 +16,7 @@ pub struct Session {
     /// When the user signed in.
     pub since_ms: i64,
     pub connected: bool,
-    /// It is this client's.
+    /// This client's own session.
     pub current: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Plain values: what apps in other languages see.
+//! The exported records, enums and errors.
 
 mod conversation;
 mod event;

@@ -14,7 +14,7 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// A fallback key is replaced after so long: until then it may begin any number of sessions.
+/// The lifetime of a fallback key. Until it is replaced, it can start any number of sessions.
 const FALLBACK_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
 
 impl Encryption {

@@ -18,7 +18,7 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// Own commands that wait for their group to be encrypted. Above it the oldest stay unconfirmed.
+/// The most additions by this device that wait for their group to be encrypted. Older ones stay unconfirmed.
 const OWN_MAX: i64 = 256;
 /// Confirmations kept per user who sent them. Above it the oldest are dropped.
 const CONFIRMED_MAX: i64 = 2_000;
@@ -126,7 +126,7 @@ impl Encryption {
                 .query_map((Id(event.sender), digest), |row| Ok((row.get::<_, Id<KeyDeviceId>>(0)?.0, row.get(1)?)))?
                 .collect::<Result<_, _>>()?;
         } else if self.disclosure(connection, event.id)?.is_some() {
-            // Decrypted again, because the server can send the same ciphertext a second time with another `tag`.
+            // `disclosure` decrypts again, because the server can resend the same ciphertext with another `tag`.
             claims.extend(self.decrypted_from(connection, event.id)?.map(|device| (device, None)));
         }
         let mut found = None;
@@ -158,7 +158,7 @@ pub fn keep_addition(
     Ok(())
 }
 
-/// Covers the group, the event's id and position, its sender and whom it adds. `None` for an event that adds nobody.
+/// Hashes the group, the event's id and position, its sender and the added members. `None` if the event adds nobody.
 fn digest(event: &Message) -> Option<String> {
     let kind = match event.kind {
         ClientEventKind::Created => b"c",

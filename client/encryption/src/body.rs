@@ -45,8 +45,8 @@ impl Plaintext {
     }
 }
 
-/// Names the sender and the recipient inside the ciphertext, so that a recipient cannot pass a message on as if it were
-/// meant for someone else.
+/// The plaintext of a message between devices. It names the sender and the recipient, so that a recipient cannot pass
+/// it on as if it were meant for someone else.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Letter {
     pub from: Party,
@@ -75,9 +75,9 @@ pub enum Body {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         conversation_key: Option<String>,
     },
-    /// The sender has messages of this session and not its key.
+    /// Requests a session: the sender has messages of it, but not its key.
     Request { conversation_id: ConversationId, session_id: String },
-    /// Nothing but the letter's statements.
+    /// An empty body, for a message that only carries statements.
     Statements,
     /// The sender caused the event with this digest, which added members to a group.
     Added { conversation_id: ConversationId, digest: String, at_ms: i64 },

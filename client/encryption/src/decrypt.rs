@@ -15,7 +15,7 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// Messages that are decrypted in one transaction.
+/// The most messages that are decrypted in one transaction.
 pub const DECRYPT_BATCH: u32 = 64;
 
 pub const WAITING: &str = "SELECT message_id, conversation_id, kind, sender_id, temp_id, event_id, target_id, edited_at_ms IS NOT NULL, \
@@ -23,11 +23,11 @@ pub const WAITING: &str = "SELECT message_id, conversation_id, kind, sender_id, 
     FROM messages WHERE decrypt_state = 1 LIMIT ?1";
 const DECRYPTED: &str = "UPDATE messages SET content = ?2, decrypt_state = 2 WHERE message_id = ?1";
 const NOT_DECRYPTED: &str = "UPDATE messages SET decrypt_state = ?2 WHERE message_id = ?1";
-/// No member would answer a request for its session.
+/// Finds a message from before the user joined. No member would answer a request for its session.
 const BEFORE_JOINING: &str = "SELECT 1 FROM messages m JOIN conversations c USING (conversation_id) WHERE m.message_id = ?1 AND m.seq < c.newcomer_seq";
 const EDIT: i64 = 2;
 
-/// A message as it came.
+/// A stored message that is not decrypted yet.
 struct Encrypted {
     id: i64,
     conversation: ConversationId,
@@ -47,7 +47,7 @@ struct Encrypted {
 enum Decryption {
     /// The text, which a message with files may lack.
     Plain(Option<String>),
-    /// The session is not here, or not from this message on.
+    /// This device lacks the session, or has it only from a later index.
     NoKey(String, DeviceAddress),
     /// The content is forged, or this library cannot read it.
     Wrong,
@@ -72,13 +72,14 @@ impl Encrypted {
         })
     }
 
-    /// Whether this is the event that was meant.
+    /// Whether the plaintext names this event, so that the server has neither moved nor forged it.
     fn is(&self, plaintext: &Plaintext, owner: DeviceAddress) -> bool {
         let is_from =
             plaintext.sender_id == self.sender && owner.user == self.sender && plaintext.device_id == owner.device;
         let is_it = match (self.kind, self.is_edited) {
             (EDIT, _) => plaintext.temp_id == self.temp_id && plaintext.message_id == self.target,
-            // It has the text of an edit, whose own `temp_id` may be of an event that is not here.
+            // An edited message carries the edit's ciphertext. That edit may not be stored, so its `temp_id` cannot be
+            // checked.
             (_, true) => plaintext.message_id.is_some() && plaintext.message_id == self.event,
             (_, false) => plaintext.temp_id == self.temp_id && plaintext.message_id.is_none(),
         };
@@ -170,8 +171,8 @@ impl Encryption {
     }
 }
 
-/// Whether this index of the session was never used for anything else. What is said names its event, so the same text is the
-/// same event.
+/// Whether this index of the session was never used for another plaintext. A plaintext names its event, so an equal
+/// digest means the same event.
 fn is_only(
     transaction: &Transaction<'_>,
     session_id: &str,

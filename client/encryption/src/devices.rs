@@ -12,13 +12,13 @@ use crate::{
     statements::is_removed,
 };
 
-/// What the server said of a user's devices is believed for so long.
+/// How long a user's device list is cached.
 const FRESH_MS: i64 = 5 * 60 * 1_000;
-/// A device that had no key to begin a session with is asked again after so long.
+/// The delay before claiming a key again from a device that had none.
 pub const CLAIM_AGAIN_MS: i64 = 60 * 1_000;
-/// Users, and devices, that are asked for at once.
+/// The most users, or devices, in one request.
 const ASKED_MAX: usize = 100;
-/// Devices of one user; a server that names more is not listened to beyond.
+/// The most devices per user. Any further ones that the server lists are ignored.
 const DEVICES_MAX: usize = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub enum DeviceState {
     Known,
     /// Its user has removed it, or the server no longer lists it.
     Gone,
-    /// Its keys are not those that it had when it was first seen, or are not signed: nothing is given to it or taken from it.
+    /// Its keys have changed since it was first seen, or are not signed. No keys are sent to it or accepted from it.
     Refused,
 }
 
@@ -110,7 +110,7 @@ impl Encryption {
         let mut stale = Vec::new();
         for user in users {
             let at_ms: Option<i64> = looked.query_row([Id(*user)], |row| row.get(0)).optional()?;
-            // A clock that went back does not make it fresh.
+            // The list is also stale if the clock was set back.
             if at_ms.is_none_or(|at_ms| !(at_ms..at_ms + FRESH_MS).contains(&now_ms)) && stale.len() < ASKED_MAX {
                 stale.push(*user);
             }
@@ -138,7 +138,8 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn look_again(&self, connection: &Connection, user: UserId) -> Result<(), EncryptionError> {
-        // A negative time is never fresh. The time itself must stay: it limits what a new device is given.
+        // Negating the time marks the list as stale, but keeps the value, which limits the keys that a new device is
+        // given.
         let again = "UPDATE encryption_users SET looked_at_ms = -abs(looked_at_ms) WHERE user_id = ?1";
         connection.prepare_cached(again)?.execute([Id(user)])?;
         Ok(())
@@ -177,7 +178,7 @@ impl Encryption {
     }
 }
 
-/// Whether the user's devices are others than before.
+/// Stores one user's device list. Returns whether it has changed.
 fn look(
     transaction: &Transaction<'_>,
     user: UserId,
@@ -198,7 +199,7 @@ fn look(
             _ => DeviceState::Known,
         };
         is_changed |= before.get(device).is_none_or(|known| known.state != state);
-        // A verified user's new device is written to at once, so that it knows whom to tell of a removal.
+        // A verified user's new device is contacted at once, so that it knows whom to notify of a removal.
         let put = "INSERT INTO encryption_devices (user_id, device_id, name, identity_key, signing_key, state, seen_at_ms, absent_at_ms, told) \
                    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, -EXISTS (SELECT 1 FROM encryption_compared WHERE other_id = ?1)) \
                    ON CONFLICT (user_id, device_id) DO UPDATE SET name = excluded.name, \
@@ -235,7 +236,7 @@ fn is_same(known: &KnownDevice, keys: &DeviceKeys) -> bool {
     known.identity_key == keys.identity_key && known.signing_key == keys.signing_key
 }
 
-/// Whether these are keys, and the device says itself that they are its own.
+/// Whether the keys are well-formed and signed by the device itself.
 fn is_sound(keys: &DeviceKeys) -> bool {
     let signed = sign::device(keys.address(), &keys.identity_key, &keys.signing_key);
     Curve25519PublicKey::from_base64(&keys.identity_key).is_ok()

@@ -1,4 +1,4 @@
-//! Opens a decrypted message again, for what is not stored in plain: its franking key and the keys of its files.
+//! Decrypts a message again, for the parts that are not stored as plaintext: its franking key and its files' keys.
 
 use rusqlite::{Connection, OptionalExtension};
 use tertulia_client_store::MessageId;
@@ -11,8 +11,9 @@ use crate::{DeviceAddress, Encryption, EncryptionError, body::Plaintext, sql::Id
 const SEALED: &str = "SELECT sender_id, key_version, ciphertext, nonce FROM messages WHERE message_id = ?1";
 
 impl Encryption {
-    /// What proves the current content of a decrypted message to the server. If its sender did not commit to it, the
-    /// key is all zeros and proves nothing. `None` if the message is not encrypted, or cannot be decrypted here.
+    /// Returns the proof of a decrypted message's current content for the server. If its sender did not commit to the
+    /// content, the key is all zeros and proves nothing. `None` if the message is not encrypted, or cannot be decrypted
+    /// here.
     ///
     /// # Errors
     /// If the database fails.

@@ -82,7 +82,7 @@ pub enum SendStatus {
     Ok,
     /// There is no such device any more.
     NotFound,
-    /// Too much waits for it.
+    /// The device's queue on the server is full.
     LimitReached,
     Unavailable,
     #[serde(other)]

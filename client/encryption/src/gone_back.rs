@@ -8,19 +8,21 @@ use tertulia_shard_map::ConversationId;
 
 use crate::{Encryption, EncryptionError, sql::Id};
 
-/// Of a session that is still used, each index that was; of one that is over, it is not told from here any more.
+/// Whether this device knows of a message index. An active session records each index used. A rotated session will not
+/// encrypt again, so all its indexes count as known.
 const OUTBOUND: &str = "SELECT o.pickle IS NULL OR EXISTS (SELECT 1 FROM encryption_sent s WHERE s.session_id = o.session_id AND s.message_index = ?2) \
                         FROM encryption_outbound o WHERE o.session_id = ?1";
 const OWN_COPY: &str =
     "SELECT EXISTS (SELECT 1 FROM encryption_inbound WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3)";
-/// So that it is noticed once.
+/// Records an unknown session as rotated, so that it triggers only one reset.
 const LOST: &str = "INSERT INTO encryption_outbound (session_id, conversation_id, pickle, began_at_ms) VALUES (?1, ?2, NULL, ?3) \
                     ON CONFLICT DO NOTHING";
 const ALL_OVER: &str = "UPDATE encryption_outbound SET pickle = NULL WHERE pickle IS NOT NULL";
 const ALL_BROKEN: &str = "UPDATE encryption_devices SET is_broken = 1, claimed_at_ms = 0 WHERE state = 1";
 
 impl Encryption {
-    /// A message of this device has come from the server. Where it is one that it does not know of, all sessions begin anew.
+    /// Checks a message of this device that came from the server. If the device does not know it, all sessions are
+    /// replaced.
     pub(crate) fn meets_own(
         &self,
         transaction: &Transaction<'_>,
@@ -32,7 +34,7 @@ impl Encryption {
             transaction.prepare_cached(OUTBOUND)?.query_row((session_id, index), |row| row.get(0)).optional()?;
         let is_known = match known {
             Some(is_known) => is_known,
-            // Long over, or never begun here.
+            // The outbound session was pruned long ago, or this database never had it.
             None => {
                 let copy = (session_id, Id(self.user()), Id(self.device()));
                 transaction.prepare_cached(OWN_COPY)?.query_row(copy, |row| row.get(0))?

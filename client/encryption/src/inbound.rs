@@ -23,7 +23,7 @@ const FIND: &str =
 const KEEP: &str = "INSERT INTO encryption_inbound (session_id, user_id, device_id, conversation_id, pickle, is_backed_up) \
                     VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT (session_id, user_id, device_id) DO UPDATE \
                     SET pickle = excluded.pickle, is_backed_up = iif(is_backed_up = 3, excluded.is_backed_up, 0)";
-/// One that has opened something by now is worth a place in the backup.
+/// Stores an advanced ratchet. A session that has now decrypted a message becomes eligible for the backup.
 const MOVED: &str = "UPDATE encryption_inbound SET pickle = ?4, is_backed_up = iif(is_backed_up = 3 AND EXISTS (SELECT 1 FROM encryption_seen s \
                      WHERE s.session_id = ?1 AND s.user_id = ?2 AND s.device_id = ?3), 0, is_backed_up) \
                      WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
@@ -46,8 +46,8 @@ impl Encryption {
         Ok(Some(Inbound { origin: Origin { owner, conversation }, session }))
     }
 
-    /// Keeps a session, or the longer one where there is one; messages that waited for it are to be decrypted. Whether anything
-    /// is new.
+    /// Stores a session, merging it with a stored copy, and queues the messages that waited for it for decryption.
+    /// Returns whether it adds anything.
     pub(crate) fn keep_inbound(
         &self,
         transaction: &Transaction<'_>,
@@ -60,13 +60,13 @@ impl Encryption {
             if held.origin.conversation != origin.conversation || !reaches_back {
                 return Ok(false);
             }
-            // Another session under the same id is none.
+            // Ignore a different session that claims the same id.
             let Some(merged) = held.session.merge(&mut session) else { return Ok(false) };
             session = merged;
         }
         let owner = (Id(origin.owner.user), Id(origin.owner.device));
         let pickle = session.pickle().encrypt(self.key.bytes());
-        // Of others anybody may send any number: they are backed up once they have opened something.
+        // Other users can send any number of sessions, so theirs are backed up only once they have decrypted a message.
         let is_backed_up = if origin.owner.user == self.user() { 0 } else { 3 };
         let values = (&session_id, owner.0, owner.1, Id(origin.conversation), pickle, is_backed_up);
         transaction.prepare_cached(KEEP)?.execute(values)?;
@@ -75,7 +75,7 @@ impl Encryption {
         Ok(true)
     }
 
-    /// Its ratchet has moved.
+    /// Stores a session whose ratchet has advanced.
     pub(crate) fn keep_moved(&self, transaction: &Transaction<'_>, inbound: &Inbound) -> Result<(), EncryptionError> {
         let owner = inbound.origin.owner;
         let pickle = inbound.session.pickle().encrypt(self.key.bytes());

@@ -76,16 +76,17 @@ pub enum EncryptionError {
     Store(#[from] StoreError),
     #[error("the keys have version {found}, but this library supports up to {known}: update the app")]
     TooNew { found: i64, known: i64 },
-    /// The key that the app gives is not the one that the keys here are encrypted with.
+    /// The stored keys were encrypted with a different key than the one that the app supplied.
     #[error("the keys on this device cannot be decrypted with this key")]
     WrongKey,
-    /// Nothing that this library writes.
+    /// The database has a value that this library never writes.
     #[error("invalid data in the database: {0}")]
     Unreadable(&'static str),
 }
 
 impl EncryptionError {
-    /// The operation needs this device's own keys, after [`Encryption::erase`]. It is no variant, because apps match on all of them.
+    /// The error of an operation that needs this device's keys after [`Encryption::erase`]. It is a constant, because a
+    /// new variant would break apps that match exhaustively.
     pub const ERASED: Self = Self::Unreadable(Self::NO_KEYS);
     const NO_KEYS: &str = "this device's keys are erased";
 
@@ -104,9 +105,9 @@ pub struct DeviceAddress {
 /// A request to the server that must come before an operation can continue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Need {
-    /// The devices of these users; [`Encryption::looked_at`] takes the answer.
+    /// Fetch these users' devices, and pass the response to [`Encryption::looked_at`].
     Devices(Vec<UserId>),
-    /// A key of each of these; [`Encryption::begin_sessions`] takes the answer.
+    /// Claim a key from each of these devices, and pass the response to [`Encryption::begin_sessions`].
     Keys(Vec<DeviceAddress>),
     Nothing,
 }

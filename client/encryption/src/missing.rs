@@ -10,15 +10,15 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// A session may be on its way: nothing is asked so early.
+/// The delay before a missing session is first requested, because it may still be in transit.
 const GRACE_MS: i64 = 2_000;
-/// Then it is asked for, and after each of these times again; then no more.
+/// The delays between further requests. After the last one, the session is not requested again.
 const PAUSES_MS: [i64; 5] = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
-/// Sessions that are asked for at once.
+/// The most session requests that are sent or answered in one turn.
 const ASKED_MAX: u32 = 50;
-/// The same device is given the same session at most so often.
+/// The shortest time before the same session is sent to the same device again.
 const ANSWER_AGAIN_MS: i64 = 10_000;
-/// Those whose turn it is, at a time and so many at most.
+/// Selects up to `?2` missing sessions whose request is due at the time `?1`.
 const DUE: &str = "WHERE wait_ms IS NOT NULL AND ?1 NOT BETWEEN since_ms AND since_ms + wait_ms - 1 \
                    ORDER BY since_ms + wait_ms LIMIT ?2";
 
@@ -40,7 +40,7 @@ impl Encryption {
     ) -> Result<(), EncryptionError> {
         let put = "INSERT INTO encryption_missing (session_id, user_id, device_id, conversation_id, since_ms, wait_ms) \
                    VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING";
-        // Nobody to ask where it is this device itself.
+        // If this device created the session, there is nobody to request it from.
         let wait_ms = (origin.owner != self.address()).then_some(GRACE_MS);
         let owner = (Id(origin.owner.user), Id(origin.owner.device));
         let values = (session_id, owner.0, owner.1, Id(origin.conversation), now_ms, wait_ms);
@@ -130,7 +130,7 @@ impl Encryption {
                           WHERE s.session_id = ?1 AND d.user_id = ?2 AND d.device_id = ?3 AND s.sealed_at_ms >= max(d.absent_at_ms, ?5) \
                           AND (d.user_id = ?4 OR EXISTS (SELECT 1 FROM encryption_shares o WHERE o.session_id = s.session_id AND o.user_id = d.user_id)) \
                           GROUP BY s.session_id ON CONFLICT DO NOTHING";
-            // As it says itself: who says less than what is true gains nothing beyond the last look.
+            // The device's id claims its creation time. Backdating it gains nothing from before the last device query.
             let made_at_ms = i64::try_from(device.to_u128() >> 80).unwrap_or(i64::MAX);
             let values = (&request.session_id, Id(user), Id(device), Id(self.user()), made_at_ms);
             transaction.prepare_cached(absent)?.execute(values)?;

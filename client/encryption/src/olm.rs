@@ -15,12 +15,12 @@ use crate::{
     statements::{Statement, is_removed},
 };
 
-/// Sessions with one device: of those that both have begun at once, and of broken ones, the newest.
+/// The most sessions kept per device. There can be several if both sides started one at once, or if one broke.
 const SESSIONS_MAX: u32 = 5;
 /// The most sessions, over all devices, that others have started and this device has not written to. Above it the
 /// oldest are dropped.
 pub const STRANGERS_MAX: u32 = 2_000;
-/// A session that seems broken is replaced at most so often: who sends nonsense must not use up keys.
+/// The shortest time between replacements of a broken session, so that garbage messages cannot use up one-time keys.
 const BROKEN_AGAIN_MS: i64 = 60 * 60 * 1_000;
 
 const FIND: &str = "SELECT pickle FROM encryption_olm WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
@@ -102,8 +102,8 @@ impl Encryption {
         Ok(())
     }
 
-    /// Encrypts for a device, into the queue of what the server is to have. False where there is no session with it, or it is
-    /// not believed.
+    /// Encrypts a message for a device, and queues it for the server. Returns false if there is no session with the
+    /// device, or it is not trusted.
     pub(crate) fn write(
         &self,
         transaction: &Transaction<'_>,
@@ -139,14 +139,14 @@ impl Encryption {
         let plaintext = serde_json::to_vec(&letter).expect("plain data encodes");
         let Ok(message) = session.encrypt(plaintext) else { return Ok(false) };
         let pickle = session.pickle().encrypt(self.key.bytes());
-        // Whoever writes gets the statements, so sending them does not make a stranger a contact.
+        // Any device that writes to this one is sent the statements, so they do not turn a stranger into a contact.
         let moved = "UPDATE encryption_olm SET pickle = ?2, is_strangers = is_strangers AND ?3 WHERE session_id = ?1";
         transaction.prepare_cached(moved)?.execute((session.session_id(), pickle, *body == Body::Statements))?;
         enqueue(transaction, to, &to_text(&message), now_ms)?;
         Ok(true)
     }
 
-    /// What a device has written to this one. `None` where it is nothing that this device believes or can read.
+    /// Decrypts a message from another device. Returns `None` if it is unreadable or not trusted.
     pub(crate) fn read(
         &self,
         transaction: &Transaction<'_>,
@@ -171,7 +171,7 @@ impl Encryption {
                     })
                     .optional()?;
                 match found {
-                    // Never a second session from the same beginning: that would be a replay.
+                    // Reuse the session that this pre-key message started. Creating it again would allow a replay.
                     Some(pickle) => self.open_with(vec![self.olm(&pickle)?], &sealed),
                     None => {
                         is_begun = true;
@@ -226,7 +226,7 @@ impl Encryption {
     }
 }
 
-/// Whether the key is signed by the device itself, as what it comes as.
+/// Whether the device has signed this key, as the kind of key that the server claims it is.
 fn is_of(device: &KnownDevice, key: &ClaimedKey) -> bool {
     let kind = if key.fallback { KeyKind::Fallback } else { KeyKind::OneTime };
     let signed = sign::key(device.address, kind, &key.key_id, &key.key);
@@ -240,7 +240,7 @@ fn tell_again(transaction: &Transaction<'_>, to: DeviceAddress) -> Result<(), En
     Ok(())
 }
 
-/// There is a session that works.
+/// Records that there is a working session with the device.
 fn mend(transaction: &Transaction<'_>, of: DeviceAddress) -> Result<(), EncryptionError> {
     let mended = "UPDATE encryption_devices SET is_broken = 0 WHERE user_id = ?1 AND device_id = ?2";
     transaction.prepare_cached(mended)?.execute((Id(of.user), Id(of.device)))?;

@@ -24,7 +24,7 @@ use crate::{
 /// A session is rotated after this many messages, or after a time, which limits what a stolen session reveals.
 pub const MESSAGES_MAX: u32 = 100;
 pub const AGE_MAX_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
-/// Who had a session is remembered for so long after it began: then nobody is given it again.
+/// How long after its start a session's recipients are remembered. After that, requests for it are not answered.
 const REMEMBERED_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 
 #[derive(Debug, thiserror::Error)]
@@ -49,7 +49,7 @@ const CURRENT: &str =
     "SELECT pickle, began_at_ms FROM encryption_outbound WHERE conversation_id = ?1 AND pickle IS NOT NULL";
 const BEGIN: &str =
     "INSERT INTO encryption_outbound (session_id, conversation_id, pickle, began_at_ms) VALUES (?1, ?2, ?3, ?4)";
-/// Once it was, it is: nobody but the user turns it off.
+/// Turns encryption on for the conversation. Only the user can turn it off again.
 const ENCRYPTS: &str = "UPDATE conversations SET encrypts = 1 WHERE conversation_id = ?1 AND encrypts = 0";
 const SHARE: &str = "INSERT INTO encryption_shares (session_id, user_id, device_id, from_index, is_given) VALUES (?1, ?2, ?3, ?4, 0) \
                      ON CONFLICT DO NOTHING";
@@ -128,7 +128,7 @@ impl Encryption {
         })
     }
 
-    /// All devices of these users that are written to.
+    /// The devices of these users that may be given keys.
     fn devices_written_to(
         &self,
         transaction: &Transaction<'_>,
@@ -143,7 +143,8 @@ impl Encryption {
         Ok(recipients)
     }
 
-    /// The conversation's session, or another where it is old, used up, or held by a device that may not read on.
+    /// Returns the conversation's session. It is rotated first if it is too old, is used up, or was shared with a
+    /// device that is no longer a recipient.
     fn current(
         &self,
         transaction: &Transaction<'_>,
@@ -169,13 +170,14 @@ impl Encryption {
         let session = GroupSession::new(SessionConfig::version_1());
         let pickle = session.pickle().encrypt(self.key.bytes());
         transaction.prepare_cached(BEGIN)?.execute((session.session_id(), Id(conversation), pickle, now_ms))?;
-        // Its own copy: what other devices of this user, and this one after a loss, read it with.
+        // Keep an inbound copy, to share with other devices and to decrypt this device's own messages if they are
+        // refetched.
         let inbound = InboundGroupSession::new(&session.session_key(), SessionConfig::version_1());
         self.keep_inbound(transaction, Origin { owner: self.address(), conversation }, inbound)?;
         Ok(session)
     }
 
-    /// Gives the session to those that may have it and lack it, as far as there are sessions with them.
+    /// Sends the session to the entitled devices that lack it, provided that there is an Olm session with them.
     pub(crate) fn give(
         &self,
         transaction: &Transaction<'_>,

@@ -27,7 +27,7 @@ impl PickleKey {
         &self.0
     }
 
-    /// For secrets that are no pickles.
+    /// The cipher for secrets other than vodozemac's pickles.
     pub(crate) fn for_secrets(&self) -> Sealing {
         Sealing::derived(&self.0, &[], b"tertulia/secrets/v1")
     }

@@ -11,11 +11,11 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// Messages that go in one request: as many as the server takes, and as many bytes of bodies.
+/// The most messages, and bytes of their bodies, in one request. Both follow from the server's limits.
 const SENT_MAX: u32 = 100;
 const SENT_BYTES: usize = 48 * 1024;
-/// What waits for a device that takes nothing any more is given up after so many attempts: its key requests repair it, where
-/// it ever comes back.
+/// The attempts after which a message to a device is dropped. If the device returns, it requests the keys that it
+/// lacks.
 const ATTEMPTS_MAX: u32 = 40;
 const AGAIN_FIRST_MS: i64 = 2_000;
 const AGAIN_MOST_MS: i64 = 10 * 60 * 1_000;
@@ -135,7 +135,7 @@ fn delay(transaction: &Transaction<'_>, id: DeviceMessageId, now_ms: i64) -> Res
 
 /// Whether a device message is received for the first time.
 pub fn is_new(transaction: &Transaction<'_>, user: UserId, id: DeviceMessageId) -> Result<bool, EncryptionError> {
-    /// Ids that are remembered: more than a queue at the server holds.
+    /// The number of ids kept for deduplication. It exceeds the size of a device's queue on the server.
     const REMEMBERED: i64 = 4_096;
     let put = "INSERT INTO encryption_received (user_id, message_id) VALUES (?1, ?2) ON CONFLICT DO NOTHING";
     let is_new = transaction.prepare_cached(put)?.execute((Id(user), Id(id)))? > 0;

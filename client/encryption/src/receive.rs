@@ -14,7 +14,7 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// Requests that wait for an answer at once; beyond, the oldest go.
+/// The most pending session requests. Above it the oldest are dropped.
 const REQUESTS_MAX: i64 = 256;
 
 /// The effects of a batch of device messages.
@@ -72,7 +72,7 @@ impl Encryption {
             }
             match letter.body {
                 Body::Session { conversation_id, session_key, conversation_key } => {
-                    // Who is in a group is not known here.
+                    // Only a direct conversation's sender can be checked here, because a group's members are not known.
                     if conversation_id.is_direct()
                         && sender.user != self.user()
                         && !self.is_with(&transaction, conversation_id, sender.user, conversation_key.as_deref())?

@@ -61,7 +61,7 @@ impl Encryption {
     }
 }
 
-/// Brings the members up to what is held of the log.
+/// Updates the group's members from its stored events.
 fn read_log(transaction: &Transaction<'_>, group: ConversationId, listed: &[UserId]) -> Result<(), EncryptionError> {
     let read = "SELECT read_seq FROM encryption_groups WHERE conversation_id = ?1";
     let read: Option<i64> = transaction.prepare_cached(read)?.query_row([Id(group)], |row| row.get(0)).optional()?;
@@ -69,7 +69,7 @@ fn read_log(transaction: &Transaction<'_>, group: ConversationId, listed: &[User
     let held: Option<(i64, i64)> =
         transaction.prepare_cached(held)?.query_row([Id(group)], |row| Ok((row.get(0)?, row.get(1)?))).optional()?;
     let (first, last) = held.unwrap_or_default();
-    // There may be a hole between what was read and what is held: then the list is believed once more.
+    // If there is a gap between the events already processed and those stored, trust the server's list again.
     let read = read.filter(|read| (first..=last + 1).contains(&(read + 1)));
     if read == Some(last) {
         return Ok(());

@@ -8,12 +8,12 @@ use tertulia_shard_map::{KeyDeviceId, UserId};
 
 use crate::{DeviceState, Encryption, EncryptionError, KnownDevice, sql::Id};
 
-/// In place of the number that was compared, once it is another one: no number, so it is nobody's.
+/// Replaces the stored number once it has changed. It matches no real number.
 const CHANGED: &str = "";
 
-/// Digits of each user's half.
+/// The number of digits in each user's half of a safety number.
 const DIGITS: usize = 30;
-/// Hashing so often makes it slow to look for devices whose number is nearly the same, as Signal's numbers do.
+/// As in Signal, the hash is iterated to slow down a search for keys with a similar number.
 const ROUNDS: u32 = 5_200;
 
 /// A 60-digit number that is the same for both users if they see the same devices of each other.
@@ -28,35 +28,35 @@ pub struct NotTheSame;
 /// What is known of a user's identity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Verification {
-    /// Its number was not compared.
+    /// The safety number was not compared.
     #[default]
     Unverified,
     /// The number was compared. It is still the same, or verified devices have signed every change since.
     Verified,
-    /// The number was compared and is another one now, or a device has other keys than when it was first seen. To be shown until
-    /// the number is compared again or the verification is withdrawn; where a device is refused, until it is compared.
+    /// The number has changed since it was compared, or a device's keys have changed. Show a warning. The state lasts
+    /// until the number is compared again, or, unless a device is refused, until the verification is cleared.
     Changed,
 }
 
 impl SafetyNumber {
-    /// Without spaces.
+    /// The digits without spaces.
     pub fn digits(&self) -> &str {
         &self.0
     }
 
-    /// The number of two devices of one user.
+    /// The safety number between two devices of one user.
     pub(crate) fn of_devices(user: UserId, mut keys: [(KeyDeviceId, String); 2]) -> Self {
         keys.sort();
         Self(keys.map(|key| half(user, &[key])).concat())
     }
 
-    /// Ignores spaces.
+    /// Compares the number with a text, ignoring whitespace.
     pub(crate) fn matches(&self, said: &str) -> bool {
         said.chars().filter(|letter| !letter.is_whitespace()).eq(self.0.chars())
     }
 }
 
-/// In groups of five, as it is read out.
+/// Formats the digits in groups of five, for reading aloud.
 impl fmt::Display for SafetyNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (place, digit) in self.0.chars().enumerate() {
@@ -165,7 +165,8 @@ impl Encryption {
         Ok(if is_refused { Verification::Changed } else { Verification::Unverified })
     }
 
-    /// Records which verifications a change of devices has ended or restored. Returns the users whose has just ended.
+    /// Records which verifications a change of devices has ended or restored. Returns the users who are no longer
+    /// verified.
     pub(crate) fn forget_wrong_numbers(&self, transaction: &Transaction<'_>) -> Result<Vec<UserId>, EncryptionError> {
         let compared = "SELECT user_id, verified FROM encryption_users WHERE verified IS NOT NULL";
         let put = "UPDATE encryption_users SET verified = ?2 WHERE user_id = ?1";

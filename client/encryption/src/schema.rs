@@ -4,7 +4,7 @@ use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior};
 
 use crate::EncryptionError;
 
-/// Each brings the tables from the version of its place to the next one. What was released is never changed.
+/// The migration at index N upgrades the tables from version N to N + 1. Released migrations never change.
 const MIGRATIONS: [&str; 5] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
@@ -41,7 +41,7 @@ const TABLES: [&str; 21] = [
     "encryption_version",
 ];
 
-/// What is encrypted with the app's key, and what concerns only the device that has it. Those that name others come first.
+/// The tables that are encrypted with the app's key, or are useless without those. Tables with foreign keys come first.
 const SECRETS: [&str; 10] = [
     "encryption_shares",
     "encryption_sent",
@@ -73,7 +73,7 @@ fn apply_missing(transaction: &Transaction<'_>) -> Result<(), EncryptionError> {
     for migration in missing {
         transaction.execute_batch(migration)?;
     }
-    // What is up to date is opened without a write: that would cost each start an fsync, and a full disk could not be read.
+    // Open a current database without writing. A write would cost an fsync at each start, and fail on a full disk.
     if !missing.is_empty() {
         let version =
             "INSERT INTO encryption_version (one, version) VALUES (1, ?1) ON CONFLICT (one) DO UPDATE SET version = ?1";
@@ -99,7 +99,7 @@ pub fn forget_secrets(connection: &mut Connection) -> Result<(), EncryptionError
     for table in SECRETS {
         transaction.execute(&format!("DELETE FROM {table}"), [])?;
     }
-    // Sessions with them are to be begun at once.
+    // Let the new device start sessions with all known devices at once.
     transaction.execute("UPDATE encryption_devices SET claimed_at_ms = 0, is_broken = 0", [])?;
     transaction.commit()?;
     Ok(())

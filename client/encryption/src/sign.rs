@@ -46,7 +46,7 @@ pub fn statement(user: UserId, by: &str, of: &str, keeps: Option<&[String]>) -> 
     parts(label, &all)
 }
 
-/// Any server can send any text: `Ed25519PublicKey::from_base64` of vodozemac 0.11 panics where it decodes to 33 bytes.
+/// Parses an untrusted key. `Ed25519PublicKey::from_base64` of vodozemac 0.11 panics on text that decodes to 33 bytes.
 fn signing_key(text: &str) -> Option<Ed25519PublicKey> {
     let bytes: [u8; Ed25519PublicKey::LENGTH] = base64_decode(text).ok()?.try_into().ok()?;
     Ed25519PublicKey::from_slice(&bytes).ok()

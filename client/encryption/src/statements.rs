@@ -14,9 +14,9 @@ use crate::{EncryptionError, sign, sql::Id};
 
 /// Statements kept per user. Above it, only the removal of a device that still gets keys is accepted.
 pub const STATEMENTS_MAX: i64 = 512;
-/// The approvals that a removal can leave valid.
+/// The most approvals that a removal can leave valid.
 pub const KEEPS_MAX: usize = 20;
-/// A signing key in base64, with padding.
+/// The length of a signing key in padded base64.
 const KEY_BYTES: usize = 44;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,7 +69,7 @@ impl Statement {
         Ok(true)
     }
 
-    /// Stores a statement of this device's own, which no flood of others may keep out.
+    /// Stores a statement by this device. The limit does not apply, so a flood of other statements cannot block it.
     pub fn keep_own(&self, transaction: &Transaction<'_>, user: UserId) -> Result<(), EncryptionError> {
         if self.is_removal() {
             remove(transaction, user, &self.of)?;

@@ -14,9 +14,9 @@ use crate::{
     statements::Statement,
 };
 
-/// The statements in one device message, in bytes of JSON. With the rest it stays below the server's limit.
+/// The most bytes of statements in one device message, which keeps the message below the server's limit.
 const LETTER_BYTES: usize = 4_000;
-/// Users who are written to in one turn.
+/// The most users who are sent statements in one turn.
 const USERS_MAX: u32 = 50;
 
 const LAST: &str = "SELECT coalesce(max(place), 0) FROM encryption_statements WHERE user_id = ?1";
@@ -79,7 +79,7 @@ impl Encryption {
         Ok(self.a_letter_of(connection, REMOVALS, 0)?.1)
     }
 
-    /// Takes the statements that a device of this user has sent. Returns whether any is new.
+    /// Stores the statements that a device of this user has sent. Returns whether any is new.
     pub(crate) fn take_statements(
         &self,
         transaction: &Transaction<'_>,
@@ -88,7 +88,8 @@ impl Encryption {
     ) -> Result<bool, EncryptionError> {
         let mut is_new = false;
         for statement in statements {
-            // Otherwise any device with the user's token could make this one spread its own removal.
+            // Ignore this device's own removal. Otherwise any device with the user's token could make this one spread
+            // it.
             let is_own_removal =
                 user == self.user() && statement.is_removal() && statement.of == self.signing_key(transaction)?;
             is_new |= !is_own_removal && statement.keep(transaction, user)?;

@@ -1,4 +1,4 @@
-//! Phones with stores in memory, and a server that does as it should, or as it likes.
+//! Tests with in-memory devices, and a fake server that can be honest or malicious.
 
 mod additions;
 mod app_rules;

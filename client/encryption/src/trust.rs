@@ -165,7 +165,7 @@ impl Encryption {
         Ok(Changes { users: [self.user()].into(), unverified: self.forget_wrong_numbers(transaction)? })
     }
 
-    /// Records the devices that the number with this user was compared for.
+    /// Records which devices the safety number covered when it was compared with this user.
     pub(crate) fn keep_compared(&self, connection: &Connection, other: UserId) -> Result<(), EncryptionError> {
         connection.execute("DELETE FROM encryption_compared WHERE other_id = ?1", [Id(other)])?;
         let all = "INSERT INTO encryption_compared SELECT ?1, user_id, device_id, signing_key, state = 1 \
@@ -173,7 +173,7 @@ impl Encryption {
         connection.execute(all, (Id(other), Id(self.user())))?;
         let this = "INSERT INTO encryption_compared VALUES (?1, ?2, ?3, ?4, 1)";
         connection.execute(this, (Id(other), Id(self.user()), Id(self.device()), self.signing_key(connection)?))?;
-        // Writing to them makes them answer with their statements.
+        // Contact the user's devices, so that they reply with their statements.
         let greet =
             "UPDATE encryption_devices SET was_gone = 0, told = -1 WHERE user_id = ?1 AND user_id <> ?2 AND state = 1";
         connection.execute(greet, (Id(other), Id(self.user())))?;

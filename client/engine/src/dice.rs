@@ -2,7 +2,8 @@
 
 use tertulia_backoff::Backoff;
 
-/// SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators"). For waits, never for secrets.
+/// SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators"). Use it for jitter, never for
+/// secrets.
 #[derive(Debug, Clone)]
 pub struct Dice(u64);
 
@@ -19,7 +20,7 @@ impl Dice {
         mixed ^ (mixed >> 31)
     }
 
-    /// From 0 to `most`, both included.
+    /// Returns a random number from 0 to `most`, inclusive.
     pub fn up_to(&mut self, most: u64) -> u64 {
         match most.checked_add(1) {
             Some(sides) => self.roll() % sides,
@@ -27,7 +28,7 @@ impl Dice {
         }
     }
 
-    /// Full jitter: from 0 to the least of `most` and `first` × 2^`attempt`, in milliseconds.
+    /// Returns a backoff with full jitter: from 0 to min(`most_ms`, `first_ms` × 2^`attempt`) milliseconds.
     pub fn backoff(&mut self, first_ms: u64, most_ms: u64, attempt: u32) -> u64 {
         self.up_to(Backoff::from_millis(first_ms, most_ms).delay_ms(attempt))
     }

@@ -12,9 +12,9 @@ use crate::Order;
 #[derive(Debug, Clone, PartialEq)]
 #[allow(clippy::large_enum_variant, reason = "lives for one step: a box would only cost an allocation")]
 pub enum Effect {
-    /// All or nothing.
+    /// Apply these changes to the store in one transaction.
     Commit(Vec<Change>),
-    /// Have the app give a token: a new one where `renew`, since the last was refused or is about to expire.
+    /// Get a token from the app. With `renew` it must be a new one: the last was rejected or is about to expire.
     GetToken {
         renew: bool,
     },
@@ -22,7 +22,7 @@ pub enum Effect {
     Open,
     Close,
     Send(CommandId, Command),
-    /// Make what is to be sent of a command of the outbox.
+    /// Make an outbox command ready to send, by uploading its files and encrypting it as needed.
     Seal(Order),
     Tell(Notice),
 }
@@ -30,18 +30,19 @@ pub enum Effect {
 /// A change to the store. Each is idempotent.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Change {
-    /// A page of sync, and where to go on from.
+    /// A page of conversation rows from `sync`, and the `rev` from which the next sync continues.
     Rows {
         rows: Vec<ConversationRow>,
         rev: Rev,
     },
-    /// The server has lost what the rows were about: none of them counts until it comes again, and what is held is doubted.
+    /// The server was restored to an earlier state. Each conversation's row is invalid until it is synced again, and
+    /// its stored events are unconfirmed.
     ForgetRows,
     Take(TakenEvents),
     /// Discard the conversation's held events, which cannot be continued. For an unconfirmed window, the read marks are
     /// reset too.
     DropWindow(ConversationId),
-    /// The server has no event before this one for the user. What was there may have expired.
+    /// The user's history on the server begins at this event. Earlier events may have expired.
     BeginsAt {
         conversation: ConversationId,
         seq: Seq,
@@ -53,7 +54,7 @@ pub enum Change {
         delivered: Seq,
         read: Seq,
     },
-    /// A command of the outbox was carried out, and this is its event.
+    /// The server has acknowledged an outbox command with this event.
     Acked {
         order: Order,
         event: Box<Event>,
@@ -74,7 +75,7 @@ pub enum Change {
         error: ErrorReply,
     },
     Profiles(Vec<Profile>),
-    /// The newer of the stored and the given version wins.
+    /// A conversation's settings. They replace the stored ones unless those are newer.
     Settings {
         conversation: ConversationId,
         settings: Box<ConversationSettings>,
@@ -92,11 +93,11 @@ pub enum Change {
     },
     /// Discard the conversation's unsent and failed commands.
     DropOutbox(ConversationId),
-    /// The rows that an earlier release stored are being fetched again, and so are its settings.
+    /// The conversation rows and settings that an earlier release stored are being fetched again.
     Rereading,
 }
 
-/// Events of a conversation, ascending and without a hole.
+/// Events of one conversation, in ascending order and without a gap.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TakenEvents {
     pub conversation: ConversationId,
@@ -106,12 +107,12 @@ pub struct TakenEvents {
     pub place: Place,
 }
 
-/// Where events go in a window.
+/// The end of a conversation's window at which events are added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Place {
     /// After the window's last event, or as its start if it is empty.
     After,
-    /// They end just before its first one.
+    /// Directly before the window's first event.
     Before,
 }
 
@@ -136,11 +137,11 @@ pub enum Notice {
     Block(BlockChanged),
     /// Pushes were lost. Fetch unstored state (blocks, presence) again if it is shown.
     Resync,
-    /// A message for a device of this user waits at the server.
+    /// The server has queued an encryption message for one of this user's devices.
     KeysWaiting,
-    /// The connection has another [token](crate::Engine::token).
+    /// The connection's [token](crate::Engine::token) was replaced.
     TokenRenewed,
-    /// Everything was sent and fetched, or the time for it was over; the connection is closed.
+    /// The background flush has finished (`settled`) or timed out, and the connection is closed.
     Flushed {
         settled: bool,
     },
@@ -157,20 +158,19 @@ pub enum Connection {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StopReason {
-    /// The server takes no client so old.
+    /// The server requires a newer client.
     Outdated,
     /// The user is disabled.
     Disabled,
-    /// The token is of another user than the one whose data this is.
+    /// The token and the local database belong to different users.
     WrongUser,
 }
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum AskFailure {
-    /// Not connected, or the connection went before the answer.
+    /// There was no connection, or it was lost before the reply.
     Offline,
     Refused(ErrorReply),
 }
 
-/// A set of users to report.
 pub(crate) type Users = std::collections::BTreeSet<UserId>;

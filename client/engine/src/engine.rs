@@ -19,7 +19,7 @@ use crate::{
     window::Window,
 };
 
-/// Commands on their way at once; the rest of what the server takes is left for what the app asks.
+/// The most commands in flight at once. It leaves headroom below the server's limit.
 pub(crate) const IN_FLIGHT_MAX: usize = 48;
 
 #[derive(Debug, Clone)]
@@ -29,19 +29,19 @@ pub struct Settings {
     pub seed: u64,
 }
 
-/// What the cluster lets users start. The app's back end starts the rest.
+/// Which conversations users may create themselves. The app's back end creates the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Permissions {
     pub users_open_direct: bool,
     pub users_create_groups: bool,
 }
 
-/// What a command on its way is about.
+/// The purpose of a command in flight, which decides how its reply is handled.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Asked {
     Hello,
     Probe,
-    /// With the new token.
+    /// A renewal of the session, with the new token.
     Renewal(String),
     Sync,
     History(ConversationId, Query),
@@ -79,11 +79,11 @@ pub struct Engine {
     pub(crate) has_app_rules: bool,
     pub(crate) level: Level,
     pub(crate) permissions: Option<Permissions>,
-    /// Something is done about keys that a flush waits for.
+    /// Whether key exchange or push registration is in progress. A background flush waits for it.
     keys_underway: bool,
 }
 
-/// One step: when it is, and what comes of it.
+/// The time of one step, and the changes and effects that it produces.
 pub(crate) struct Step<'a> {
     pub now: Moment,
     pub changes: Vec<Change>,
@@ -134,7 +134,7 @@ impl Engine {
         self.user
     }
 
-    /// As of the last `welcome`.
+    /// The permissions that the server sent in its last `welcome`.
     pub const fn permissions(&self) -> Option<Permissions> {
         self.permissions
     }
@@ -144,7 +144,7 @@ impl Engine {
         self.link.token()
     }
 
-    /// The end and the reason of the sanction for which the client has stopped, as a sentence.
+    /// If a ban has stopped the client: the server's message, with the ban's reason and end.
     pub fn ban(&self) -> Option<&str> {
         self.link.ban()
     }
@@ -198,7 +198,7 @@ impl Engine {
                 self.link.alive(step.now);
                 match id.and_then(|id| self.asked.remove(&id)) {
                     Some(asked) => self.answered(asked, reply, step),
-                    // Of a command that is not waited for any more, or of none: about the session itself.
+                    // The reply is to an abandoned command, or has no id and concerns the session itself.
                     None => self.unasked(&reply),
                 }
             }
@@ -239,7 +239,7 @@ impl Engine {
         }
     }
 
-    /// Whatever is due.
+    /// Runs all work that is due.
     fn goes_on(&mut self, step: &mut Step<'_>) {
         self.keep_link(step);
         if self.link.is_online() {
@@ -266,7 +266,7 @@ impl Engine {
         step.effects.push(Effect::Send(id, command.lowered_to(self.level)));
     }
 
-    /// The level in the last `welcome`. Clusters before 0.3.0 name none.
+    /// The cluster's feature level, from the last `welcome`. It is zero for clusters before 0.3.0, which send none.
     pub const fn level(&self) -> Level {
         self.level
     }
@@ -326,7 +326,7 @@ impl Engine {
         }
     }
 
-    /// An event, wherever it comes from but from a page.
+    /// Handles a single event from a push, an ack or a preview. History pages take another path.
     pub(crate) fn take(&mut self, event: &Event, step: &mut Step<'_>) {
         if event.deleted {
             return self.delete(event.conversation_id, event.seq, event.seq, step);
@@ -350,14 +350,14 @@ impl Engine {
         if is_about_me && event.first_seq.is_some() {
             self.wants_older(event.conversation_id);
         }
-        // An event of one's own that is still in the outbox is as good as its ack.
+        // The user's own event also acknowledges its command, if that is still in the outbox.
         if event.sender_id == user
             && let Some(order) = self.outbox.seen(event.conversation_id, &event.temp_id)
         {
             step.changes.push(Change::Acked { order, event: Box::new(event.clone()) });
         }
         self.people.meets_all_of(event);
-        // New to this user, or no more, or again: the row tells.
+        // The conversation is new or the user's membership has changed, so its row must be synced.
         if !is_known {
             self.inbox.misses_row(event.conversation_id, step.now);
         } else if is_about_me || event.merged.as_ref().is_some_and(|it| it.into == user) {
@@ -365,7 +365,7 @@ impl Engine {
         }
     }
 
-    /// Whatever was on its way is not any more.
+    /// Abandons all commands in flight, because their connection has ended.
     pub(crate) fn forget_asked(&mut self, step: &mut Step<'_>) {
         for asked in std::mem::take(&mut self.asked).into_values() {
             if let Asked::App(ticket) = asked {
@@ -382,7 +382,7 @@ impl Engine {
     }
 }
 
-/// How long until something is asked again that was refused for now.
+/// The delay before a command is resent after a retryable error.
 pub(crate) fn pause_ms(error: &ErrorReply, dice: &mut Dice, attempt: u32) -> u64 {
     const FIRST_MS: u64 = 500;
     const MOST_MS: u64 = 30_000;

@@ -14,9 +14,9 @@ use crate::{
     window::Window,
 };
 
-/// Rows follow events within moments: asked at once, the row might not be there yet.
+/// The delay from an event to the sync that it triggers. The server writes the conversation's row after the event.
 const SOON_MS: u64 = 100;
-/// A row that does not come after so many times is not waited for any more.
+/// The most retries of a sync that waits for a missing row.
 const ROW_ATTEMPTS_MAX: u32 = 6;
 const ROW_FIRST_MS: u64 = 400;
 const ROW_MOST_MS: u64 = 5_000;
@@ -26,12 +26,12 @@ const OWNER_CHANGED_MS: u64 = 2_000;
 #[derive(Debug, Clone)]
 pub struct Inbox {
     rev: Rev,
-    /// Everything has been told that had changed when the connection began.
+    /// Whether all changes from before this connection have been synced.
     is_current: bool,
     due: Option<Moment>,
     is_asked: bool,
     attempt: u32,
-    /// Conversations of which events are known, and no row yet.
+    /// Conversations whose events have arrived before their row.
     rowless: BTreeSet<ConversationId>,
     row_attempt: u32,
     /// See [`Loaded::rereads`].
@@ -92,7 +92,7 @@ impl Inbox {
         self.sync_soon(now);
     }
 
-    /// All that has changed is here: whether a row is still to come.
+    /// After the last page of a sync, schedules another sync if rows are still missing.
     fn wait_for_rows(&mut self, now: Moment, dice: &mut Dice) {
         if self.row_attempt >= ROW_ATTEMPTS_MAX {
             self.rowless.clear();
@@ -120,13 +120,13 @@ impl Inbox {
 
 impl Engine {
     pub(crate) fn sync_if_due(&mut self, step: &mut Step<'_>) {
-        // After a sync from the stored `rev`, which is what detects a restored server.
+        // Refetch all rows only after a sync from the stored `rev`, because that sync detects a restored server.
         if self.inbox.rereads && self.has_app_rules && self.inbox.is_settled() {
             (self.inbox.rev, self.inbox.due) = (Rev::ZERO, Some(step.now));
         }
         if self.inbox.due_at().is_some_and(|due| due <= step.now) {
             (self.inbox.due, self.inbox.is_asked) = (None, true);
-            // Only to catch up: afterwards, pushes bring the messages.
+            // Previews are needed only to catch up. Afterwards, pushes bring the messages.
             let previews = self.has_app_rules && !self.inbox.is_current;
             let query = SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX), previews };
             self.ask(Command::Sync(query), Asked::Sync, step);
@@ -141,7 +141,7 @@ impl Engine {
             _ => return self.inbox.sync_at(step.now + OWNER_CHANGED_MS),
         };
         if page.reset {
-            // From 0 nothing can lie in the future: a server that says so all the same is not asked at once.
+            // A reset makes no sense at `rev` 0. If the server sends one anyway, wait, to avoid a busy loop.
             let pause = if self.inbox.rev == Rev::ZERO { OWNER_CHANGED_MS } else { 0 };
             self.doubt(step);
             return self.inbox.sync_at(step.now + pause);
@@ -177,8 +177,8 @@ impl Engine {
         }
     }
 
-    /// The preview's message, if it is all that the window lacks. A changed one may include events after the row, which
-    /// would be applied twice.
+    /// The preview's message, if it is the only event that the window lacks. A message with edits, reactions or replies
+    /// is skipped: it may include changes that are newer than the row, and those would be applied twice.
     fn only_missing<'a>(&self, row: &'a ConversationRow) -> Option<&'a Event> {
         let it = row.preview.as_ref()?.last_message.as_ref()?;
         let is_next = it.seq == row.last_seq && it.seq == self.windows.get(&row.conversation_id)?.end().next();
@@ -187,8 +187,8 @@ impl Engine {
         (is_next && !is_changed).then_some(it)
     }
 
-    /// Since there is a doubt, all rows have come, from the first one on: what is still doubted, the server does not have any more.
-    /// Who has left could not fetch it again, and keeps it.
+    /// After a full sync, discards the windows that no row has confirmed: the server has lost their events.
+    /// Conversations that the user has left are kept, because they could not be fetched again.
     fn drop_what_is_lost(&mut self, step: &mut Step<'_>) {
         for window in self.windows.values_mut().filter(|window| window.is_doubted && window.is_member) {
             window.begin_anew_if_doubted(&mut step.changes);
@@ -196,15 +196,16 @@ impl Engine {
         }
     }
 
-    /// The mailbox has another owner, or may have had one meanwhile. Its answer says whether it has gone back since the `rev` that it is asked
-    /// with; where there is none yet, it cannot, and what is held is doubted until its row has come.
+    /// Handles a possible change of the node that owns the user's mailbox. A sync detects a restored server by the
+    /// `rev` that it sends. Without a `rev` it cannot, so stored events are unconfirmed until their row arrives.
     pub(crate) fn owner_may_have_changed(&mut self, step: &mut Step<'_>) {
         if self.inbox.rev == Rev::ZERO && self.windows.values().any(|window| !window.is_empty()) {
             self.doubt(step);
         }
     }
 
-    /// The server has gone back to an earlier state. Pages that are asked for would continue what it may not have any more.
+    /// Handles a server that was restored to an earlier state. History requests in flight are abandoned, because they
+    /// continue from events that the server may have lost.
     fn doubt(&mut self, step: &mut Step<'_>) {
         self.inbox.rev = Rev::ZERO;
         step.changes.push(Change::ForgetRows);

@@ -18,14 +18,14 @@ pub enum Input {
         retry_after_ms: Option<u64>,
     },
     Heard(Outbound),
-    /// Something arrived that means nothing but that the server lives: a ping.
+    /// A WebSocket ping or pong arrived, which shows that the server is alive.
     Alive,
     Closed {
         code: Option<u16>,
     },
 
     // --- the device ---
-    /// Time has passed. It is due at [`Engine::wakes_at`](crate::Engine::wakes_at), and harmless at other times.
+    /// A timer tick. It is due at [`Engine::wakes_at`](crate::Engine::wakes_at), and harmless at other times.
     Woken,
     Network(Reachability),
     Stage(Stage),
@@ -33,7 +33,7 @@ pub enum Input {
     Idle(bool),
 
     // --- the app ---
-    /// Something was put into the outbox, and is committed there.
+    /// A command was added to the stored outbox.
     Said(OutboxCommand),
     /// An outbox command is encrypted, and that form is committed.
     Sealed {
@@ -46,12 +46,12 @@ pub enum Input {
     },
     /// Whether keys for encryption are being sent and fetched, or are about to be with the next connection.
     KeysUnderway(bool),
-    /// Taken out of the outbox by its user, and committed so.
+    /// The user has removed a command from the stored outbox.
     Withdrawn(Order),
     /// The conversation is on screen.
     Shown(ConversationId),
     Hidden(ConversationId),
-    /// The user wants to see what is before the window.
+    /// The user has scrolled to the oldest stored event, and needs earlier history.
     WantsOlder(ConversationId),
     /// The user has seen everything up to here, and that is committed.
     Seen {
@@ -62,7 +62,7 @@ pub enum Input {
         conversation: ConversationId,
         is_typing: bool,
     },
-    /// These are on screen, by name.
+    /// The app displays these users, and needs their names.
     Met(Vec<UserId>),
     /// Subscribe to these users' presence.
     Watch(Vec<UserId>),
@@ -77,16 +77,17 @@ pub enum Input {
 /// The device's network status. It is a hint, and may be wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reachability {
-    /// There is one, or another one than before.
+    /// A network is available, or the device has switched networks.
     Up,
     Down,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
-    /// The user looks at the app.
+    /// The app is on screen, and stays connected.
     Foreground,
-    /// The app is about to be suspended: what waits is sent and fetched, for at most so long, then the connection is closed.
+    /// The app is about to be suspended. The client sends and fetches pending data for up to `flush_ms`, then
+    /// disconnects.
     Background { flush_ms: u64 },
     /// No connection is wanted.
     Offline,

@@ -12,19 +12,19 @@ use crate::{
 
 const RECONNECT_FIRST_MS: u64 = 400;
 const RECONNECT_MOST_MS: u64 = 15_000;
-/// A handshake, a token and a welcome have so long each.
+/// The timeout for getting a token, and again for the handshake and `welcome` together.
 const OPENING_MS: u64 = 15_000;
-/// What is asked to see whether the server lives is to be answered in so long.
+/// The timeout of a ping that checks whether the server is alive.
 const PROBE_MS: u64 = 5_000;
-/// A server that leaves commands without an answer for so long has forgotten them.
+/// The connection is dropped if commands are in flight and no reply arrives for this long.
 const ANSWER_MS: u64 = 20_000;
-/// Where the device says that there is no network, it is tried again nevertheless.
+/// The reconnect delay when the device reports no network. That report may be wrong.
 const NO_NETWORK_MS: u64 = 60_000;
 const PING_INTERVAL_DEFAULT_MS: u64 = 25_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// Until the app wants one.
+    /// Disconnected until the app asks to connect.
     Off,
     Stopped(StopReason),
     Waiting {
@@ -54,13 +54,13 @@ pub struct Link {
     token: Option<String>,
     /// The last token was refused.
     renew: bool,
-    /// The last thing that was said about the session itself.
+    /// The last error about the session itself. It decides whether and how to reconnect.
     warning: Option<ErrorCode>,
-    /// What the server said about a sanction that bars the user from signing in, until the next `hello`.
+    /// The server's message about a ban from signing in. The next `hello` clears it.
     ban: Option<String>,
     heard_at: Moment,
     probed_at: Option<Moment>,
-    /// Since when there is always something without an answer.
+    /// When the reply timeout started: at the last reply, or at the first command after an idle period.
     waits_since: Option<Moment>,
     ping_interval_ms: u64,
     leave_at: Option<Moment>,
@@ -177,7 +177,7 @@ impl Engine {
         if self.link.flush_until.is_some() && self.is_settled() {
             return self.flushed(true, step);
         }
-        // Who is stopped is not let in before the time is over either.
+        // A stopped client will not reconnect, so its flush fails without waiting for the deadline.
         let is_stopped = matches!(self.link.state, State::Stopped(_));
         if self.link.flush_until.is_some_and(|until| is_stopped || until <= now) {
             return self.flushed(false, step);
@@ -202,7 +202,7 @@ impl Engine {
         }
     }
 
-    /// Asks for nothing but a sign of life.
+    /// Sends a ping to check that the connection is alive.
     fn probe(&mut self, step: &mut Step<'_>) {
         self.link.probed_at = Some(step.now);
         self.ask(Command::Ping, Asked::Probe, step);
@@ -298,7 +298,7 @@ impl Engine {
         self.lost(None, step);
     }
 
-    /// There is no connection any more: what was said last about it decides whether there will be another.
+    /// Handles a lost connection. The session's last error decides whether to reconnect.
     pub(crate) fn lost(&mut self, retry_after_ms: Option<u64>, step: &mut Step<'_>) {
         if !self.link.has_socket() && !matches!(self.link.state, State::WantsToken { .. }) {
             return;
@@ -367,7 +367,7 @@ impl Engine {
                 self.link.attempt = 0;
                 self.connect(step);
             }
-            // It may have been asleep: what looks like a connection may be none.
+            // The device may have slept, and the connection may have died unnoticed.
             State::Online => self.probe(step),
             State::WantsToken { .. } | State::Opening { .. } | State::Greeting { .. } => {}
         }

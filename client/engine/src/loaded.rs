@@ -13,7 +13,7 @@ pub struct Loaded {
     pub conversations: Vec<LoadedConversation>,
     /// The outbox in order, without failed commands.
     pub outbox: Vec<LoadedEntry>,
-    /// Users whose profile is held.
+    /// Users whose profile is stored.
     pub profiles: Vec<UserId>,
 }
 
@@ -23,22 +23,22 @@ pub struct LoadedConversation {
     pub peer: Option<UserId>,
     pub joined: Seq,
     pub is_member: bool,
-    /// The newest event known to be there.
+    /// The newest event known to exist on the server.
     pub newest: Seq,
     pub last_at_ms: i64,
-    /// The window; both 0 where nothing is held.
+    /// The range of stored events. `first` and `last` are 0 if there are none.
     pub first: Seq,
     pub last: Seq,
     /// The newest event according to the last row.
     pub told: Option<(Seq, EventId)>,
     /// Whether the held events are unconfirmed since [`Change::ForgetRows`](crate::Change::ForgetRows).
     pub is_doubted: bool,
-    /// What the server knows this user to have received and read.
+    /// The user's delivery and read marks, as confirmed by the server.
     pub delivered: Seq,
     pub read: Seq,
-    /// What the user has seen.
+    /// The user's local read mark, which may be ahead of `read`.
     pub seen: Seq,
-    /// `seq` of the settings that are held, and of those that a row has named last.
+    /// The `seq` of the stored settings. The next field is that of the server's settings, according to the last row.
     pub settings: Seq,
     pub told_settings: Seq,
     /// No event up to here is stored.

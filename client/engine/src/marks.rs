@@ -17,7 +17,7 @@ const MARKS_MAX: usize = 4;
 const INTERVAL_MS: u64 = 400;
 /// Only the user's other devices see a large group's receipts.
 const LARGE_GROUP_INTERVAL_MS: u64 = 5_000;
-/// After a delivery that was held back. It doubles, up to about a minute.
+/// The pause after the server has deferred a delivery receipt. It doubles, up to about a minute.
 const HELD_PAUSE_MS: u64 = 1_000;
 const HELD_DOUBLINGS_MAX: u32 = 6;
 
@@ -26,14 +26,14 @@ pub struct Marks {
     read: BTreeSet<ConversationId>,
     arrived: BTreeSet<ConversationId>,
     asked: BTreeSet<ConversationId>,
-    /// The conversations that send no receipt before then.
+    /// For each paused conversation, the earliest time of its next receipt.
     paused: BTreeMap<ConversationId, Moment>,
     not_before: Option<Moment>,
     attempt: u32,
     is_idle: bool,
-    /// What the session has been set to.
+    /// The idle state that was last sent to the server.
     is_session_idle: bool,
-    /// Deliveries in a row that the server has held back, because their notifications were pending.
+    /// How many delivery receipts in a row the server has deferred because their notifications were pending.
     held: u32,
 }
 
@@ -55,12 +55,12 @@ impl Marks {
         self.paused.entry(id).or_insert(now + INTERVAL_MS);
     }
 
-    /// The user has left the conversation's screen.
+    /// Ends a conversation's pause, because the user has left its screen.
     pub fn resume(&mut self, id: ConversationId) {
         self.paused.remove(&id);
     }
 
-    /// The app may be suspended soon.
+    /// Ends all pauses, so that receipts go out before the app is suspended.
     pub fn resume_all(&mut self) {
         self.paused.clear();
     }
@@ -87,7 +87,7 @@ impl Marks {
         }
     }
 
-    /// The connection has ended.
+    /// Queues the receipts in flight again after a lost connection.
     pub fn unanswered(&mut self, windows: &BTreeMap<ConversationId, Window>) {
         self.is_session_idle = false;
         self.resume_all();
@@ -130,7 +130,7 @@ impl Engine {
         }
         self.marks.not_before = self.marks.not_before.filter(|at| *at > step.now);
         self.marks.paused.retain(|_, until| *until > step.now);
-        // The list comes first, because people wait for it.
+        // Syncing the conversation list comes first, because the user waits for it.
         if self.marks.not_before.is_some() || !self.inbox.is_settled() {
             return;
         }
@@ -155,7 +155,7 @@ impl Engine {
         if let Some(read) = first(read) {
             return Some(read);
         }
-        // After a long absence there are as many of these as pages to fetch, and they cost the server as much.
+        // Delivery receipts wait for history: after a long absence they are as many as the pages, and as costly.
         if self.repair.is_fetching() { None } else { first(arrived) }
     }
 
@@ -177,7 +177,7 @@ impl Engine {
                 }
             }
             Reply::Error(error) if !error.retryable => {
-                // Never again: no member any more, or the server has lost what was marked.
+                // Do not retry: the user is no longer a member, or the server has lost the marked event.
                 window.delivered = window.delivered.max(window.last());
                 window.seen = window.seen.min(window.read);
             }
@@ -198,7 +198,7 @@ impl Engine {
         self.marks.not_before = Some(step.now + pause);
     }
 
-    /// Watermarks of somebody, or of this user, said on another device.
+    /// Handles a receipt from another member, or from another device of this user.
     pub(crate) fn receipt(&mut self, receipt: Receipt, step: &mut Step<'_>) {
         if receipt.user_id == self.user
             && let Some(window) = self.windows.get_mut(&receipt.conversation_id)

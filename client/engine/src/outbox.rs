@@ -14,7 +14,7 @@ use crate::{
     window::Window,
 };
 
-/// Commands of the outbox on their way at once, over all conversations.
+/// The most outbox commands in flight at once, across all conversations.
 const SENT_MAX: usize = 16;
 
 /// A command's position in the outbox. It grows with each command.
@@ -31,18 +31,18 @@ pub struct OutboxCommand {
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum Payload {
-    /// As it is sent, each time.
+    /// The final command, which every attempt sends unchanged.
     Ready(Box<Command>),
-    /// To be made, once, when its turn comes: an encrypted message, or one with files to upload.
+    /// The command needs encryption or file uploads. That is done once, when its turn comes.
     Unsealed,
 }
 
-/// Why something could not be made ready to be sent.
+/// Why a command could not be encrypted, or its files not uploaded.
 #[derive(Debug, Clone, PartialEq)]
 pub enum SealFailure {
-    /// It may succeed later, for example once there is a connection.
+    /// A retry may succeed, for example once there is a connection.
     Later(ErrorReply),
-    /// It can never succeed.
+    /// The failure is permanent.
     Never(ErrorReply),
 }
 
@@ -55,7 +55,7 @@ struct Entry {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
     Rests,
-    /// Being sealed, or sent.
+    /// This command is being sealed, or waits for its reply.
     Underway(Order),
     Waits(Moment),
 }
@@ -70,12 +70,12 @@ struct Lane {
 pub struct Outbox {
     entries: BTreeMap<Order, Entry>,
     lanes: BTreeMap<ConversationId, Lane>,
-    /// Lanes whose head can go.
+    /// The conversations whose oldest command can be sent now.
     ready: BTreeSet<(Order, ConversationId)>,
     waiting: BTreeSet<(Moment, ConversationId)>,
     by_temp_id: BTreeMap<(ConversationId, String), Order>,
     sent: usize,
-    /// The user did too much: nobody's turn before.
+    /// After the user hit a rate limit, no command is sent before this time.
     not_before: Option<Moment>,
 }
 
@@ -112,13 +112,13 @@ impl Outbox {
         self.by_temp_id.insert((conversation, command.temp_id.clone()), order);
         self.entries.insert(order, Entry { command, attempts });
         let lane = self.lanes.entry(conversation).or_insert_with(|| Lane { queue: VecDeque::new(), way: Way::Rests });
-        // What was withdrawn and said again may be older than what waits.
+        // Insert in order: a failed command that is retried may be older than the queued ones.
         let place = lane.queue.partition_point(|other| *other < order);
         lane.queue.insert(place, order);
         self.offer(conversation);
     }
 
-    /// Shows the lane's head as ready, if it is.
+    /// Files a conversation under `ready` or `waiting` according to its state, or removes its empty queue.
     fn offer(&mut self, conversation: ConversationId) {
         self.ready.retain(|(_, of)| *of != conversation);
         let Some(lane) = self.lanes.get(&conversation) else { return };
@@ -162,8 +162,8 @@ impl Outbox {
         self.not_before = self.not_before.filter(|at| *at > now);
     }
 
-    /// Whose turn it is. What is to be encrypted waits for its conversation to be `current`. So does a draft, because
-    /// encryption may have begun meanwhile.
+    /// Returns the next command to send. An unsealed command waits until its conversation is up to date. So does a
+    /// draft, because encryption may have been turned on meanwhile.
     fn next(&self, is_current: impl Fn(ConversationId) -> bool) -> Option<(Order, ConversationId)> {
         if self.sent >= SENT_MAX || self.not_before.is_some() {
             return None;
@@ -241,7 +241,7 @@ impl Outbox {
             Way::Underway(order) => Some((*conversation, order)),
             Way::Rests | Way::Waits(_) => None,
         });
-        // What is being sealed goes on being sealed.
+        // Commands that are being sealed are left alone: the driver will report their result.
         let said: Vec<ConversationId> =
             underway.filter(|(_, order)| !self.is_unsealed(*order)).map(|(id, _)| id).collect();
         said.into_iter().for_each(|conversation| self.set_way(conversation, Way::Rests));
@@ -272,8 +272,8 @@ impl Engine {
         self.outbox.add(command);
     }
 
-    /// Whether all is here that was said in the conversation until this connection began: who encrypts has to know who has left, and what this
-    /// device itself has said. A page that cannot be had holds nothing up.
+    /// Whether the conversation has all events from before this connection. Encryption needs them, to know who has left
+    /// and what this device has already sent. A page that failed to load does not block sending.
     fn is_current(&self, conversation: ConversationId) -> bool {
         let is_behind = |window: &Window| window.is_behind() && window.not_before.is_none();
         self.inbox.is_current() && !self.windows.get(&conversation).is_some_and(is_behind)
@@ -299,9 +299,9 @@ impl Engine {
     pub(crate) fn said(&mut self, order: Order, reply: Reply, step: &mut Step<'_>) {
         match reply {
             Reply::Ack(ack) => {
-                // Taken as any event: of one's own that is still in the outbox, it is the ack.
+                // Handling the event also removes its command from the outbox.
                 self.take(&ack.message, step);
-                // Under another conversation's id than this client thinks: it is answered all the same.
+                // The command is still there if the server put its event in another conversation than expected.
                 if self.outbox.entries.contains_key(&order) {
                     self.outbox.withdraw(order);
                     step.changes.push(Change::Acked { order, event: Box::new(ack.message) });
@@ -335,10 +335,11 @@ impl Engine {
     fn say_again(&mut self, order: Order, error: ErrorReply, step: &mut Step<'_>) {
         let pause = pause_ms(&error, &mut self.dice, self.outbox.attempts(order));
         let at = step.now + pause;
-        // Slow mode has the same code. If it was the user's own limit, other conversations get the error themselves.
+        // A group's slow mode also gives `rate_limited`, and must not pause other conversations. If the cause was the
+        // user's own limit, they get the error themselves.
         let may_be_slow_mode = self.has_app_rules && self.outbox.is_group_message(order);
         if error.code == ErrorCode::RateLimited && !may_be_slow_mode && self.outbox.entries.contains_key(&order) {
-            // Of all that this user says.
+            // The limit applies to all of the user's commands.
             self.outbox.not_before = self.outbox.not_before.max(Some(at));
         }
         if let Some(attempts) = self.outbox.again(order, at) {

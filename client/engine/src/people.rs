@@ -23,7 +23,7 @@ pub struct People {
     withheld: Users,
     /// Those of `known` who had no profile, and have sent nothing since.
     absent: Users,
-    /// Those who were asked for a second time, after they had sent something.
+    /// Users whose absent profile was requested a second time, after they had sent something.
     retried: Users,
     watched: Users,
     wants_own: bool,
@@ -69,7 +69,7 @@ impl People {
         self.unknown.extend(user);
     }
 
-    /// No name is asked for or waited for.
+    /// Whether no profile request is pending or in flight.
     pub fn is_settled(&self) -> bool {
         self.unknown.is_empty() && self.asked.is_empty()
     }
@@ -96,7 +96,7 @@ impl Engine {
     }
 
     pub(crate) fn learned(&mut self, reply: Reply, step: &mut Step<'_>) {
-        // Also who never signed in, and has none: not asked for again before something is shown of them.
+        // Users without a profile count as known too, or they would be requested again and again.
         let asked = std::mem::take(&mut self.people.asked);
         self.people.known.extend(&asked);
         if let Reply::Profiles(list) = reply {
@@ -116,14 +116,14 @@ impl Engine {
         }
     }
 
-    /// Pushes were lost, and no row repeats them.
+    /// Fetches presence and the user's own profile again after lost pushes, because sync does not cover them.
     pub(crate) fn refresh_people(&mut self, step: &mut Step<'_>) {
         self.people.wants_own = true;
         self.watch_again(step);
     }
 
     pub(crate) fn typing(&mut self, conversation_id: ConversationId, typing: bool, step: &mut Step<'_>) {
-        // Worth nothing later.
+        // A typing indicator is useless later, so it is never queued.
         if self.link.is_online() && self.has_room() {
             self.ask(Command::Typing(SetTyping { conversation_id, typing }), Asked::Ephemeral, step);
         }

@@ -11,7 +11,7 @@ use crate::{
     engine::{Asked, Engine, Step, pause_ms},
 };
 
-/// One conversation at a time.
+/// Tracks stale settings, which are fetched one conversation at a time.
 #[derive(Debug, Clone, Default)]
 pub struct Refresh {
     held: BTreeMap<ConversationId, Seq>,
@@ -34,7 +34,7 @@ impl Refresh {
         }
     }
 
-    /// Forgets its state when the rows are forgotten.
+    /// Forgets which versions are stored, so that the next rows trigger a new fetch.
     pub fn forget(&mut self) {
         self.held.clear();
     }

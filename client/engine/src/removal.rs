@@ -53,7 +53,7 @@ impl Engine {
         step.changes.push(Change::Deleted { conversation, seq });
     }
 
-    /// Applies a row's deletion. Returns whether the row has anything after the last one.
+    /// Applies the deletion that a row reports. Returns whether the conversation has events after its last deletion.
     pub(crate) fn outlives_deletion(&mut self, row: &ConversationRow, step: &mut Step<'_>) -> bool {
         if let Some(seq) = row.deleted_seq {
             self.delete(row.conversation_id, seq, row.last_seq, step);

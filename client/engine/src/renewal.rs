@@ -8,7 +8,7 @@ use crate::{
     engine::{Asked, Engine, Step},
 };
 
-/// An attempt comes after three quarters of the time that is left, but no earlier than this before the expiry.
+/// Renewal starts after three quarters of the token's remaining time, but at most this long before it expires.
 const LEAD_MAX_MS: u64 = 30_000;
 const PAUSE_MIN_MS: u64 = 1_000;
 

@@ -20,11 +20,11 @@ use crate::{
     window::Window,
 };
 
-/// Requests on their way at once. The server carries two of a session out at a time; the rest waits there, in order.
+/// The most history requests in flight. The server runs two per session at a time, and queues the rest in order.
 const PAGES_MAX: usize = 16;
-/// Halvings of what a request asks for, at most.
+/// The most times that the size of a request is halved.
 const HALVINGS_MAX: u32 = 5;
-/// Pushes and acks that overtook each other settle by themselves.
+/// How long to wait before fetching a gap, which a reordered push or ack may still fill.
 const OVERTAKEN_MS: u64 = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,28 +35,29 @@ pub(crate) enum Query {
     Older { before: Seq },
 }
 
-/// On screen first, then the newest.
+/// The order of fetching: conversations on screen first, then the most recently active.
 type Place = (bool, Reverse<i64>, ConversationId);
 
 #[derive(Debug, Clone, Default)]
 pub struct Repair {
     due: BTreeSet<Place>,
     places: BTreeMap<ConversationId, Place>,
-    /// How many there are, where the server says so.
+    /// The cluster's number of slots, if the server has sent it.
     slots: Option<SlotCount>,
-    /// What is due, but for what is on the screen.
+    /// The due conversations that are not on screen, grouped for batch requests.
     by_slot: BTreeMap<Slot, BTreeSet<Place>>,
-    /// Left out of a batch: each is asked for by itself.
+    /// Conversations that the server left out of a batch reply. Each is requested separately.
     alone: BTreeSet<ConversationId>,
-    /// Not before a time, then as the others.
+    /// Conversations that become due at the given time.
     later: BTreeSet<(Moment, ConversationId)>,
     asked: BTreeSet<ConversationId>,
     shown: BTreeSet<ConversationId>,
     older: BTreeSet<ConversationId>,
     attempts: BTreeMap<ConversationId, u32>,
-    /// How often what a request asks for was halved: a slow network loses a connection whose answer does not arrive in time, and would again.
+    /// How many times the size of requests has been halved. On a slow network a large reply times out and costs the
+    /// connection, and the same request would do so again.
     halvings: u32,
-    /// Requests answered since.
+    /// The number of replies since the size last changed.
     answered: usize,
 }
 
@@ -110,7 +111,7 @@ impl Repair {
         }
     }
 
-    /// This one, and what is to be asked for together with it.
+    /// Returns the conversations to fetch in one request with this one, itself included.
     fn with_others(&self, id: ConversationId) -> Vec<ConversationId> {
         let group = self.slots.and_then(|slots| self.by_slot.get(&slots.of_conversation(id)));
         match group.filter(|group| self.places.get(&id).is_some_and(|place| group.contains(place))) {
@@ -119,7 +120,7 @@ impl Repair {
         }
     }
 
-    /// Delays fetching after a live event, in case an overtaken one still arrives.
+    /// Delays fetching a gap after a live event, because the missing event may only be reordered.
     pub fn wait_for_overtaken(&mut self, window: &mut Window, now: Moment) {
         if window.is_behind() && !self.places.contains_key(&window.conversation) {
             window.not_before.get_or_insert(now + OVERTAKEN_MS);
@@ -305,7 +306,7 @@ impl Engine {
                     Query::Older { before } => window.take_older(before, page, &mut step.changes),
                 }
             }
-            // No member any more: the row will say so, and until then it is not asked for.
+            // The user is no longer a member. Stop fetching, and let the next sync confirm it.
             Reply::Error(error) if error.code == ErrorCode::NotFound => {
                 window.is_member = false;
                 self.inbox.sync_soon(step.now);

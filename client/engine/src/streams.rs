@@ -13,7 +13,8 @@ use crate::{
     engine::{Asked, Engine, Step},
 };
 
-/// Streams that are read at once, and as many that are written. Further ones appear only as messages.
+/// The most incoming streams that are tracked, and also the most outgoing ones. Further incoming streams appear only as
+/// finished messages.
 const STREAMS_MAX: usize = 64;
 
 /// The text so far of a message that is being written.
@@ -21,10 +22,10 @@ const STREAMS_MAX: usize = 64;
 pub struct StreamedMessage {
     pub conversation: ConversationId,
     pub sender: UserId,
-    /// The finished message has the same one.
+    /// The finished message has the same `temp_id`.
     pub temp_id: String,
     pub text: String,
-    /// The first message of the thread that it replies in.
+    /// For a reply in a thread: the thread's first message.
     pub thread: Option<EventId>,
 }
 
@@ -36,11 +37,11 @@ impl StreamedMessage {
 
 #[derive(Debug, Clone, Default)]
 pub struct Streams {
-    /// Oldest first, each with its expiry.
+    /// Incoming streams, oldest first, each with its expiry.
     open: Vec<(StreamedMessage, Moment)>,
     /// Conversations whose streams are to be fetched.
     wanted: BTreeSet<ConversationId>,
-    /// What cancels each of this client's latest streams.
+    /// The commands that would cancel this client's latest outgoing streams.
     written: VecDeque<CancelStream>,
 }
 
@@ -74,7 +75,7 @@ impl Streams {
         let Some(at) = held.char_indices().map(|(at, _)| at).chain([held.len()]).nth(delta.offset as usize) else {
             return self.want(conversation);
         };
-        // A list may be older than the deltas that came before it.
+        // A fetched list of streams may be older than the deltas already applied, and must not shorten the text.
         let text =
             if held[at..].starts_with(&delta.text) { held.to_owned() } else { held[..at].to_owned() + &delta.text };
         if text.len() > CONTENT_BYTES {
@@ -114,7 +115,7 @@ impl Engine {
         self.streams.open.iter().map(|(it, _)| it).filter(|it| it.conversation == conversation).cloned().collect()
     }
 
-    /// Deltas may have been missed.
+    /// Fetches the streams of the conversations on screen again, because deltas may have been missed.
     pub(crate) fn want_shown_streams(&mut self) {
         self.repair.on_screen().for_each(|conversation| self.streams.want(conversation));
     }

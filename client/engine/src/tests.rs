@@ -1,4 +1,4 @@
-//! An engine, and a server that says what each test wants.
+//! Tests of the engine, with scripted replies in place of a server.
 
 mod app_rules;
 mod gone_back;
@@ -30,7 +30,7 @@ struct Rig {
     sent: Vec<(CommandId, Command)>,
     changes: Vec<Change>,
     notices: Vec<Notice>,
-    /// What else is to be done, in order.
+    /// All other effects, in order.
     done: Vec<Effect>,
 }
 
@@ -101,7 +101,7 @@ impl Rig {
         self.take(Input::Heard(Outbound::Push(push)));
     }
 
-    /// Until something is due, so many times.
+    /// Advances the clock to the engine's next deadline, `times` times.
     fn wait(&mut self, times: u32) {
         for _ in 0..times {
             let Some(at) = self.engine.wakes_at() else { return };
@@ -123,7 +123,7 @@ impl Rig {
         self.take(Input::Said(command));
     }
 
-    /// What was sent of the outbox since the last time.
+    /// Takes the outbox messages that were sent since the last call.
     fn said(&mut self) -> Vec<(CommandId, String)> {
         let said = std::mem::take(&mut self.sent).into_iter().filter_map(|(id, command)| match command {
             Command::Send(message) => Some((id, message.content.unwrap_or_default())),
@@ -144,7 +144,7 @@ fn a_silent_server_is_asked_for_a_sign_of_life_and_then_left() {
     rig.wait(1);
     rig.greet(0);
 
-    // One that lives, and leaves a command without an answer.
+    // A server that is alive, but never replies to a command.
     rig.say(1, "1");
     assert_eq!(rig.said().len(), 1);
     for _ in 0..40 {
@@ -221,7 +221,7 @@ fn after_an_absence_conversations_of_one_slot_are_asked_for_together_and_who_is_
         SyncPage { conversations, rev: Rev::new(5), has_more: false, reset: false, unread_total: 0, badge: None };
     rig.answer(id, Reply::SyncPage(page));
 
-    // What is on the screen comes first, and by itself.
+    // The conversation on screen is fetched first, in its own request.
     let (first, second) = (&rig.sent[0], &rig.sent[1]);
     assert!(matches!(&first.1, Command::History(query) if query.conversation_id == other), "{first:?}");
     let Command::HistoryBatch(batch) = &second.1 else { panic!("{second:?}") };
@@ -284,7 +284,7 @@ fn in_the_background_what_waits_is_sent_and_then_the_connection_goes() {
     rig.greet(0);
     let said = rig.said();
     rig.answer(said[0].0, ack(1, "t1"));
-    // The row of what is new is waited for.
+    // The flush waits for the new conversation's row.
     while !rig.notices.contains(&Notice::Flushed { settled: true }) && rig.engine.wakes_at().is_some() {
         rig.wait(1);
         while let Some((id, command)) = rig.sent.pop() {
@@ -303,7 +303,7 @@ fn in_the_background_what_waits_is_sent_and_then_the_connection_goes() {
     assert!(rig.notices.contains(&Notice::Flushed { settled: true }), "{:?}", rig.notices);
     assert_eq!(rig.engine.wakes_at(), None);
 
-    // The time is over before a server is found.
+    // The flush times out before a server is reached.
     rig.take(Input::Stage(Stage::Background { flush_ms: 10_000 }));
     let since = rig.now;
     rig.take(Input::NotOpened { retry_after_ms: None });
@@ -334,7 +334,7 @@ fn in_the_background_keys_are_waited_for_and_who_is_not_let_in_is_done_at_once()
     assert_eq!(rig.notices.last(), Some(&Notice::Flushed { settled: false }));
     assert_eq!(rig.engine.wakes_at(), None);
 
-    // Nor does a token that never comes take longer than there is.
+    // It also ends on time if the token never arrives.
     let mut rig = Rig::new();
     rig.take(Input::Stage(Stage::Background { flush_ms: 3_000 }));
     rig.wait(1);

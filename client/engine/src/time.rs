@@ -2,8 +2,7 @@
 
 use std::ops::Add;
 
-/// A point in time, in milliseconds since the driver's clock began. Of a monotonic clock: what the wall clock does is of no
-/// concern here.
+/// A point in time, in milliseconds of the driver's monotonic clock. Changes of the wall clock do not affect it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Moment(u64);
 
@@ -17,7 +16,7 @@ impl Moment {
     }
 }
 
-/// Milliseconds.
+/// Adds milliseconds.
 impl Add<u64> for Moment {
     type Output = Self;
 

@@ -7,7 +7,7 @@ use tertulia_wire::client::{ConversationKind, ConversationRow, Event, HistoryPag
 
 use crate::{Change, LoadedConversation, Moment, Place, TakenEvents};
 
-/// Events of one conversation above a hole; with more, the last ones are left to be fetched.
+/// The most events that a conversation buffers above a gap. Further ones are dropped and fetched later.
 const ASIDE_MAX: usize = 128;
 
 #[derive(Debug, Clone)]
@@ -16,14 +16,15 @@ pub struct Window {
     pub peer: Option<UserId>,
     joined: Seq,
     pub is_member: bool,
-    /// As of the last row. Every sync has the rows of large groups.
+    /// Whether the last row showed a large group. Every sync includes the rows of large groups.
     pub is_large: bool,
-    /// The newest event known to be there.
+    /// The newest event known to exist on the server.
     newest: Seq,
     pub last_at_ms: i64,
     first: Seq,
     last: Seq,
-    /// The newest event, as a row has named it last: what was appended since proves nothing of what is below it.
+    /// The newest event according to the last row. Only this can confirm the window after a server restore: an event
+    /// that was pushed since proves nothing about earlier ones.
     told: Option<(Seq, EventId)>,
     /// The server was restored to an earlier state. The next row shows whether it still has the held events.
     pub is_doubted: bool,
@@ -39,7 +40,7 @@ pub struct Window {
     cleared: Seq,
     /// The last event that deleted the conversation.
     pub deleted: Seq,
-    /// The floor has risen since the last page, so the next one may end below it.
+    /// Whether history was cleared since the last page, so that the next page may have only cleared events.
     is_newly_cleared: bool,
 }
 
@@ -116,7 +117,7 @@ impl Window {
         self.deleted > Seq::ZERO && !self.has_begun()
     }
 
-    /// Raises the floor.
+    /// Discards the events up to `seq`, and keeps them from being stored again.
     pub fn clear(&mut self, seq: Seq, changes: &mut Vec<Change>) {
         if seq <= self.cleared {
             return;
@@ -157,7 +158,7 @@ impl Window {
         }
         (self.is_doubted, self.told) = (false, Some((row.last_seq, row.last_event_id)));
         if !self.is_member {
-            // Nothing can be fetched, and what is above a hole stays there.
+            // A former member cannot fetch history, so the gap below these events will never be filled.
             self.aside.clear();
             return;
         }
@@ -177,8 +178,8 @@ impl Window {
         (self.cleared, self.deleted) = (Seq::ZERO, Seq::ZERO);
     }
 
-    /// Whether the server still has the event that it named before the doubt, and so all before it, and nothing beyond is held.
-    /// Who has left could not fetch it again, and keeps it.
+    /// Whether the row confirms the stored events: it names the same newest event as the previous row, and none beyond
+    /// it is stored. A former member keeps the events even if that event differs, being unable to fetch them again.
     fn is_confirmed_by(&self, row: &ConversationRow) -> bool {
         let is_same = self.told == Some((row.last_seq, row.last_event_id));
         self.last <= row.last_seq && (is_same || !self.is_member)
@@ -206,7 +207,7 @@ impl Window {
         }
     }
 
-    /// This user became a member by this event.
+    /// Handles the event by which this user joined.
     pub fn joined_at(&mut self, event: &Event, changes: &mut Vec<Change>) {
         let seq = event.seq;
         if seq <= self.end() {
@@ -233,7 +234,8 @@ impl Window {
         self.append_aside(user, changes);
     }
 
-    /// A page that was asked for with `after_seq` at the window's end, or for an empty window without.
+    /// Appends a page that was requested with `after_seq` at the window's end, or the newest page if the window is
+    /// empty.
     pub fn take_page(&mut self, page: HistoryPage, user: UserId, changes: &mut Vec<Change>) {
         let HistoryPage { events, last_seq, .. } = page;
         self.knows_of(last_seq);
@@ -242,7 +244,7 @@ impl Window {
             return;
         }
         let Some((first, last)) = events.first().zip(events.last()) else {
-            // The end of what is there.
+            // The server has no newer events.
             self.newest = self.end().max(self.newest_aside());
             return;
         };
@@ -263,9 +265,9 @@ impl Window {
         self.append_aside(user, changes);
     }
 
-    /// A page that was asked for with `before_seq` at the window's beginning.
+    /// Prepends a page that was requested with `before_seq` at the window's start.
     pub fn take_older(&mut self, before: Seq, page: HistoryPage, changes: &mut Vec<Change>) {
-        // The window has become another meanwhile.
+        // The window's start has moved since the request.
         if self.first != before {
             return;
         }

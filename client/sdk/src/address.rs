@@ -62,7 +62,7 @@ mod tests {
 
     use super::*;
 
-    /// Connections to it are neither taken nor refused, as on a way that leads nowhere.
+    /// Makes an address a black hole: connections to it are neither accepted nor refused.
     fn dead(address: SocketAddr) -> (Socket, Vec<Socket>) {
         let listener = Socket::new(Domain::IPV6, Type::STREAM, None).unwrap();
         listener.bind(&address.into()).unwrap();
@@ -70,7 +70,7 @@ mod tests {
         let waiting = (0..2).map(|_| {
             let socket = Socket::new(Domain::IPV6, Type::STREAM, None).unwrap();
             socket.set_nonblocking(true).unwrap();
-            // Under way; nobody ever takes it.
+            // This connection fills the backlog, and is never accepted.
             let _in_progress = socket.connect(&address.into());
             socket
         });

@@ -70,7 +70,7 @@ impl Announcer {
 
     pub fn tell(&self, event: ClientEvent) {
         if let Some(observers) = &*self.channel() {
-            // There may be none.
+            // Sending fails only if there are no observers.
             let _ = observers.send(event);
         }
     }

@@ -197,7 +197,7 @@ impl Client {
         self.0.problem.get()
     }
 
-    /// What the cluster lets users start. `None` until this client has connected.
+    /// Which conversations users may create themselves. `None` until this client has connected.
     pub fn permissions(&self) -> Option<Permissions> {
         self.0.live.state().permissions
     }
@@ -205,7 +205,7 @@ impl Client {
     /// Closes the connection, stops the client's thread after its current work, and closes the database, leaving a
     /// single file. Unsent messages are sent after the next start. All clones of this handle are closed too.
     pub fn close(&self) {
-        // Who closes the database last puts everything into its file, and only a writer can.
+        // Close the readers first. The last connection checkpoints the WAL into the main file, and only a writer can.
         for reader in [&self.0.reader, &self.0.searcher] {
             reader.lock().unwrap_or_else(PoisonError::into_inner).take();
         }
@@ -246,7 +246,7 @@ impl Client {
     fn write<T>(&self, request: impl FnOnce(mpsc::SyncSender<T>) -> Request) -> Result<T, ClientError> {
         let (answer, answered) = mpsc::sync_channel(1);
         self.0.requests.send(request(answer))?;
-        // As long as the disk takes: given up before it, it might be kept all the same, and said twice.
+        // No timeout: the write could still succeed after one, and the app's retry would send the message twice.
         answered.recv().map_err(|_| self.0.requests.unanswered())
     }
 

@@ -3,7 +3,7 @@
 //! Each turn collects all inputs, steps the engine, commits in one transaction and only then sends. If a commit fails,
 //! the connection is closed and, after a delay, the engine is reloaded from committed state. As after a crash, nothing
 //! is lost or done twice. Meanwhile the thread keeps serving the app: writes are tried on disk, server requests fail at
-//! once, and the app's wishes are passed to the next engine. A panic is handled like a failed commit.
+//! once, and the app's state is passed to the next engine. A panic is handled like a failed commit.
 
 mod connection;
 mod push;
@@ -83,7 +83,7 @@ pub fn start(
     encrypter: Encrypter,
     announcer: Announcer,
 ) -> Result<(Requests, JoinHandle<()>), ClientError> {
-    // Before the app can read what has run out meanwhile. If that fails, the thread tries again.
+    // Erase expired messages before the app can read them. If this fails, the thread retries.
     let _ = timers::run(&mut store);
     let loaded = store.reads().load()?;
     let (sender, mut requests) = mpsc::unbounded_channel();
@@ -91,7 +91,7 @@ pub fn start(
     let thread = thread::Builder::new().name("tertulia-client".into()).spawn(move || {
         runtime.block_on(async {
             let mut driver = Driver::new(store, setup, loaded, tokens, encrypter, announcer);
-            // Each turn is a transaction: whatever it was doing has not happened.
+            // It is safe to continue after a panic, because the interrupted turn's transaction is rolled back.
             while let Err(panic) = AssertUnwindSafe(driver.run(&mut requests)).catch_unwind().await {
                 driver.go_on_after(&*panic);
             }
@@ -116,7 +116,7 @@ struct Driver {
     /// Set after a database failure: the engine is invalid, and a new one is loaded at this time.
     loads_at: Option<Instant>,
     patience: Patience,
-    /// When the timers of disappearing messages are looked at next.
+    /// When the timers of disappearing messages run next.
     timers_at: Option<Instant>,
     // The connection.
     events: Events,
@@ -129,7 +129,7 @@ struct Driver {
     /// The URL of the last connection attempt.
     router: String,
     tokens_coming: JoinSet<Option<String>>,
-    // What the app waits for.
+    // The app's requests in flight.
     next_ticket: u64,
     asked: HashMap<Ticket, reply::SyncSender<Result<Reply, AskFailure>>>,
     touched: Touched,
@@ -212,7 +212,7 @@ impl Driver {
                 Some(ended) = self.registrar.task.join_next() => self.push_answered(fault::passed_on(ended).flatten()),
                 () = sleep => self.woken(&mut effects),
             }
-            // Whatever else is there already.
+            // Handle the inputs that are already queued in the same turn.
             for _ in 0..TURN_MAX {
                 if let Ok((generation, event)) = self.heard.try_recv() {
                     self.happened(generation, event, &mut effects);
@@ -265,7 +265,7 @@ impl Driver {
             let (sealed, touched) = self.encrypter.take();
             inputs.extend(sealed);
             self.touched.merge(touched);
-            // A flush waits for the registration too.
+            // A background flush waits for the push registration too.
             let keys_underway = self.encrypter.is_underway() || !self.registrar.task.is_empty();
             if self.keys_underway != keys_underway {
                 self.keys_underway = keys_underway;
@@ -295,13 +295,13 @@ impl Driver {
 
     async fn end(&mut self) {
         self.frames = None;
-        // A close frame, where it can be sent.
+        // Give the connection a moment to send its close frame.
         let goodbye = async { while self.connections.join_next().await.is_some() {} };
         let _ = tokio::time::timeout(Duration::from_secs(1), goodbye).await;
     }
 
     fn step(&mut self, input: Input, effects: &mut Vec<Effect>) {
-        // Of what is kept, and of what the app wishes, the next engine knows.
+        // Inputs are dropped while the engine is invalid. The next engine gets the stored state and the app's state.
         if self.loads_at.is_none() {
             let now = self.now();
             self.engine.step(now, input, effects);
@@ -323,7 +323,7 @@ impl Driver {
                 Err(error) => return self.begin_again(&error),
             }
             self.encrypter.heard(&changes);
-            // Before anybody is told that there is something to be seen.
+            // Decrypt before the app is notified of new messages.
             if let Err(error) = self.encrypter.decrypt(&mut self.store) {
                 self.keys_failed(&error);
             }
@@ -361,7 +361,7 @@ impl Driver {
     }
 
     fn announce(&mut self) {
-        // Nobody is told of a message whose time is already over.
+        // Run the timers first, so that the app is never notified of an expired message.
         if !self.touched.is_empty() || self.timers_at.is_some() {
             self.run_timers();
         }
@@ -433,8 +433,8 @@ impl Driver {
                 self.wishes.flushed();
                 ClientEvent::Flushed { settled }
             }
-            // What is lost with a resync may be that something waits.
             Notice::TokenRenewed => return self.encrypter.set_token(self.engine.token().unwrap_or_default()),
+            // The pushes that were lost before a resync may have announced waiting keys.
             Notice::Resync | Notice::KeysWaiting => return self.encrypter.keys_waiting(),
         };
         self.announcer.tell(event);

@@ -27,7 +27,7 @@ impl Client {
         self.requests().send(Request::Keys(request(answer)))?;
         match answered.recv_timeout(limit) {
             Ok(answer) => answer,
-            // The connection went, and with it what was asked.
+            // The request was dropped when the connection was lost.
             Err(_) => Err(ClientError::Offline),
         }
     }

@@ -10,7 +10,7 @@
 //! let client = Client::open(options, |_renew| Some("a token from the app's own back end".to_owned()))?;
 //! client.set_stage(Stage::Foreground);
 //! let conversation = client.direct(friend);
-//! client.send(conversation, "¿Qué tal?")?; // Kept at once, also without a network.
+//! client.send(conversation, "¿Qué tal?")?; // Stored at once, even offline.
 //! for message in client.messages(conversation, None, 50)? {
 //!     println!("{:?} {:?}", message.status, message.content.text);
 //! }

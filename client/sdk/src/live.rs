@@ -13,7 +13,7 @@ use tokio::sync::broadcast::{self, error::RecvError};
 
 use crate::changes::{Closed, block_on};
 
-/// A subscriber that is further behind loses the oldest signals.
+/// A subscriber that lags by more signals than this loses the oldest.
 const BEHIND_MAX: usize = 256;
 
 #[derive(Debug)]
@@ -39,7 +39,7 @@ impl Live {
 
     pub fn signal(&self, signal: Signal) {
         if let Some(subscribers) = &self.state().signals {
-            // There may be none.
+            // Sending fails only if there are no subscribers.
             let _ = subscribers.send(signal);
         }
     }

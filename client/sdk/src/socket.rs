@@ -158,7 +158,7 @@ async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &L
                         return None;
                     }
                 },
-                // Answered by the library with the next write, or at once by flushing.
+                // The library queues the pong for the next write. Flushing sends it now.
                 Some(Ok(Message::Ping(_))) => {
                     timeout(WRITE_LIMIT, sink.flush()).await.ok()?.ok()?;
                     if !listener.tell(SocketEvent::Alive).await { return None }

@@ -71,8 +71,8 @@ impl Client {
         })
     }
 
-    /// Returns what proves an encrypted message's content to the server, or `None` if the message is not encrypted or
-    /// cannot be decrypted here. Whoever has it can read this message and its files, and no other.
+    /// Returns the proof of an encrypted message's content for the server, or `None` if the message is not encrypted or
+    /// cannot be decrypted here. Its holder can read this message and its files, and no other.
     ///
     /// # Errors
     /// If the database cannot be read.

@@ -82,7 +82,7 @@ impl Wishes {
         is_over
     }
 
-    /// Returns the inputs that replay the current wishes to a new engine.
+    /// Returns the inputs that replay this state to a new engine.
     pub fn again(&self, now: Instant) -> Vec<Input> {
         let stage = match (self.stage, self.flush_until) {
             (Stage::Background { .. }, Some(until)) => {

@@ -21,12 +21,13 @@ const ERASE_CHANGES: &str = "UPDATE messages SET content = NULL, ciphertext = NU
     algorithm = NULL, decrypt_state = 0, reply_to = NULL, extra = NULL, kind = CASE kind WHEN 4 THEN 10 ELSE kind END \
     WHERE conversation_id = ?1 AND target_seq = ?2 AND kind IN (2, 4)";
 
-/// Later changes that are held, of messages that came after them: from a page of what is before.
+/// Finds the stored changes to a range of messages. When older history is fetched, changes arrive before their
+/// messages.
 const LATER_CHANGES: &str = "SELECT seq, kind, sender_id, created_at_ms, content, ciphertext, nonce, tag, key_version, algorithm, \
         reply_to, extra, target_seq, event_id \
     FROM messages WHERE conversation_id = ?1 AND target_seq BETWEEN ?2 AND ?3 AND seq > ?4 AND seq <= ?5 ORDER BY seq";
 
-/// What changes a message.
+/// An event that changes a message: an edit, a deletion, a reaction or a thread reply.
 #[derive(Debug)]
 pub struct Alteration {
     pub id: EventId,
@@ -84,9 +85,9 @@ impl Alteration {
         let is_empty =
             self.content.is_none() && self.sealed.ciphertext.is_none() && self.extra.content.attachments.is_empty();
         match self.kind {
-            // The server has emptied it, or the user may not read it.
+            // The server has erased the edit's content, or the user may not read it.
             ClientEventKind::Edit if is_empty => {}
-            // It has disappeared here, and not yet for the sender.
+            // The message has disappeared on this device, but not yet on the sender's.
             ClientEventKind::Edit | ClientEventKind::Reaction if message.deleted_at_ms.is_some() => {}
             ClientEventKind::Edit => {
                 message.decrypt_state =

@@ -26,7 +26,7 @@ use crate::{
 pub struct Touched {
     /// The conversations whose messages or their status changed.
     pub conversations: BTreeSet<ConversationId>,
-    /// The list of conversations: its order, a name, an unread count.
+    /// Whether the conversation list changed: its order, a name or an unread count.
     pub list: bool,
 }
 
@@ -73,11 +73,13 @@ impl Store {
 }
 
 impl Store {
-    /// After a write that failed and is told so. A commit that could be written and not synced is whole in SQLite's log: nobody
-    /// counts it, until another process opens the file after this one. What is written next is written over it.
+    /// Makes sure that a write that was reported as failed stays failed. If only its fsync failed, the commit is
+    /// complete in SQLite's WAL, and the next process to open the file would recover it. Another write overwrites it
+    /// there.
     pub(crate) fn bury(&self) {
         let version = self.connection.pragma_query_value(None, "user_version", |row| row.get::<_, i64>(0));
-        // Of what could be written without a change: a row that stays the same is not. Where it fails too, nothing more can be done.
+        // Rewrite the version, because SQLite skips writing an unchanged row. If this fails too, nothing more can be
+        // done.
         let _ = version.and_then(|version| self.connection.pragma_update(None, "user_version", version));
     }
 }
@@ -103,10 +105,10 @@ const ROW: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, na
         others_delivered_seq = max(others_delivered_seq, excluded.others_delivered_seq), \
         others_read_seq = max(others_read_seq, excluded.others_read_seq)";
 
-/// Another event than the row's newest one in its place.
+/// Finds a stored event that has the `seq` of a row's newest event, but a different id.
 const CONTRADICTED: &str = "SELECT 1 FROM messages WHERE conversation_id = ?1 AND seq = ?2 AND event_id <> ?3";
 
-/// A conversation that only events were heard of so far.
+/// Inserts a conversation whose events have arrived before its row.
 const MEET: &str =
     "INSERT INTO conversations (conversation_id, kind, listed) VALUES (?1, ?2, 1) ON CONFLICT DO NOTHING";
 
@@ -115,12 +117,12 @@ const TAKEN: &str = "UPDATE conversations SET listed = 1, first_seq = :first, he
         name = coalesce(:name, name), left_seq = CASE WHEN :rejoined THEN NULL ELSE left_seq END \
     WHERE conversation_id = :id";
 
-/// The answer to what comes encrypted is to be encrypted, whether that can be read here or not. What this device has said itself
-/// does not wait to be decrypted.
+/// Turns encryption on when an encrypted message arrives, even an unreadable one. Messages sent from this device do not
+/// count, because they never wait for decryption.
 const ENCRYPTS: &str = "UPDATE conversations SET encrypts = 1 WHERE conversation_id = ?1 AND encrypts = 0 AND EXISTS ( \
         SELECT 1 FROM messages m WHERE m.conversation_id = ?1 AND m.seq >= ?2 AND m.seq <= ?3 AND m.seq > plain_seq AND m.decrypt_state = 1)";
 
-/// With `seq` 0, settings are shown until they have been fetched again.
+/// Marks all settings as stale by setting their `seq` to 0. They are still shown until they have been fetched again.
 const REREADING: &str = "UPDATE conversations SET settings = json_set(settings, '$.seq', 0) WHERE settings IS NOT NULL; \
     UPDATE sync_state SET rereads = 0";
 
@@ -165,7 +167,7 @@ impl Commit<'_> {
         let mut contradicted = self.transaction.prepare_cached(CONTRADICTED)?;
         for row in rows {
             let newest = (Id(row.conversation_id), count(row.last_seq), Id(row.last_event_id));
-            // Who has left could not fetch anything again.
+            // A former member keeps contradicted events, being unable to fetch the history again.
             if row.left_seq.is_none() && contradicted.exists(newest)? {
                 return Err(StoreError::Contradicted);
             }
@@ -185,7 +187,8 @@ impl Commit<'_> {
     }
 
     fn forget_rows(&mut self) -> Result<(), StoreError> {
-        // Where another event is held than a row has named, the same row would be taken, and contradicted, for ever.
+        // Also clear a `told_id` that differs from the stored event. Otherwise the same row would confirm the window
+        // and then contradict it, forever.
         self.transaction.execute_batch(
             "UPDATE conversations SET listed = 0, doubted = 1, last_seq = held_seq, last_message_no = 0, \
                  others_delivered_seq = 0, others_read_seq = 0, settings = NULL, told_settings_seq = 0, \
@@ -230,7 +233,7 @@ impl Commit<'_> {
         let joined = |event: &&Event| {
             event.kind == ClientEventKind::Joined && event.members.iter().any(|member| member.user_id == self.user)
         };
-        // Nothing is unread of the past that a newcomer may read, or from before a pair met again.
+        // History from before the user joined a group, or before a direct conversation was reopened, is not unread.
         if let Some(event) = events.iter().rfind(joined)
             && (event.first_seq.is_some() || id.is_direct())
             && event.merged.is_none()
@@ -259,7 +262,7 @@ impl Commit<'_> {
     fn drop_window(&mut self, id: ConversationId) -> Result<(), StoreError> {
         let held = "DELETE FROM messages WHERE conversation_id = ?1 AND seq IS NOT NULL";
         self.transaction.prepare_cached(held)?.execute([Id(id)])?;
-        // Places in the log that others will have: nobody has read these.
+        // A restored server reuses these positions for new events, so the read marks are reset.
         let read = "UPDATE conversations SET doubted = 0, read_message_no = 0, read_seq = 0, seen_seq = 0, said_delivered_seq = 0, \
                     said_read_seq = 0, plain_seq = 0, told_id = NULL WHERE conversation_id = ?1 AND doubted = 1";
         self.transaction.prepare_cached(read)?.execute([Id(id)])?;
@@ -300,7 +303,7 @@ impl Commit<'_> {
         Ok(())
     }
 
-    /// Its event is kept at once, also above a hole: what the user has said never disappears.
+    /// Stores an acknowledged command's event at once, even above a gap, so that the user's message stays visible.
     fn acked(&mut self, Order(order): Order, event: &Event) -> Result<(), StoreError> {
         let done = self.transaction.prepare_cached("DELETE FROM outbox WHERE place = ?1")?.execute([order])?;
         if done == 0 && event.sender_id != self.user {

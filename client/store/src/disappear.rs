@@ -12,13 +12,15 @@ use crate::{
     sql::{Id, count},
 };
 
-/// Rewriting the search index takes as long as it is large, so what disappears within this time goes together.
+/// The delay before disappeared texts are purged from the search index. A purge rewrites the whole index, so it is
+/// batched.
 const SCRUB_AFTER_MS: i64 = 60_000;
-/// The same for texts that were edited or deleted, which happens in every conversation.
+/// The purge delay for edited and deleted texts. It is longer, because those occur in every conversation.
 const SCRUB_CHANGED_AFTER_MS: i64 = 3_600_000;
 
-/// A timer from reading is counted from sending for the user's own message, and for one that comes already read: when
-/// that was is not known, and a new device must not give it more time. A timer that is set stays.
+/// Sets a message's timer, unless it has one. A timer that starts on reading starts on sending instead for the user's
+/// own message, and for one that arrives already read: the time of reading is unknown, and a new device must not extend
+/// it.
 const SET: &str = "WITH it (waits) AS (SELECT :from_reading AND :sender <> (SELECT user_id FROM sync_state) \
         AND :seq > coalesce((SELECT read_seq FROM conversations WHERE conversation_id = :id), 0)) \
     UPDATE messages SET timer_s = :timer_s, \
@@ -31,7 +33,7 @@ macro_rules! newly_read {
         "timer_state = 1 AND seq <= (SELECT c.read_seq FROM conversations c WHERE c.conversation_id = messages.conversation_id)"
     };
 }
-/// 0 where a timer is to start.
+/// The time of the next expiry or purge, or 0 if a newly read message's timer must start.
 const NEXT: &str = concat!(
     "SELECT min(at_ms) FROM (SELECT min(disappears_at_ms) AS at_ms FROM messages WHERE timer_state = 1 \
         UNION ALL SELECT min(disappears_at_ms) FROM messages WHERE timer_state = 2 UNION ALL SELECT scrub_at_ms FROM sync_state \
@@ -44,7 +46,7 @@ const START: &str = concat!(
     newly_read!(),
     " RETURNING conversation_id"
 );
-/// Also the edits and reactions of what is due. A thread goes on without its first message.
+/// Erases the content of expired messages, and of their edits and reactions. A thread outlives its first message.
 const EMPTY: &str = "WITH due AS (SELECT message_id, conversation_id, seq FROM messages WHERE timer_state IN (1, 2) AND disappears_at_ms <= ?1) \
     UPDATE messages SET content = NULL, ciphertext = NULL, nonce = NULL, tag = NULL, key_version = NULL, algorithm = NULL, \
         decrypt_state = 0, reply_to = NULL, timer_state = NULL, kind = CASE kind WHEN 4 THEN 10 ELSE kind END, \
@@ -81,7 +83,7 @@ impl Store {
         Ok(self.connection.prepare_cached(NEXT)?.query_row([], |row| row.get(0))?)
     }
 
-    /// Starts the timers of what the user has read, and empties the messages whose time is over.
+    /// Starts the timers of newly read messages, and erases the content of expired ones.
     ///
     /// # Errors
     /// If the disk is full or fails.
@@ -103,7 +105,7 @@ impl Store {
         let scrubs =
             transaction.execute("UPDATE sync_state SET scrub_at_ms = NULL WHERE scrub_at_ms <= ?1", [now_ms])? > 0;
         if scrubs {
-            // The index only marks what is deleted, until its segments are merged.
+            // The index keeps deleted words until its segments are merged.
             transaction.execute("INSERT INTO message_text (message_text) VALUES ('optimize')", [])?;
         }
         transaction.commit()?;

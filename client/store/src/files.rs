@@ -28,10 +28,10 @@ pub struct NewFile {
     /// The media type, such as `image/jpeg`.
     pub content_type: String,
     pub bytes: Vec<u8>,
-    /// Of an image or a video, in pixels.
+    /// The width of an image or a video, in pixels.
     pub width: Option<u32>,
     pub height: Option<u32>,
-    /// Of a video or a recording.
+    /// The length of a video or a recording.
     pub duration_ms: Option<u64>,
     /// A small preview that the app has made. Only encrypted files have one.
     pub thumbnail: Option<NewThumbnail>,
@@ -49,17 +49,17 @@ pub struct NewThumbnail {
 /// A file in the outbox, without its bytes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueuedFile {
-    /// Its place among the message's attachments.
+    /// The file's index among the message's attachments.
     pub index: usize,
     pub size_bytes: u64,
     pub thumbnail_type: Option<String>,
 }
 
-/// How far a message's uploads have come.
+/// The progress of a message's uploads.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Uploading {
     pub encrypts: bool,
-    /// The first files, in order.
+    /// The files uploaded so far, in order.
     pub done: Vec<Uploaded>,
 }
 
@@ -72,7 +72,7 @@ pub struct Uploaded {
 const SET_UPLOADING: &str = "UPDATE outbox SET uploading = ?2 WHERE place = ?1";
 
 impl NewFile {
-    /// The attachment that a message shows until the file is uploaded.
+    /// Returns the placeholder attachment that a message shows until the file is uploaded.
     pub fn stand_in(&self) -> FileAttachment {
         FileAttachment {
             key: "outbox".into(),
@@ -196,7 +196,7 @@ fn file_of(row: &Row<'_>) -> rusqlite::Result<NewFile> {
 }
 
 impl Store {
-    /// Records how far a message's uploads have come.
+    /// Stores the progress of a message's uploads.
     ///
     /// # Errors
     /// If the database fails.
@@ -235,14 +235,14 @@ impl Store {
     }
 }
 
-/// Without the name and the bytes.
+/// Omits the name and the bytes, which are private.
 impl fmt::Debug for NewFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NewFile").field("size_bytes", &self.bytes.len()).finish_non_exhaustive()
     }
 }
 
-/// Without the bytes.
+/// Omits the bytes, which are private.
 impl fmt::Debug for NewThumbnail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NewThumbnail").field("size_bytes", &self.bytes.len()).finish_non_exhaustive()

@@ -22,7 +22,7 @@ const WAIT: &str = "INSERT INTO outbox (conversation_id, temp_id, command, seale
 const WAITING: &str = "SELECT command FROM outbox WHERE conversation_id = ?1 AND temp_id = ''";
 const REPLACE: &str = "UPDATE outbox SET command = ?2 WHERE conversation_id = ?1 AND temp_id = ''";
 
-/// Who has a draft.
+/// Which of the user's devices get a draft.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Drafts {
     AllDevices,
@@ -64,7 +64,8 @@ impl Store {
         Ok(OutboxCommand { order, conversation, temp_id: String::new(), payload: Payload::Ready(command) })
     }
 
-    /// Moves an unsent draft out of the outbox, so that only this device has it. The command then empties the server's.
+    /// Moves an unsent draft out of the outbox, so that only this device has it. The queued command then clears the
+    /// server's draft.
     ///
     /// # Errors
     /// If the database fails.
@@ -81,7 +82,7 @@ impl Store {
     }
 }
 
-/// Gives a conversation a row, without listing it.
+/// Inserts a missing conversation, without showing it in the list.
 pub fn meet(connection: &Connection, conversation: ConversationId) -> rusqlite::Result<()> {
     let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
     connection.execute(MEET, (Id(conversation), kind_column(kind))).map(drop)

@@ -57,10 +57,10 @@ pub enum StoreError {
     TooNew { found: i64, known: i64 },
     #[error("the database belongs to another user: {found}")]
     OtherUser { found: UserId },
-    /// The server has another event in the place of one that is held: it has gone back to an earlier state.
+    /// The server has a different event at the `seq` of a stored one, so it was restored to an earlier state.
     #[error("the server has lost events that are stored on this device")]
     Contradicted,
-    /// Nothing that this library writes.
+    /// The database has a value that this library never writes.
     #[error("invalid data in the database: {what}")]
     Unreadable { what: String },
 }
@@ -78,7 +78,7 @@ pub struct Store {
     user: UserId,
 }
 
-/// A connection that reads, beside the one that writes: each sees the last commit.
+/// A read-only connection, which can be used alongside the writer. Each query sees the latest commit.
 #[derive(Debug)]
 pub struct Reader {
     connection: Connection,
@@ -113,12 +113,12 @@ impl Store {
         self.user
     }
 
-    /// For tables that are not this crate's, in the same file and the same transactions.
+    /// The raw connection, for other crates that keep their tables in the same file.
     pub const fn connection(&mut self) -> &mut Connection {
         &mut self.connection
     }
 
-    /// What can be read through this connection.
+    /// Runs queries on this connection.
     pub const fn reads(&self) -> Reads<'_> {
         Reads { connection: &self.connection, user: self.user }
     }

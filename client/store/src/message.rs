@@ -38,10 +38,10 @@ pub enum MessageStatus {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DecryptState {
     NotEncrypted,
-    /// Just arrived.
+    /// The message has just arrived, and decryption has not been tried yet.
     Waiting,
     Decrypted,
-    /// The key may come yet.
+    /// The key is missing, but may still arrive.
     KeyMissing,
     /// It can never be decrypted.
     Failed,
@@ -57,7 +57,7 @@ pub struct Content {
     pub mentions: Vec<UserId>,
     pub mentions_all: bool,
     pub forwarded_from: Option<ForwardedFrom>,
-    /// Never encrypted.
+    /// The app's own JSON object. It is never encrypted.
     pub custom: Option<Custom>,
 }
 
@@ -110,10 +110,10 @@ pub struct Message {
     pub before_joining: bool,
 }
 
-/// Fields that few rows have.
+/// Rarely used fields, stored as JSON in the column `extra`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Extra {
-    /// Without the fields that have columns.
+    /// The content, except for the fields that have their own columns.
     #[serde(flatten)]
     pub content: MessageContent,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -229,7 +229,7 @@ impl DecryptState {
 pub const PENDING: i64 = 1;
 pub const FAILED: i64 = 3;
 
-/// What [`Message::read`] wants, with `m`, `c` (the conversation) and `o` (the outbox) in the statement.
+/// The columns that [`Message::read`] needs. The query must join `messages m`, `conversations c` and `outbox o`.
 pub const COLUMNS: &str = "m.message_id, m.conversation_id, m.seq, m.event_id, m.kind, m.sender_id, m.temp_id, m.created_at_ms, \
     m.status, m.content, m.decrypt_state, m.reply_to, m.edited_at_ms, m.deleted_at_ms, m.target_id, m.extra, \
     c.others_delivered_seq, c.others_read_seq, o.error, m.timer_s, \
@@ -296,7 +296,7 @@ impl Message {
     }
 }
 
-/// A row that events change.
+/// The fields of a stored message that later events can change.
 #[derive(Debug, Clone)]
 pub struct Changing {
     pub message_id: i64,
@@ -380,7 +380,7 @@ impl Changing {
     }
 }
 
-/// An event, as it comes. Where it is one that this device said, its row becomes it, and keeps the plain text that it has.
+/// Stores an event from the server. If this device sent it, the pending row is updated and keeps its plaintext.
 const PUT: &str = "INSERT INTO messages (conversation_id, seq, event_id, message_no, kind, sender_id, temp_id, created_at_ms, status, \
         as_of, content, ciphertext, nonce, tag, key_version, algorithm, decrypt_state, reply_to, edited_at_ms, deleted_at_ms, \
         target_id, target_seq, extra, silent) \
@@ -416,7 +416,7 @@ pub fn put(transaction: &Transaction<'_>, event: &Event, as_of: Seq) -> Result<(
         ":silent": event.silent,
     };
     match put.execute(values) {
-        // The place is taken by another event: the server has forgotten that one, as after a restored backup.
+        // Another stored event has this `seq`. The server has lost that one, as after a restore from a backup.
         Err(rusqlite::Error::SqliteFailure(error, _)) if error.code == ErrorCode::ConstraintViolation => {
             transaction.execute(
                 "DELETE FROM messages WHERE conversation_id = ?1 AND seq = ?2",

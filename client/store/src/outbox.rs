@@ -27,7 +27,7 @@ pub const OUTBOX_MAX: u64 = 10_000;
 #[derive(Debug, Clone, PartialEq)]
 pub struct Draft {
     pub conversation: ConversationId,
-    /// Its `temp_id` is empty, and is filled in.
+    /// The command, with an empty `temp_id` that the store fills in.
     pub command: Command,
     /// Whether its content is to be encrypted before it is sent.
     pub encrypts: bool,
@@ -35,10 +35,10 @@ pub struct Draft {
 
 #[derive(Debug, thiserror::Error)]
 pub enum SaidError {
-    /// The server would refuse it.
+    /// The server would refuse the command.
     #[error("{0:?}")]
     Invalid(ErrorReply),
-    /// Nothing that is kept in an outbox: it makes no event.
+    /// The command creates no event, so it does not belong in the outbox.
     #[error("the command {0} does not create an event")]
     NotAnEvent(&'static str),
     #[error("the outbox is full: {OUTBOX_MAX} commands, or too many bytes of files, are pending")]
@@ -71,7 +71,7 @@ const SAY: &str =
 const SHOW: &str = "INSERT INTO messages (conversation_id, kind, sender_id, temp_id, created_at_ms, status, content, decrypt_state, \
         reply_to, extra) \
     VALUES (:conversation_id, :kind, :sender_id, :temp_id, :now_ms, :status, :content, :decrypt_state, :reply_to, :extra)";
-/// So that it is in the list before the server has heard of it.
+/// Lists a conversation before the server knows of it.
 const BEGIN: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, name, listed, said_at_ms) VALUES (?1, ?2, ?3, ?4, 1, ?5) \
     ON CONFLICT (conversation_id) DO UPDATE SET listed = 1, peer_id = coalesce(peer_id, excluded.peer_id), \
         said_at_ms = excluded.said_at_ms";
@@ -309,7 +309,7 @@ pub fn keep_sealed(transaction: &Transaction<'_>, Order(order): Order, command: 
     Ok(())
 }
 
-/// Has a failed plain text encrypted, if its conversation requires that by now. Returns whether it does.
+/// Marks a failed plaintext command for encryption if its conversation now requires that. Returns whether it does.
 fn encrypt_again(
     transaction: &Transaction<'_>,
     (conversation, temp_id): (ConversationId, &str),
@@ -341,7 +341,7 @@ fn begin(
     };
     let values = (Id(conversation), conversation_kind_column(kind), peer.map(Id), name, now_ms);
     transaction.prepare_cached(BEGIN)?.execute(values)?;
-    // As JSON, because the field depends on a feature of another crate.
+    // Read through JSON, because the field exists only with a Cargo feature of another crate.
     if matches!(command, Command::Create(create) if serde_json::json!(create.settings)["encrypted"] == true) {
         remember_encrypted(transaction, conversation)?;
     }
@@ -379,7 +379,7 @@ pub fn is_encrypted_file(attachment: &FileAttachment) -> bool {
     attachment.content_type == ENCRYPTED_FILE_TYPE
 }
 
-/// Such a command is always encrypted, because nothing else can carry the file's key.
+/// A command with an encrypted file is always encrypted, because only its ciphertext can carry the file's key.
 fn has_encrypted_file(command: &Command) -> bool {
     match command {
         Command::Send(it) => it.attachments.iter().any(is_encrypted_file),
@@ -420,10 +420,10 @@ impl Wish {
         }
     }
 
-    /// The same for a change that the server has acknowledged.
+    /// Reads the change from an event that the server has acknowledged.
     pub fn of_event(kind: ClientEventKind, content: Option<String>, extra: Extra) -> Option<Self> {
         match kind {
-            // To be decrypted, within moments.
+            // An encrypted edit has no text until it is decrypted.
             ClientEventKind::Edit => content.map(|text| Self::Text(Some(text))),
             ClientEventKind::Delete => Some(Self::Gone),
             ClientEventKind::Reaction => Some(Self::Reaction { emoji: extra.emoji?, change: extra.change? }),

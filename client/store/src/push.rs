@@ -9,7 +9,7 @@ use crate::{
     sql::{Id, Json},
 };
 
-/// Removals that wait. A cluster keeps no more devices of a user.
+/// The most pending removals. A cluster keeps no more devices than this per user.
 const REMOVALS_MAX: u32 = 20;
 
 /// The state of this device's push registration.
@@ -41,7 +41,7 @@ impl Store {
     pub fn want_push(&mut self, wanted: Option<(DeviceId, Value)>) -> Result<(), StoreError> {
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         transaction.execute("UPDATE push_devices SET registration = NULL, answered = 0, refusal = NULL", [])?;
-        // The oldest stay: the server may have those, and later ones are not sent before they are removed.
+        // Keep the oldest: the server may have those, whereas later registrations were still queued behind them.
         let trim =
             "DELETE FROM push_devices WHERE rowid NOT IN (SELECT rowid FROM push_devices ORDER BY rowid LIMIT ?1)";
         transaction.execute(trim, [REMOVALS_MAX])?;

@@ -40,7 +40,7 @@ pub struct ConversationSummary {
     /// The first event that the user can fetch: the one of joining, or the oldest that is neither expired nor cleared.
     pub joined_seq: Seq,
     pub seen_seq: Seq,
-    /// The newest message that is not deleted; none where nothing is held yet.
+    /// The newest stored message that is not deleted, if there is one.
     pub newest: Option<Message>,
     pub settings: ConversationSettings,
     /// The user's own state, including unsent changes. The list is in time order; the app places pinned, archived and
@@ -66,7 +66,7 @@ const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR
     AND (c.last_message_no > 0 OR c.said_at_ms > 0 OR c.settings ->> 'hidden_until_message' IS NOT 1) \
     ORDER BY c.last_at_ms DESC, c.conversation_id LIMIT ?3";
 
-/// The user's own, unsent, newest last; then what is held, newest first.
+/// These conditions select a conversation's newest unsent message, and its newest stored one.
 const NEWEST_UNSENT: &str = "m.seq IS NULL ORDER BY m.message_id DESC LIMIT 1";
 const NEWEST_HELD: &str = "m.seq IS NOT NULL AND m.kind = 1 AND m.deleted_at_ms IS NULL ORDER BY m.seq DESC LIMIT 1";
 
@@ -86,7 +86,7 @@ pub fn membership(
     let rows = changes.query_map((Id(group), count(after), created, joined, left), |row| {
         let is_in = row.get::<_, i64>(0)? != left;
         let extra = Extra::from_column(row.get_ref(1)?.as_str_or_null()?)?;
-        // Where an owner leaves, the next one is named too.
+        // When the owner leaves, the event also lists the new owner, who stays.
         let changed = extra.members.iter().filter(|member| is_in || member.role != RoleName::Owner);
         Ok(changed.map(|member| (member.user_id, is_in)).collect::<Vec<_>>())
     })?;
@@ -189,8 +189,8 @@ impl Reads<'_> {
         self.page(id, ["true"; 2], before, limit)
     }
 
-    /// The replies in a message's thread, paged in the same way. If the message is held, so are all its replies.
-    /// If it is not, any reply stands for it.
+    /// The replies in a message's thread, paged like [`messages`](Self::messages). If the first message is stored, so
+    /// are all its replies. If it is not, pass any reply instead.
     ///
     /// # Errors
     /// If the database fails.
@@ -202,7 +202,8 @@ impl Reads<'_> {
         self.page(conversation, [&held, &unsent], before, limit)
     }
 
-    /// The `seq` that names this message's thread: its own, or for a reply that of a first message that is not held.
+    /// The `seq` that identifies this message's thread. It is the message's own, except for a reply whose first message
+    /// is not stored: then it is that first message's.
     ///
     /// # Errors
     /// If the database fails.
@@ -269,7 +270,7 @@ impl Reads<'_> {
         Ok(self.connection.prepare_cached(&sql)?.query_row((Id(conversation), count(seq)), Message::read).optional()?)
     }
 
-    /// Shows what the user wants these to become.
+    /// Applies the user's pending edits, deletions and reactions to these messages.
     fn overlay(self, conversation: ConversationId, messages: &mut [Message]) -> Result<(), StoreError> {
         let sql = "SELECT target_id, command FROM outbox WHERE conversation_id = ?1 AND target_id IS NOT NULL AND NOT failed ORDER BY place";
         let mut statement = self.connection.prepare_cached(sql)?;
@@ -294,7 +295,7 @@ impl Reads<'_> {
         Ok(())
     }
 
-    /// The user's own changes that the server has, and that cannot be applied yet: others before them are still to come.
+    /// The user's acknowledged changes that cannot be applied yet, because earlier events are missing.
     fn acked_above_a_hole(self, conversation: ConversationId) -> Result<Vec<(EventId, Option<Wish>)>, StoreError> {
         let sql = "SELECT m.target_id, m.kind, m.content, m.extra FROM messages m JOIN conversations c USING (conversation_id) \
                    WHERE m.conversation_id = ?1 AND m.seq > c.held_seq AND m.target_id IS NOT NULL ORDER BY m.seq";
@@ -321,7 +322,7 @@ impl Reads<'_> {
     /// # Errors
     /// If the database fails.
     pub fn users_named(self, name: &str) -> Result<Vec<UserId>, StoreError> {
-        // SQLite folds the case of ASCII letters only.
+        // Compare in Rust, because SQLite folds the case of ASCII letters only.
         let name = name.to_lowercase();
         let mut statement =
             self.connection.prepare_cached("SELECT user_id, name FROM profiles WHERE name IS NOT NULL")?;

@@ -22,10 +22,10 @@ const EVENTS: &str = "DELETE FROM messages WHERE conversation_id = ?1 \
 const LATER_EDITS: &str = "UPDATE messages SET content = NULL, ciphertext = NULL, nonce = NULL, tag = NULL, key_version = NULL, \
         algorithm = NULL, decrypt_state = 0, reply_to = NULL, extra = NULL \
     WHERE conversation_id = ?1 AND target_seq <= ?2 AND kind = 2";
-/// A time long past, so that the next `Store::disappear` rewrites the search index and SQLite's log.
+/// Sets the purge time to the past, so that the next `Store::disappear` rewrites the search index and SQLite's WAL.
 const SCRUB: &str = "UPDATE sync_state SET scrub_at_ms = 1";
 
-/// Unless the row is already that of the pair's next meeting.
+/// Resets a deleted conversation's row, unless the conversation has been reopened since.
 const EMPTY: &str = "UPDATE conversations SET name = NULL, peer_id = NULL, kept = NULL, own_draft = NULL, counted = NULL, \
         left_seq = NULL, last_seq = ?2, told_settings_seq = 0, newest_at_ms = 0, \
         listed = EXISTS (SELECT 1 FROM messages WHERE conversation_id = ?1) \
@@ -49,7 +49,7 @@ pub fn clear(connection: &Connection, id: ConversationId, seq: Seq) -> Result<()
     drop_cleared(connection, id)
 }
 
-/// Deletes the events at or below the floor.
+/// Deletes the events up to the conversation's `cleared_seq`.
 pub fn drop_cleared(connection: &Connection, id: ConversationId) -> Result<()> {
     if connection.prepare_cached(EVENTS)?.execute([Id(id)])? > 0 {
         connection.execute(SCRUB, [])?;
@@ -57,7 +57,7 @@ pub fn drop_cleared(connection: &Connection, id: ConversationId) -> Result<()> {
     Ok(())
 }
 
-/// Follows [`clear`].
+/// Marks a conversation as deleted. Call [`clear`] first.
 pub fn delete(connection: &Connection, id: ConversationId, seq: Seq) -> Result<()> {
     [EMPTY, DELETED].into_iter().try_for_each(|sql| connection.execute(sql, (Id(id), count(seq))).map(drop))
 }

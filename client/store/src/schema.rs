@@ -6,7 +6,7 @@ use tertulia_wire::words::folded;
 
 use crate::{BUSY, StoreError, sql::Id};
 
-/// Each brings a file from the version of its place to the next one. What was released is never changed.
+/// The migration at index N upgrades a file from version N to N + 1. Released migrations never change.
 pub const MIGRATIONS: [&str; 9] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
@@ -22,21 +22,21 @@ pub const MIGRATIONS: [&str; 9] = [
 /// Applies the settings that every connection needs.
 pub fn settle(connection: &Connection) -> Result<(), StoreError> {
     connection.busy_timeout(BUSY)?;
-    // Else SQLite plans a statement anew whenever it gets other values, which takes longer than most of them do.
+    // Otherwise SQLite replans a statement whenever its parameters change, which takes longer than most queries.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
     Ok(())
 }
 
 pub fn prepare(connection: &Connection) -> Result<(), StoreError> {
     settle(connection)?;
-    // What the user has said is on the disk before it is shown as kept, also where the power goes.
+    // A message that is shown as saved must survive a power failure.
     connection.pragma_update(None, "journal_mode", "WAL")?;
     connection.pragma_update(None, "synchronous", "FULL")?;
-    // On Apple's systems an fsync leaves it in the disk's own memory.
+    // On Apple's systems, a plain fsync leaves data in the disk's cache.
     connection.pragma_update(None, "fullfsync", "ON")?;
     connection.pragma_update(None, "checkpoint_fullfsync", "ON")?;
     connection.pragma_update(None, "foreign_keys", "ON")?;
-    // What is deleted or has disappeared does not stay in the file's free space.
+    // Deleted and disappeared messages must not stay in the file's free pages.
     connection.pragma_update(None, "secure_delete", "ON")?;
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC | FunctionFlags::SQLITE_INNOCUOUS;
     connection.create_scalar_function("search_text", 1, flags, |context| {
@@ -50,7 +50,7 @@ pub fn prepare(connection: &Connection) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Has the process remember the texts of the user ids in the file: reading a text is what does that.
+/// Loads the app's own user ids into the process-wide table that maps ids back to text. Parsing a text registers it.
 pub fn recall_external_ids(connection: &Connection) -> Result<(), StoreError> {
     let mut texts = connection.prepare("SELECT text FROM user_texts")?;
     for text in texts.query_map([], |row| row.get::<_, String>(0))? {
@@ -68,7 +68,7 @@ pub fn migrate(connection: &mut Connection, user: UserId) -> Result<(), StoreErr
     for migration in missing {
         transaction.execute_batch(migration)?;
     }
-    // What is up to date is opened without a write: that would cost each start an fsync, and a full disk could not be read.
+    // Open a current database without writing. A write would cost an fsync at each start, and fail on a full disk.
     if !missing.is_empty() {
         transaction.pragma_update(None, "user_version", known)?;
     }

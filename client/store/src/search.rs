@@ -14,14 +14,14 @@ pub struct Hit {
     pub excerpt: String,
 }
 
-/// Words of the search, and parts of each; with more, the last ones do not count.
+/// The most words in a query, and the most tokens in a word. The rest is ignored.
 const WORDS_MAX: usize = 16;
 const PARTS_MAX: usize = 32;
-/// Words of an excerpt, and how many of them may come before what was found.
+/// The number of words in an excerpt, and how many of them may precede the match.
 const EXCERPT_WORDS: usize = 12;
 const EXCERPT_BEFORE: usize = 4;
 
-/// The newest matches are chosen first, by their rows alone.
+/// The subquery picks the newest matches by rowid, so that only those messages are read.
 const FOUND: &str = "SELECT m.message_id, m.conversation_id, m.seq, m.event_id, m.kind, m.sender_id, m.temp_id, m.created_at_ms, \
         m.status, m.content, m.decrypt_state, m.reply_to, m.edited_at_ms, m.deleted_at_ms, m.target_id, m.extra, \
         c.others_delivered_seq, c.others_read_seq, NULL AS error, m.timer_s, \
@@ -53,7 +53,7 @@ impl Reads<'_> {
     }
 }
 
-/// What people type, each word as the parts that have to follow each other.
+/// A parsed query. Each word is a list of tokens that must match consecutively.
 struct Wanted(Vec<Vec<String>>);
 
 impl Wanted {
@@ -62,13 +62,13 @@ impl Wanted {
         Self(text.split_whitespace().map(parts).filter(|parts| !parts.is_empty()).take(WORDS_MAX).collect())
     }
 
-    /// As FTS5 wants it: each word quoted, so that nothing in it is an operator.
+    /// Formats the query for FTS5. Each word is quoted, so that nothing in it is an operator.
     fn to_query(&self) -> String {
         let quoted: Vec<String> = self.0.iter().map(|parts| format!("\"{}\"", parts.join(" "))).collect();
         format!("{}*", quoted.join(" "))
     }
 
-    /// Some words around the first that was found, those that were looked for in brackets.
+    /// Returns a few words around the first match, with the matches in brackets.
     fn excerpt(&self, text: &str) -> String {
         let all: Vec<Word> = words(text).collect();
         let found: Vec<Range<usize>> = self.found(&all);
@@ -90,7 +90,7 @@ impl Wanted {
         excerpt
     }
 
-    /// Which words of a text were looked for, in order.
+    /// Returns the ranges of words that match the query, in order.
     fn found(&self, all: &[Word]) -> Vec<Range<usize>> {
         let (mut found, mut place) = (Vec::new(), 0);
         while place < all.len() {

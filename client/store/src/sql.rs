@@ -33,7 +33,7 @@ macro_rules! ids {
 
 ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, UserId);
 
-/// A counter in a column. Below 2^63, as the protocol has it.
+/// A counter in a column. The protocol keeps counters below 2^63, so they fit SQLite's integers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Count(pub u64);
 

@@ -1,4 +1,4 @@
-//! The store by itself: what it shows after what the engine and the user do.
+//! Tests of the store alone: what queries return after the engine's changes and the user's actions.
 
 mod app_rules;
 mod disappear;
@@ -100,7 +100,7 @@ fn what_is_said_is_shown_at_once_and_becomes_its_event() {
     assert_eq!(list[0].newest.as_ref().map(|it| it.status), Some(MessageStatus::Pending));
     assert_eq!(store.reads().load().expect("it is read").outbox.len(), 1, "an engine that begins anew sends it");
 
-    // Acked above a hole: it stays in sight, and does not count as held.
+    // A message that is acknowledged above a gap stays visible, but does not advance `held_seq`.
     let own = Event { sender_id: ANA, temp_id: "t1".into(), ..message(7, "hola") };
     store.commit(&[Change::Acked { order: command.order, event: Box::new(own.clone()) }]).expect("committed");
     let message_now = store.reads().message(id).expect("it is read").expect("the same message");
@@ -183,7 +183,7 @@ fn changes_are_applied_once_whether_they_came_with_the_page_or_after_it() {
     store.commit(&[taken(page, Some(5), Place::After)]).expect("committed");
     let reaction = |seq, change: &str| about(seq, "reaction", 3, json!({ "emoji": "!", "change": change }));
     store.commit(&[taken(vec![reaction(6, "add"), reaction(7, "add")], None, Place::After)]).expect("committed");
-    // Older messages, as of 4, about which something later is held.
+    // An edit is stored first. Its message then arrives in an older page, as of 4.
     store
         .commit(&[taken(vec![about(8, "edit", 1, json!({ "content": "one, new" }))], None, Place::After)])
         .expect("committed");
@@ -304,7 +304,7 @@ fn a_row_that_names_another_event_than_is_held_makes_all_of_them_doubted() {
     assert_eq!((loaded.rev, held.is_doubted), (Rev::ZERO, true));
     assert_eq!(held.told, Some((Seq::new(3), EventId::from_u128(3))));
 
-    // What an engine makes of it.
+    // The engine reacts by dropping the window.
     store.commit(&[Change::DropWindow(conversation()), rows]).expect("committed");
     let held = store.reads().load().expect("it is read").conversations[0];
     assert_eq!((held.is_doubted, held.last, held.seen), (false, Seq::ZERO, Seq::ZERO));
@@ -344,7 +344,7 @@ fn the_texts_of_user_ids_are_kept_in_the_file_and_known_again_when_it_is_opened(
         store.connection().query_row("SELECT group_concat(text) FROM user_texts", [], |row| row.get(0)).expect("a row");
     assert_eq!(kept, "bea@example.org");
 
-    // A text that this process has not read.
+    // A user id whose text this process has never parsed.
     let user: UserId = "6QMG167C5FZF1KTM981MAABWJC".parse().expect("the id of that text");
     store.connection().execute("INSERT INTO user_texts VALUES ('José Ñ/1,2')", []).expect("it is kept");
     assert_eq!(user.known_text(), None);

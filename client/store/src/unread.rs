@@ -13,7 +13,7 @@ const READ: &str = "UPDATE conversations SET read_seq = ?2, read_message_no = ma
         AND kind = 1 AND NOT silent AND sender_id = (SELECT user_id FROM sync_state))) \
     WHERE conversation_id = ?1 AND read_seq <= ?2";
 
-/// Unless a row has counted it already.
+/// Counts a message sent on the user's behalf as read, unless a synced row already includes it.
 const ON_BEHALF: &str = "UPDATE conversations SET read_message_no = read_message_no + 1, last_message_no = ?2 \
     WHERE conversation_id = ?1 AND last_message_no < ?2 AND read_message_no < ?2";
 
@@ -22,7 +22,7 @@ pub fn read_to(connection: &Connection, id: ConversationId, seq: Seq, message_no
     connection.prepare_cached(READ)?.execute((Id(id), count(seq), count(message_no))).map(drop)
 }
 
-/// The same for a stored event.
+/// Moves the mark forward to a stored event.
 pub fn read_to_stored(connection: &Connection, id: ConversationId, seq: Seq) -> rusqlite::Result<()> {
     let sql = "SELECT coalesce((SELECT message_no FROM messages WHERE conversation_id = ?1 AND seq <= ?2 \
                ORDER BY seq DESC LIMIT 1), 0)";
@@ -30,7 +30,7 @@ pub fn read_to_stored(connection: &Connection, id: ConversationId, seq: Seq) -> 
     read_to(connection, id, seq, MessageNo::new(message_no))
 }
 
-/// Counts the user's own among these stored events. Call it before `last_message_no` includes them.
+/// Counts the user's own events among these as read. Call it before `last_message_no` includes them.
 pub fn count_own(connection: &Connection, user: UserId, events: &[Event]) -> rusqlite::Result<()> {
     let own = || events.iter().filter(|event| event.sender_id == user);
     for event in own().filter(|event| event.on_behalf && !event.silent && event.kind == ClientEventKind::Message) {

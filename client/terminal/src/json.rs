@@ -9,7 +9,7 @@ use tertulia_client::{
 };
 use tertulia_wire::client::MemberRole;
 
-/// An event of a conversation, or a message that is none yet: then without `id` and `seq`.
+/// An event of a conversation, or an unsent message, which has no `id` and no `seq`.
 #[derive(Debug, Serialize)]
 pub struct EventLine<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -27,7 +27,7 @@ pub struct EventLine<'a> {
     status: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     content: Option<&'a str>,
-    /// Only of an encrypted one.
+    /// Present only for an encrypted message.
     #[serde(skip_serializing_if = "Option::is_none")]
     decrypt_state: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -139,7 +139,7 @@ const fn decrypt_state(state: DecryptState) -> Option<&'static str> {
     }
 }
 
-/// A row of the list.
+/// A row of the conversation list.
 #[derive(Debug, Serialize)]
 pub struct ConversationLine<'a> {
     conversation_id: ConversationId,
@@ -162,7 +162,7 @@ pub struct ConversationLine<'a> {
     closed: bool,
     joined_seq: Seq,
     last_seq: Seq,
-    /// What is on this device, without a hole: from one to the other.
+    /// This device has all events from `first_seq` to `held_seq`.
     first_seq: Seq,
     held_seq: Seq,
     last_at_ms: i64,
@@ -195,27 +195,27 @@ impl<'a> ConversationLine<'a> {
     }
 }
 
-/// What `tertulia sync` has done.
+/// The output of `tertulia sync`.
 #[derive(Debug, Serialize)]
 pub struct SyncLine<'a> {
     /// Everything was sent and fetched.
     pub settled: bool,
     pub unread_total: u64,
     pub badge: u64,
-    /// What waits to be sent.
+    /// The number of unsent commands.
     pub waiting: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
     pub conversations: Vec<ConversationLine<'a>>,
 }
 
-/// What `tertulia keys show` has found.
+/// The output of `tertulia keys show`.
 #[derive(Debug, Serialize)]
 pub struct IdentityLine<'a> {
     user_id: UserId,
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
-    /// In groups of five; absent where the user has no device that is believed, and of oneself.
+    /// In groups of five digits. Absent for the local user, and for one without a trusted device.
     #[serde(skip_serializing_if = "Option::is_none")]
     safety_number: Option<&'a str>,
     verification: &'static str,
@@ -269,13 +269,13 @@ pub const fn device_state(state: DeviceState) -> &'static str {
     }
 }
 
-/// What `tertulia keys backup` has begun.
+/// The output of `tertulia keys backup`.
 #[derive(Debug, Serialize)]
 pub struct BackupLine<'a> {
     pub recovery_key: &'a str,
 }
 
-/// What `tertulia keys restore` has done: how many keys were not here.
+/// The output of `tertulia keys restore`: the number of keys that were new to this device.
 #[derive(Debug, Serialize)]
 pub struct RestoredLine {
     pub keys: u64,

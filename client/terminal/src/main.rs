@@ -43,7 +43,7 @@ fn main() -> ExitCode {
     };
     match done {
         Ok(code) => code,
-        // Whoever read it has seen enough.
+        // A closed pipe is no error: a reader such as `head` has seen enough.
         Err(error) if error.root_cause().downcast_ref::<io::Error>().is_some_and(is_closed_pipe) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("tertulia: {}", view::text::clean(&format!("{error:#}")));

@@ -1,4 +1,4 @@
-//! What has changed, for whoever asks for the next change.
+//! The events that notify the app of changes.
 
 use tertulia_client::{ClientEvent, Connection};
 

@@ -1,4 +1,4 @@
-//! A message, and one that is to be sent.
+//! Stored messages, and drafts to send.
 
 use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, MessageNo, ReactionChange, SendMessage};
 
@@ -136,7 +136,7 @@ pub struct MessageDraft {
     /// Send only if this is still the newest `message_no`. Otherwise the message fails with `conflict`.
     #[uniffi(default = None)]
     pub if_last_message_no: Option<u64>,
-    /// By the index of the attachments, and then of the files. Dropped from an encrypted message, like `link`.
+    /// One entry per attachment, and then per file. Dropped from an encrypted message, like `link`.
     #[uniffi(default = [])]
     pub media: Vec<Media>,
     #[uniffi(default = None)]
@@ -252,7 +252,7 @@ pub struct Message {
 }
 
 impl From<tertulia_client::Message> for Message {
-    /// All of it is named, here and below: what the client has more of one day does not compile before it is there too.
+    /// Destructures without `..`, here and below, so that a new field fails to compile until it is exported.
     fn from(it: tertulia_client::Message) -> Self {
         let tertulia_client::Message {
             id,

@@ -1,4 +1,5 @@
-//! What members share of a conversation, and how the user keeps it. Fields are those of `docs/reference/protocol.md`; `custom` is JSON text.
+//! A conversation's shared settings, and the user's own state of it. Fields are those of `docs/reference/protocol.md`;
+//! `custom` is JSON text.
 
 use tertulia_client::{HistoryAccess, Seq, SettingsChange, TimerStart};
 
@@ -27,7 +28,7 @@ pub struct ConversationSettings {
     /// New messages disappear after this many seconds. 0: they stay.
     #[uniffi(default = 0)]
     pub disappear_after_s: u32,
-    /// That time is counted from reading, not from sending.
+    /// The timer starts when a message is read, not when it is sent.
     #[uniffi(default = false)]
     pub disappear_from_reading: bool,
     /// The server keeps events for this many days. 0: as long as the cluster does.
@@ -39,13 +40,13 @@ pub struct ConversationSettings {
     /// Set if a merge of accounts has closed this direct conversation: the one that continues it.
     #[uniffi(default = None)]
     pub continued_in: Option<String>,
-    /// The two users of that conversation.
+    /// The two users of the conversation `continued_in`.
     #[uniffi(default = [])]
     pub continued_by: Vec<String>,
     /// The setting `type`: what the conversation is to the app, such as `order`.
     #[uniffi(default = "")]
     pub conversation_type: String,
-    /// The app's key of one of a pair's further direct conversations.
+    /// The app's key that distinguishes this from other direct conversations of the same two users.
     #[uniffi(default = None)]
     pub key: Option<String>,
     /// Members can read, and do nothing else.

@@ -12,7 +12,7 @@ use crate::pickle::{Sealing, random};
 const VERSION: u32 = 1;
 const CHECK: &[u8] = b"tertulia/backup/v1/check";
 const REPLACED: &[u8] = b"tertulia/backup/v1/replaced";
-/// Backups that a header knows besides its own; entries of older ones are given up.
+/// The most replaced backups that a header lists. Entries of older ones become unreadable.
 const REPLACED_MAX: usize = 8;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ pub struct BackupHeader {
     version: u32,
     salt: String,
     check: String,
-    /// Those whose place it took, the newest first.
+    /// The backups that this one replaced, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     replaced: Vec<Replaced>,
 }
@@ -29,8 +29,8 @@ pub struct BackupHeader {
 struct Replaced {
     salt: String,
     check: String,
-    /// What seals its entries, sealed with what seals those of the backup after it. Missing where the device that began that one did not know it:
-    /// then the older recovery key opens them.
+    /// This backup's entry key, encrypted with that of its successor. It is missing if the device that created the
+    /// successor did not know it. Then only the older recovery key opens these entries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     key: Option<String>,
 }
@@ -66,7 +66,7 @@ impl BackupHeader {
 /// A backup that is being created, or was opened.
 pub struct NewBackup {
     pub header: BackupHeader,
-    /// What its entries may be sealed with, the newest first.
+    /// The keys with which entries may be encrypted, newest first.
     pub(super) keys: Vec<EntryKey>,
 }
 

@@ -22,7 +22,7 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// What an entry seals.
+/// The plaintext of a backup entry.
 #[derive(Serialize, Deserialize)]
 struct Entry {
     conversation_id: ConversationId,
@@ -31,7 +31,7 @@ struct Entry {
     session_key: String,
 }
 
-/// Names all that tells sessions apart: of another user's device anybody may choose the id.
+/// The id includes the user and the device, because another user can choose the same session and device ids.
 fn entry_id(session_id: &str, owner: DeviceAddress) -> String {
     format!("{session_id}.{}.{}", owner.user, owner.device)
 }
@@ -161,7 +161,7 @@ impl Encryption {
         Ok(entries)
     }
 
-    /// Records that the server has these sessions. One that now reaches further back is uploaded again.
+    /// Records that the server has these sessions. One that has meanwhile gained earlier indexes is uploaded again.
     ///
     /// # Errors
     /// If the database fails.
@@ -230,10 +230,10 @@ impl Encryption {
             let session_id = session.session_id();
             if self.keep_inbound(&transaction, origin, session)? {
                 restored += 1;
-                // A new device writes there as the others do, whatever the server shows it first.
+                // The new device must encrypt in this conversation too, whatever the server shows it first.
                 remember_encrypted(&transaction, origin.conversation)?;
             }
-            // It was worth a place once, and is worth one in the next backup too.
+            // A restored session goes into the next backup too, even if it has not decrypted anything here.
             let again = "UPDATE encryption_inbound SET is_backed_up = 0 WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3 AND is_backed_up = 3";
             transaction.prepare_cached(again)?.execute((session_id, Id(owner.user), Id(owner.device)))?;
         }

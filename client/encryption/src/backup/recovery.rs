@@ -6,10 +6,10 @@ use aws_lc_rs::digest::{SHA256, digest};
 
 use crate::pickle::{derive, random};
 
-/// Crockford's: no letter is taken for a digit.
+/// Crockford's base32 alphabet, which has no letters that look like digits.
 const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const SECRET_BYTES: usize = 32;
-/// The first bytes of the secret's hash: a slip of the pen is noticed.
+/// The length of the checksum that detects typos. It is the start of the secret's hash.
 const CHECK_BYTES: usize = 3;
 
 /// The secret that opens a backup: 32 random bytes, shown as text to write down.
@@ -32,7 +32,7 @@ impl RecoveryKey {
         Self(random())
     }
 
-    /// What seals the entries of the backup with this salt.
+    /// Derives the key that encrypts the entries of the backup with this salt.
     pub(super) fn entry_key(&self, salt: &[u8]) -> [u8; 32] {
         derive(&self.0, salt, b"tertulia/backup/v1/entries")
     }
@@ -44,7 +44,7 @@ impl fmt::Debug for RecoveryKey {
     }
 }
 
-/// 14 groups of four letters.
+/// Formats the key as 14 groups of four characters.
 impl fmt::Display for RecoveryKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let check = digest(&SHA256, &self.0);

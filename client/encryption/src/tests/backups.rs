@@ -1,4 +1,4 @@
-//! Sessions that come back.
+//! Backing up and restoring sessions.
 
 use crate::{
     BackupHeader, NewBackup, RecoveryKey, RecoveryKeyError,
@@ -71,12 +71,12 @@ fn a_backup_that_takes_the_place_of_another_leaves_nothing_unreadable_meanwhile(
     ana.encryption.use_backup(ana.store.connection(), &first).unwrap();
     assert_eq!(back_up(&mut ana, &mut server), 2);
 
-    // The phone dies as soon as one of them is in the new backup.
+    // The phone dies after uploading one session to the new backup.
     let known = ana.encryption.backup_key(ana.store.connection()).unwrap();
     let second = NewBackup::replacing(&recoveries[1], first.header.clone(), known);
     ana.encryption.use_backup(ana.store.connection(), &second).unwrap();
     server.put_entries(ana.encryption.to_be_backed_up(ana.store.connection(), 1).unwrap());
-    // Another device, which knows neither, begins a third one, and puts nothing into it.
+    // Another device, which knows neither backup, creates a third one and uploads nothing.
     let third = NewBackup::replacing(&recoveries[2], second.header.clone(), None);
 
     let mut restores = |header: &BackupHeader, recovery: &RecoveryKey| {
@@ -121,7 +121,7 @@ fn what_strangers_send_takes_no_place_in_the_backup() {
     bea.take(&[&event]);
     assert_eq!(back_up(&mut bea, &mut server), 1);
 
-    // Who restores it has it for the next backup too, whatever was read by then.
+    // A restored session goes into the next backup too, even if it has decrypted nothing on this device.
     let mut new = Phone::new(&mut server, BEA);
     assert_eq!(new.encryption.restore(new.store.connection(), &backup, &server.entries()).unwrap(), 1);
     new.encryption.use_backup(new.store.connection(), &NewBackup::begin(&RecoveryKey::random())).unwrap();

@@ -66,7 +66,7 @@ fn a_part_is_refused_if_any_of_its_bytes_is_changed_or_missing() {
 #[test]
 fn a_member_who_has_the_key_cannot_replace_the_file() {
     let ((mut file, _), (other, replacement)) = (photo(), photo());
-    // The replacement is valid under the message's key, so only the hash tells.
+    // The replacement is valid under the message's key, so only the hash detects it.
     file.secret.clone_from(&other.secret);
     assert!(decrypt_file(&other, FilePart::File, replacement.clone()).is_ok());
     assert_eq!(decrypt_file(&file, FilePart::File, replacement), Err(Tampered));

@@ -25,7 +25,7 @@ fn verdict(disclosure: &Disclosure, stored: &Event) -> Franking {
     disclosure.verify_nonce(context(), stored.nonce.as_deref().unwrap())
 }
 
-/// Ana's second message, as a client of her own making would encrypt it.
+/// Ana's second message, as a modified client would encrypt it.
 fn made_by_hand(ana: &mut Phone, first: &Event, franking_key: Option<&str>, nonce: String) -> Event {
     let pickle: String =
         ana.store.connection().query_row("SELECT pickle FROM encryption_outbound", [], |row| row.get(0)).unwrap();

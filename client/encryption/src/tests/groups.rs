@@ -1,4 +1,4 @@
-//! Who is in a group, by its log.
+//! Deriving a group's recipients from its log.
 
 use serde_json::json;
 use tertulia_client_engine::{Change, Place, TakenEvents};
@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// An event of the group's log arrives: who has come, or left.
+/// Stores an event by which members join or leave the group.
 fn hear(phone: &mut Phone, seq: u64, kind: &str, members: &[UserId]) {
     let members: Vec<_> = members.iter().map(|user| json!({ "user_id": user, "role": "member" })).collect();
     let event = json!({
@@ -34,7 +34,7 @@ fn a_reader_whom_the_server_adds_gets_nothing_before_the_log_says_so() {
     assert_eq!(recipients(&mut ana, &[ANA, BEA]), are(&[ANA, BEA], &[ANA, BEA]));
     assert_eq!(recipients(&mut ana, &[ANA, BEA, CARO]), are(&[ANA, BEA], &[]));
     hear(&mut ana, 2, "joined", &[CARO]);
-    // Her row may come later than her joining.
+    // The server's member list may lag behind Caro's join event.
     assert_eq!(recipients(&mut ana, &[ANA, BEA]), are(&[ANA, BEA], &[]));
     assert_eq!(recipients(&mut ana, &[ANA, BEA, CARO]), are(&[ANA, BEA, CARO], &[CARO]));
     hear(&mut ana, 3, "left", &[BEA]);

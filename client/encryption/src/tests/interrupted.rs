@@ -1,4 +1,4 @@
-//! Stopped at any instruction of the database: what was not committed has not happened, and said again it happens once.
+//! Interrupts operations at any SQLite instruction. Uncommitted work has no effect, and a retry takes effect once.
 
 use std::sync::{
     Arc,
@@ -19,7 +19,8 @@ use crate::{
 /// More than the instructions of a `COMMIT`.
 const COMMIT_INSTRUCTIONS: i64 = 8;
 
-/// Says it again and again, stopped somewhat later each time, until it is done. How often it was stopped.
+/// Repeats `work`, interrupting it a little later each time, until it succeeds. Also returns the number of
+/// interruptions.
 fn until_done<T, E: std::fmt::Debug>(phone: &mut Phone, mut work: impl FnMut(&mut Phone) -> Result<T, E>) -> (T, u32) {
     let (mut stops, mut instructions, mut last) = (0, 1_i64, String::new());
     while instructions < 1_000_000 {
@@ -35,7 +36,7 @@ fn until_done<T, E: std::fmt::Debug>(phone: &mut Phone, mut work: impl FnMut(&mu
         phone.store.connection().progress_handler(1, Some(move || countdown.fetch_sub(1, Relaxed) == 1)).unwrap();
         let done = work(phone);
         phone.store.connection().progress_handler(0, None::<fn() -> bool>).unwrap();
-        // Stopped in `BEGIN`, which had begun.
+        // An interrupted `BEGIN` can leave its transaction open.
         if !phone.store.connection().is_autocommit() {
             phone.store.connection().execute_batch("ROLLBACK").unwrap();
         }
@@ -78,7 +79,7 @@ fn each_step_is_all_or_nothing_and_harmless_to_repeat() {
         stopped.push(stops);
         assert!(ana.store.unsealed(order).unwrap().is_none(), "kept as it will be sent");
         let event = ana.event(direct(), &sealed, seq);
-        // The answer is lost, and it is sent again.
+        // The server's response is lost, so the messages are sent again.
         let messages = ana.encryption.unsent(ana.store.connection(), now_ms).unwrap();
         server.send(ANA, messages.clone());
         let results = server.send(ANA, messages);
@@ -92,7 +93,7 @@ fn each_step_is_all_or_nothing_and_harmless_to_repeat() {
         let (_, stops) =
             until_done(&mut bea, |phone| phone.encryption.receive(phone.store.connection(), &waiting, now_ms));
         stopped.push(stops);
-        // Not acknowledged: it comes again, and changes nothing.
+        // Unacknowledged messages are delivered again, and change nothing.
         bea.encryption.receive(bea.store.connection(), &waiting, now_ms).unwrap();
         let taken = tertulia_client_engine::TakenEvents {
             conversation: direct(),

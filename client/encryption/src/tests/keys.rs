@@ -1,4 +1,4 @@
-//! Who gets which session, when, and what is done about those that are missing.
+//! Sharing and rotating sessions, and requesting missing ones.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// Answers what was asked of it.
+/// Answers the phone's pending session requests.
 fn answer(phone: &mut Phone, server: &mut Server, members: &[UserId]) {
     for request in phone.encryption.requests(phone.store.connection()).unwrap() {
         phone.prepare(server, members);
@@ -24,7 +24,7 @@ fn answer(phone: &mut Phone, server: &mut Server, members: &[UserId]) {
     phone.deliver(server);
 }
 
-/// Asks for what is missing, where it is time.
+/// Sends the phone's due requests for missing sessions.
 fn ask(phone: &mut Phone, server: &mut Server) {
     let users = phone.encryption.to_be_asked(phone.store.connection(), phone.now_ms).unwrap();
     phone.prepare(server, &users);
@@ -80,7 +80,7 @@ fn a_session_is_followed_by_another_by_age_by_use_and_where_somebody_left() {
     let last = |phone: &Phone| phone.messages(GROUP).pop().unwrap();
     assert_eq!(last(&bea), (Some("without Caro".to_owned()), DecryptState::Decrypted));
     assert_eq!(last(&caro), (None, DecryptState::KeyMissing));
-    // She asks, and gets nothing.
+    // Caro requests the session, and gets nothing.
     caro.later(HOUR_MS);
     ask(&mut caro, &mut server);
     ana.fetch(&mut server);
@@ -88,7 +88,7 @@ fn a_session_is_followed_by_another_by_age_by_use_and_where_somebody_left() {
     answer(&mut ana, &mut server, &[ANA, BEA]);
     caro.fetch(&mut server);
     assert_eq!(last(&caro), (None, DecryptState::KeyMissing));
-    // A device that was removed ends the session too.
+    // Removing a device rotates the session too.
     let mut tablet = Phone::new(&mut server, BEA);
     ana.later(HOUR_MS);
     let with = ana.say(&mut server, GROUP, &[ANA, BEA], "with her tablet", 104);
@@ -137,7 +137,7 @@ fn a_clock_that_is_set_back_keeps_nothing_waiting() {
     server.acknowledge(bea.address(), lost.position);
     bea.take(&[&event]);
     bea.later(2_000);
-    // What asks for the key does not arrive, and waits, and so does asking again.
+    // The key request is not delivered. Both its retry and the next request wait for a delay.
     bea.prepare(&mut server, &[ANA]);
     bea.encryption.ask(bea.store.connection(), bea.now_ms).unwrap();
     let unsent = bea.encryption.unsent(bea.store.connection(), bea.now_ms).unwrap();
@@ -216,7 +216,7 @@ fn one_time_keys_are_brought_when_they_get_few_and_the_fallback_key_serves_until
     assert_eq!(ana.texts(direct()), [Some("by the fallback key".to_owned())]);
     ana.publish(&mut server);
     assert_eq!(server.one_time_keys(address), 50);
-    // Said again it changes nothing.
+    // Publishing again changes nothing.
     ana.publish(&mut server);
     assert_eq!(server.one_time_keys(address), 50);
 }
@@ -228,7 +228,7 @@ fn messages_between_devices_are_taken_once_and_from_their_sender_only() {
         (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), Phone::new(&mut server, CARO));
     let event = ana.say(&mut server, direct(), &[ANA, BEA], "once", 1);
     let message = server.waiting(bea.address()).pop().unwrap();
-    // Under another sender's name, and to another device.
+    // The server passes the message on under another sender's name, and to another device.
     caro.prepare(&mut server, &[ANA, BEA]);
     let mut forged = message.clone();
     (forged.sender_id, forged.sender_device_id) = (CARO, caro.address().device);
@@ -240,7 +240,7 @@ fn messages_between_devices_are_taken_once_and_from_their_sender_only() {
     caro.take(&[&event]);
     assert_eq!(bea.texts(direct()), [Some("once".to_owned())]);
     assert_eq!(caro.texts(direct()), [None]);
-    // The same again, also where its id was changed.
+    // The server replays the message, with the same id and with a new one.
     let renamed = crate::WaitingMessage { id: tertulia_shard_map::DeviceMessageId::from_u128(9), ..message.clone() };
     for again in [message, renamed] {
         server.pass_on(bea.address(), again);
@@ -262,7 +262,7 @@ fn a_session_that_seems_broken_is_begun_anew() {
     let answer = bea.say(&mut server, direct(), &members, "answer", 2);
     ana.fetch(&mut server);
     ana.take(&[&answer]);
-    // Bea's phone has lost what it had with Ana's.
+    // Bea's phone has lost its Olm session with Ana's.
     bea.store.connection().execute("DELETE FROM encryption_olm", []).unwrap();
     ana.later(8 * 24 * HOUR_MS);
     bea.later(8 * 24 * HOUR_MS);

@@ -22,7 +22,7 @@ fn ids<const N: usize>(phones: [&Phone; N]) -> Vec<KeyDeviceId> {
     ids
 }
 
-/// What Ana makes of Bea's devices after asking the server again.
+/// Ana's verification of Bea and of her devices, after querying the server again.
 fn seen(ana: &mut Phone, server: &mut Server) -> (Verification, Vec<KeyDeviceId>) {
     ana.look(server, &BOTH);
     let connection = ana.store.connection();
@@ -67,7 +67,7 @@ fn verified_pair() -> (Server, Phone, Phone, Phone) {
 fn a_device_that_the_server_makes_up_gets_no_key_where_only_verified_ones_do() {
     let (mut server, mut ana, mut phone, mut tablet) = verified_pair();
     let (mut of_bea, mut of_ana) = (Phone::new(&mut server, BEA), Phone::new(&mut server, ANA));
-    // It can sign what it likes, but nobody has signed it.
+    // A forged device can sign anything, but no real device has signed it.
     of_bea.approve(&mut server, &phone);
     of_ana.approve(&mut server, &ana);
     settle(&mut server, &mut [&mut ana, &mut phone, &mut tablet, &mut of_bea, &mut of_ana]);
@@ -126,7 +126,7 @@ fn a_removed_device_stays_removed_although_the_server_lists_it() {
     let forged = phone.say(&mut server, direct(), &BOTH, "from the thief", 3);
     assert!(!reads(&mut ana, &mut phone, &mut server, &forged));
 
-    // A device that comes later learns it too.
+    // A device that is added later learns of the removal too.
     let mut laptop = Phone::new(&mut server, BEA);
     pair(&mut server, &mut tablet, &mut laptop);
     settle(&mut server, &mut [&mut tablet, &mut laptop]);

@@ -1,4 +1,4 @@
-//! What is said, and what is taken for it.
+//! Encrypting messages, and which ciphertexts are accepted.
 
 use tertulia_client_engine::{Change, Place, TakenEvents};
 use tertulia_client_store::DecryptState;
@@ -86,7 +86,7 @@ fn keys_and_messages_may_come_in_any_order() {
     let members = [ANA, BEA];
     let events: Vec<Event> =
         (1..=5).map(|seq| ana.say(&mut server, direct(), &members, &format!("text {seq}"), seq)).collect();
-    // The messages first, then the key; and among them the last first.
+    // The first message arrives before its key.
     let (first, rest) = events.split_first().unwrap();
     bea.take(&[first]);
     assert_eq!(bea.messages(direct()), [(None, DecryptState::KeyMissing)]);
@@ -95,7 +95,7 @@ fn keys_and_messages_may_come_in_any_order() {
     let mut caught_up = bea;
     caught_up.take(&rest.iter().collect::<Vec<_>>());
     assert_eq!(caught_up.texts(direct()), some(&["text 1", "text 2", "text 3", "text 4", "text 5"]));
-    // A page of what is before, on a phone that begins at the end.
+    // A new phone starts with the newest message, and then fetches older history.
     let mut late = Phone::new(&mut server, BEA);
     ana.later(10 * 60_000);
     let sixth = ana.say(&mut server, direct(), &members, "text 6", 6);
@@ -123,17 +123,17 @@ fn an_edit_is_encrypted_and_is_of_its_message_only() {
         phone.take(&[&first, &second, &edit]);
         assert_eq!(phone.texts(direct()), some(&["first, edited", "second"]));
     }
-    // As a page of history has it: the message with the edit's text.
+    // In a history page, the message carries the edit's ciphertext.
     let mut edited = Event { edited_at_ms: Some(1), ..first.clone() };
     (edited.ciphertext, edited.nonce) = (edit.ciphertext.clone(), edit.nonce.clone());
     let mut server2 = server;
     let mut other = Phone::new(&mut server2, BEA);
     ana.later(10 * 60_000);
-    // The same session, made anew for the new device by a backup of Bea's is not needed here: Ana's own phone reads the page.
+    // Ana's own phone reads the page, because it already has the session.
     ana.store.commit(&[Change::DropWindow(direct())]).unwrap();
     ana.take(&[&edited]);
     assert_eq!(ana.texts(direct()), some(&["first, edited"]));
-    // Given to another message it is refused; so is the old text where there was an edit.
+    // The edit's ciphertext is refused on another message. So is the original ciphertext on an edited message.
     ana.store.commit(&[Change::DropWindow(direct())]).unwrap();
     let mut wrong = Event { edited_at_ms: Some(1), ..second.clone() };
     (wrong.ciphertext, wrong.nonce) = (edit.ciphertext.clone(), edit.nonce.clone());
@@ -182,7 +182,7 @@ fn one_index_of_a_session_is_one_event() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    // A phone that was set back to an older copy of its data says something else under the same index.
+    // A phone that was restored from an older copy encrypts a different message under the same index.
     ana.prepare(&mut server, &members);
     let first = ana.say(&mut server, direct(), &members, "first", 1);
     let pickle: String =
@@ -200,7 +200,7 @@ fn one_index_of_a_session_is_one_event() {
         (None, DecryptState::Failed),
     ];
     assert_eq!(bea.messages(direct()), expected);
-    // The same event again is the same event.
+    // Fetching the same event again does not count as a replay.
     bea.store.commit(&[Change::DropWindow(direct())]).unwrap();
     bea.take(&[&first, &second]);
     assert_eq!(bea.texts(direct()), some(&["first", "second"]));

@@ -1,4 +1,4 @@
-//! A device: a store, its keys, and what a driver does for them.
+//! A test device: a store, its keys, and the work that the SDK's driver would do.
 
 use tertulia_client_engine::{Change, Order, Place, TakenEvents};
 use tertulia_client_store::{DecryptState, Draft, Message, Store};
@@ -53,7 +53,7 @@ impl Phone {
         }
     }
 
-    /// Asks what has to be asked.
+    /// Fetches the devices and keys that are needed to encrypt for these users.
     pub fn prepare(&mut self, server: &mut Server, users: &[UserId]) {
         let connection = self.store.connection();
         loop {
@@ -128,14 +128,14 @@ impl Phone {
         event
     }
 
-    /// What waits for other devices goes to the server.
+    /// Sends the queued device messages to the server.
     pub fn deliver(&mut self, server: &mut Server) {
         let messages = self.encryption.unsent(self.store.connection(), self.now_ms).unwrap();
         let results = server.send(self.encryption.user(), messages);
         self.encryption.sent(self.store.connection(), &results, self.now_ms).unwrap();
     }
 
-    /// What waits for this device comes from the server.
+    /// Fetches and handles this device's messages.
     pub fn fetch(&mut self, server: &mut Server) {
         let waiting = server.waiting(self.address());
         let strangers = self.encryption.strangers(self.store.connection(), &waiting).unwrap();
@@ -153,7 +153,7 @@ impl Phone {
         while self.encryption.decrypt(self.store.connection(), self.now_ms).unwrap().1 {}
     }
 
-    /// Events of a conversation arrive.
+    /// Stores events as if they had arrived from the server.
     pub fn take(&mut self, events: &[&Event]) {
         for event in events {
             let events = vec![(*event).clone()];
@@ -175,7 +175,7 @@ impl Phone {
         messages.map(|it| (it.content.text, it.decrypt_state)).collect()
     }
 
-    /// Looks at everybody's devices again when it is needed next.
+    /// Advances the clock, which lets cached device lists expire.
     pub fn later(&mut self, ms: i64) {
         self.now_ms += ms;
     }
@@ -189,7 +189,7 @@ impl Phone {
         self.encryption.authorship(self.store.connection(), &event).unwrap()
     }
 
-    /// Asks for these users' devices, however recently it has.
+    /// Fetches these users' devices, even if the cached lists are fresh.
     pub fn look(&mut self, server: &mut Server, users: &[UserId]) {
         self.encryption.looked_at(self.store.connection(), users, &server.query(users), self.now_ms).unwrap();
     }

@@ -1,4 +1,4 @@
-//! What the server does with keys, in memory.
+//! An in-memory fake of the server's key API.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -24,7 +24,7 @@ struct Device {
 }
 
 impl Server {
-    /// Gives how many one-time keys are left.
+    /// Stores a device's keys, and returns how many one-time keys are left.
     pub fn put(&mut self, address: DeviceAddress, upload: DeviceUpload) -> usize {
         let DeviceUpload { name, identity_key, signing_key, signature, one_time_keys, fallback_key } = upload;
         let (user_id, device_id) = (address.user, address.device);
@@ -105,12 +105,12 @@ impl Server {
         self.devices.remove(&address);
     }
 
-    /// A server that lies.
+    /// Tampers with a device's published keys.
     pub fn change(&mut self, address: DeviceAddress, change: impl FnOnce(&mut DeviceKeys)) {
         change(&mut self.devices.get_mut(&address).unwrap().keys);
     }
 
-    /// A server that passes on what it likes.
+    /// Injects an arbitrary message into a device's queue.
     pub fn pass_on(&mut self, to: DeviceAddress, message: WaitingMessage) {
         self.devices.get_mut(&to).unwrap().queue.push(message);
     }

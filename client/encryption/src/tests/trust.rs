@@ -1,4 +1,4 @@
-//! Devices that are believed, and numbers that are compared.
+//! Trust on first use, and safety numbers.
 
 use tertulia_wire::client::{Command, SendMessage};
 
@@ -35,7 +35,7 @@ fn a_device_whose_keys_change_is_refused_and_shown() {
         .query_row("SELECT session_id FROM encryption_outbound WHERE pickle IS NULL", [], |row| row.get(0))
         .unwrap();
     assert_ne!(event.key_version, Some(first), "what it had is over");
-    // It stays so, also with the right keys.
+    // The device stays refused, even when the server shows the right keys again.
     server.change(bea.address(), |it| it.identity_key.clone_from(&shown[0].identity_key));
     ana.later(HOUR_MS);
     ana.prepare(&mut server, &members);
@@ -88,7 +88,7 @@ fn a_number_is_the_same_on_both_sides_and_falls_with_a_new_device() {
     assert_eq!(verification(&mut ana), Verification::Changed);
     ana.encryption.unverify(ana.store.connection(), BEA).unwrap();
     assert_eq!(verification(&mut ana), Verification::Unverified);
-    // All of Bea's devices see the same of Ana.
+    // All of Bea's devices show the same safety number with Ana.
     let mut tablet = tablet;
     tablet.prepare(&mut server, &users);
     let (of_ana, of_tablet) = (

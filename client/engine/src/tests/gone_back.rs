@@ -1,4 +1,4 @@
-//! A server that has gone back to an earlier state, as after a backup is played back.
+//! A server that was restored from a backup.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ fn with(peer: u128) -> ConversationId {
     DirectPair::new(ANA, UserId::from_u128(peer)).conversation_id()
 }
 
-/// Ana's, with these conversations: of each three events are held, `newest` is known to be there, and all is read.
+/// Ana's engine, online. Each conversation has three stored events, all read, and is known to reach `newest`.
 fn online(conversations: &[ConversationId], newest: u64) -> Rig {
     let held = |id: &ConversationId| LoadedConversation {
         conversation: *id,
@@ -66,7 +66,7 @@ fn dropped(rig: &Rig) -> Vec<ConversationId> {
     dropped.collect()
 }
 
-/// Of which conversations pages are asked for, and what they are to follow.
+/// The conversations whose history was requested, each with its `after_seq`.
 fn fetched(rig: &Rig) -> BTreeMap<ConversationId, Option<Seq>> {
     let mut fetched = BTreeMap::new();
     for (_, command) in &rig.sent {
@@ -122,7 +122,7 @@ fn a_conversation_that_the_server_has_lost_goes_once_all_rows_have_come() {
 fn an_event_that_came_before_the_reset_proves_nothing_of_what_is_below_it() {
     let id = with(2);
     let mut rig = online(&[id], 3);
-    // After another third one, which was written while nobody listened.
+    // Event 4 follows a different event 3, which was written while this client was away.
     rig.push(Push::New(NewMessage { message: Event { conversation_id: id, ..event(4, BEA, "b4") } }));
     sync(&mut rig, Vec::new(), true);
     sync(&mut rig, vec![row(id, 4, 4)], false);
@@ -137,7 +137,7 @@ fn nothing_is_added_to_what_the_server_may_have_lost() {
     rig.take(Input::Shown(shown));
     assert_eq!(fetched(&rig), BTreeMap::from([(shown, Some(Seq::new(3)))]), "the others after the list");
     sync(&mut rig, Vec::new(), true);
-    // A page that was asked for before, and an event that comes before its row.
+    // The reply to an earlier history request arrives, and so does an event ahead of its row.
     let events = vec![Event { conversation_id: shown, ..event(4, BEA, "b4") }];
     let page = HistoryPage { conversation_id: shown, events, has_more: false, last_seq: Seq::new(4) };
     answer(&mut rig, |command| matches!(command, Command::History(_)), Reply::HistoryPage(page));

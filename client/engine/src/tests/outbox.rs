@@ -1,4 +1,4 @@
-//! What the user has said, on its way.
+//! Sending and retrying outbox commands.
 
 use tertulia_wire::client::{DeleteMessage, KeepConversation, KeptChange};
 
@@ -23,7 +23,7 @@ fn of_one_conversation_one_is_on_its_way_in_order_under_the_same_key() {
     rig.answer(again[0].0, ack(1, "t1"));
     let next = rig.said();
     assert_eq!(next[0].1, "2");
-    // Refused for good: the next one goes on.
+    // After a permanent error, the next command is sent.
     rig.answer(next[0].0, error(ErrorCode::Blocked));
     assert_eq!(rig.said()[0].1, "3");
     let failed = rig.changes.iter().any(|change| matches!(change, Change::Failed { order: Order(2), .. }));
@@ -43,7 +43,7 @@ fn what_was_on_its_way_is_said_again_after_a_reconnect_and_an_event_is_as_good_a
     assert_eq!(said[0].1, "1");
     rig.push(Push::New(NewMessage { message: event(1, ANA, "t1") }));
     assert_eq!(rig.said()[0].1, "2", "the event of the first was seen");
-    // The answer that still comes changes nothing.
+    // The late ack changes nothing.
     rig.answer(said[0].0, ack(1, "t1"));
     let acked = rig.changes.iter().filter(|change| matches!(change, Change::Acked { order: Order(1), .. })).count();
     assert_eq!(acked, 1);
@@ -128,7 +128,7 @@ fn what_is_so_already_is_done() {
     rig.say(2, "2");
     let (id, command) = rig.sent.pop().expect("it is said");
     assert!(matches!(command, Command::Delete(_)), "{command:?}");
-    // Another device of the user has deleted it.
+    // Another device of the user has already deleted the message.
     rig.answer(id, error(ErrorCode::NoChange));
     assert_eq!(rig.changes.last(), Some(&Change::Settled { order }));
     assert_eq!(rig.said()[0].1, "2");

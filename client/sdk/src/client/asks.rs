@@ -44,7 +44,7 @@ impl Client {
     /// If there is no connection, or the server refuses the request.
     pub fn request<C: RelayedCommand>(&self, command: C) -> Result<C::Reply, ClientError> {
         let command = command.into();
-        // One that is larger than a frame would cost the connection.
+        // Validate first, because the server closes the connection if a command exceeds the frame limit.
         if let Command::Relayed(relayed) = &command {
             relayed.validate().map_err(ClientError::Refused)?;
         }

@@ -28,7 +28,7 @@ const TAGS_BYTES: usize = 32;
 /// untrusted input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MessageFile {
-    /// Its place among the message's attachments.
+    /// The file's index among the message's attachments.
     pub index: usize,
     pub name: String,
     pub content_type: String,
@@ -36,7 +36,7 @@ pub struct MessageFile {
     pub width: Option<u32>,
     pub height: Option<u32>,
     pub duration_ms: Option<u64>,
-    /// If not, the server can read the file, and can have added it.
+    /// If false, the server can read the file, and could have added it.
     pub is_encrypted: bool,
     /// The media type of its thumbnail, if it has one.
     pub thumbnail_type: Option<String>,
@@ -168,7 +168,7 @@ impl Client {
         message.content.attachments.into_iter().map(forward).collect()
     }
 
-    /// Refuses before anything is uploaded what would be refused afterwards.
+    /// Validates the message and its files before anything is uploaded.
     pub(super) fn check_files(
         &self,
         to: ConversationId,

@@ -17,7 +17,7 @@ use ulid::Ulid;
 use super::{Client, ClientError};
 use crate::{Signals, driver::Request};
 
-/// Text that is written faster goes out together, to stay within the server's rate limit.
+/// The shortest time between deltas. Faster text is batched, to stay within the server's rate limit.
 const DELTA_EVERY: Duration = Duration::from_millis(100);
 /// The pause after a delta that did not get through.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -118,7 +118,7 @@ impl StreamWriter {
                 self.sent_bytes = self.text.len();
                 DELTA_EVERY
             }
-            // The stream has expired, or the conversation has another owner.
+            // The stream has expired, or the conversation has moved to another node. Send the whole text again.
             Err(ClientError::Refused(error)) if error.code == ErrorCode::Conflict && self.sent_bytes > 0 => {
                 self.sent_bytes = 0;
                 return self.flush();
@@ -154,7 +154,7 @@ impl Drop for StreamWriter {
         if self.is_open {
             let cancel = CancelStream { conversation_id: self.conversation, temp_id: self.message.temp_id.clone() };
             let (command, answer) = (Box::new(Command::CancelStream(cancel)), mpsc::sync_channel(1).0);
-            // If this is lost, the stream expires.
+            // If this request is lost, the stream expires by itself.
             let _ = self.client.requests().send(Request::Ask { command, answer });
         }
     }

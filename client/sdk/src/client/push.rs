@@ -26,7 +26,7 @@ pub struct DeviceRegistration {
     pub sandbox: bool,
     /// The language of notifications, such as `es-MX`.
     pub language: Option<String>,
-    /// Notifications carry their event where it fits.
+    /// Notifications include the message's event, if it fits in the payload.
     pub events: bool,
     /// A silent push tells the app to remove the notification of a message that was read or deleted.
     pub withdraw: bool,
@@ -64,7 +64,7 @@ impl DeviceRegistration {
     }
 }
 
-/// Without the token.
+/// Omits the token, which is a secret.
 impl fmt::Debug for DeviceRegistration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("DeviceRegistration").field("platform", &self.platform).finish_non_exhaustive()

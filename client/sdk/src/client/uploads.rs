@@ -13,10 +13,10 @@ use crate::driver::Request;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Upload {
-    /// Its place among the message's attachments.
+    /// The file's index among the message's attachments.
     pub index: usize,
     pub size_bytes: u64,
-    /// It returns to 0 if the upload is interrupted.
+    /// The bytes uploaded so far. It returns to 0 if the upload is interrupted.
     pub sent_bytes: u64,
 }
 

@@ -62,7 +62,7 @@ impl Driver {
             let (frame, taken) = frame(rest);
             rest = &rest[taken..];
             if frames.try_send(frame).is_err() {
-                // A network that takes nothing while so much waits: given up, as if it had gone.
+                // The send queue is full or closed, so treat the connection as lost.
                 self.hang_up();
                 let _ = self.events.try_send((self.generation, SocketEvent::Closed { code: None }));
             }

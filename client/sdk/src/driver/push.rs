@@ -20,7 +20,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(10 * 60);
 
 type Answer = (PushChange, Result<(), RestError>);
 
-/// Lasts for one connection.
+/// The state of push registration on the current connection.
 #[derive(Default)]
 pub(super) struct Registrar {
     /// A request, or the pause before a retry.
@@ -84,7 +84,8 @@ impl Driver {
     }
 }
 
-/// Drops the fields that an older cluster would refuse. An app or a provider that it lacks stays, so that it does refuse.
+/// Drops the optional fields that an older cluster would refuse. `app` and an unsupported `provider` stay, so that the
+/// cluster refuses a registration that could not work.
 fn lowered(mut body: Value, level: Level) -> Value {
     if let Some(fields) = body.as_object_mut().filter(|_| level < MOBILE) {
         fields.retain(|name, value| match name.as_str() {

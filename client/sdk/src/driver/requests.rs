@@ -91,11 +91,11 @@ impl Requests {
 
 impl Driver {
     pub(super) fn requested(&mut self, request: Request, effects: &mut Vec<Effect>) {
-        // An answer that nobody waits for any more is dropped.
+        // Errors in sending an answer are ignored: the caller has stopped waiting.
         match request {
             Request::Tell(input) => {
                 self.wishes.heard(&input, Instant::now());
-                // The user has come back, or made room and wants to see it.
+                // The user is back or the network is, so retry a failed database now.
                 if matches!(input, Input::Stage(Stage::Foreground) | Input::Network(Reachability::Up)) {
                     self.load_soon();
                 }
@@ -113,7 +113,7 @@ impl Driver {
                     self.store.say_with_files(Draft { encrypts, ..*draft }, &files, &temp_id, now_ms)
                 });
                 match &said {
-                    // There is room again.
+                    // The write succeeded, so the disk works again.
                     Ok(_) => self.load_soon(),
                     Err(SaidError::Store(error)) => {
                         self.announcer.tell(ClientEvent::StorageFailed { reason: explain(error) });

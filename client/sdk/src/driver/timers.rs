@@ -7,10 +7,10 @@ use tokio::time::Instant;
 
 use super::{Driver, explain};
 
-/// The thread's own clock stands still while the device sleeps, so it looks at the time of day this often.
+/// The monotonic clock stops while the device sleeps, so the wall clock is checked at least this often.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 
-/// Carries out what is due. Returns what that changed, and how long to wait before the next call.
+/// Runs the due timers. Returns what they changed, and how long to wait before the next call.
 pub(super) fn run(store: &mut Store) -> Result<(Touched, Option<Duration>), StoreError> {
     let Some(mut due_ms) = store.next_disappearance()? else { return Ok((Touched::default(), None)) };
     let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();

@@ -22,9 +22,10 @@ use crate::{
     fault,
 };
 
-/// Files that are uploaded at once, each from memory.
+/// The most concurrent uploads. Each holds its file in memory.
 const TRANSFERS_MAX: usize = 2;
-/// Half of the commands that the engine has in flight, so that files never hold up the texts of other conversations.
+/// The most messages that upload at once. It is half of the engine's outbox commands in flight, so that files never
+/// block the texts of other conversations.
 const MESSAGES_MAX: usize = 8;
 const PROGRESS_EVERY: Duration = Duration::from_millis(250);
 /// An upload may take as long as it advances. It starts again after this long without a byte.
@@ -42,7 +43,7 @@ pub(super) struct Uploads {
     inputs: Vec<Input>,
 }
 
-/// Dropping it ends the upload.
+/// An upload in progress. Dropping it cancels the upload.
 struct Transfer {
     task: AbortHandle,
     progress: Progress,
@@ -88,7 +89,7 @@ impl Driver {
 
     /// Starts the uploads that are due, and returns the inputs for the engine.
     pub(super) fn go_on_with_uploads(&mut self) -> Vec<Input> {
-        // Those in flight come first, because one that was cancelled makes room.
+        // Check running uploads first, because a cancelled one frees a slot for a waiting one.
         let mut messages: Vec<_> = self.uploads.messages.iter().map(|(order, it)| (it.is_none(), *order)).collect();
         messages.sort_unstable();
         for (_, order) in messages {
@@ -101,7 +102,7 @@ impl Driver {
 
     fn advance(&mut self, order: Order) -> Result<(), ClientError> {
         let Some((conversation, mut uploading)) = self.store.reads().uploading(order)? else {
-            // It was withdrawn, or its conversation was deleted.
+            // The message was withdrawn, or its conversation was deleted.
             self.uploads.messages.remove(&order);
             return Ok(());
         };

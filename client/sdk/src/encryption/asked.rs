@@ -106,7 +106,7 @@ impl Question {
     }
 
     fn answer(self, encryption: &Encryption, store: &mut Store) {
-        // Whoever asked may have gone.
+        // Send errors are ignored: the caller may have timed out.
         match self.about {
             About::Devices { user, answer } => {
                 let devices = encryption.devices(store.connection(), user);
@@ -182,7 +182,8 @@ impl Encrypter {
                 };
                 let _ = answer.send(published);
             }
-            // The rest wants a connection, and no keys of this device at the server: there may be too many devices for them.
+            // The remaining requests need a connection, but must work while this device is unpublished, as when the
+            // user has too many devices.
             KeysRequest::HasBackup { answer } => match self.server.clone() {
                 Some(server) => self.tasks.look_for_backup(server, answer),
                 None => drop(answer.send(Err(ClientError::Offline))),
@@ -198,14 +199,14 @@ impl Encrypter {
                 Some(server) => self.tasks.restore(server, recovery, answer),
                 None => drop(answer.send(Err(ClientError::Offline))),
             },
-            // The server knows already.
+            // The server has already removed this device, so only the local keys are left to erase.
             KeysRequest::ForgetDevice { device, answer } if self.is_removed && device == self.encryption.device() => {
                 let _ = answer.send(self.erase(store).map_err(ClientError::from));
             }
             KeysRequest::ForgetDevice { device, answer } => match self.server.clone() {
                 // There is no key left to sign with.
                 Some(server) if self.is_erased => self.tasks.remove(server, device, answer),
-                // Signed first, so that it holds even if the server refuses or only pretends.
+                // Sign the removal first, so that it holds even if the server refuses it or only pretends to comply.
                 Some(server) => match self.encryption.remove(store.connection(), device) {
                     Ok(changes) => {
                         self.announce(changes);

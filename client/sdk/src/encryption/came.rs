@@ -18,7 +18,7 @@ use crate::changes::ClientEvent;
 
 /// The delay before background work is retried after the server did not answer.
 const AGAIN: Duration = Duration::from_secs(5);
-/// The longest such delay, whatever the server requests.
+/// The longest retry delay, even if the server asks for more.
 const AGAIN_MOST: Duration = Duration::from_secs(600);
 
 impl Encrypter {
@@ -32,7 +32,7 @@ impl Encrypter {
         match came {
             Came::Published(Ok(left)) => {
                 self.is_looking = false;
-                // What is to be published beyond is, before anything else.
+                // If there are more keys to publish, that comes before any other work.
                 self.is_published = !self.encryption.uploaded(store.connection(), left)?;
             }
             Came::Published(Err(error)) => self.not_published(error),
@@ -96,7 +96,7 @@ impl Encrypter {
             Came::Removed { device, done, answer } => {
                 let is_own = device == self.encryption.device();
                 let done = match done {
-                    // It was never there.
+                    // This device was never published, so the server has nothing to remove.
                     Err(RestError::Refused(error)) if is_own && error.code == ErrorCode::NotFound => Ok(()),
                     done => done,
                 };
@@ -105,7 +105,7 @@ impl Encrypter {
                         self.erase(store)?;
                     } else {
                         self.encryption.look_again(store.connection(), self.encryption.user())?;
-                        // There may be a place for this one now.
+                        // The removal may have made room for this device, so publish again at once.
                         if self.refused.take().is_some() {
                             self.quiet_until = None;
                         }
@@ -123,7 +123,7 @@ impl Encrypter {
         self.be_quiet(&error);
         let RestError::Refused(error) = error else { return };
         match error.code {
-            // The next connection has another token.
+            // Retry later: the next connection has a new token.
             ErrorCode::Unauthorized | ErrorCode::TokenExpired => {
                 self.give_up_sealing(&ErrorReply { retryable: true, ..error });
             }
@@ -134,7 +134,7 @@ impl Encrypter {
                 self.give_up_sealing(&error);
             }
             _ => {
-                // It stays so until the user has removed a device, here or elsewhere.
+                // Retry rarely: the refusal lasts until the user removes a device, here or elsewhere.
                 self.quiet_until = Some(Instant::now() + AGAIN_MOST);
                 self.announcer.tell(ClientEvent::Devices(self.encryption.user()));
                 self.give_up_sealing(&error);

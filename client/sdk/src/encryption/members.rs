@@ -54,7 +54,7 @@ impl Members {
     pub fn of(&mut self, conversation: ConversationId, inputs: &mut Vec<Input>) -> Known {
         match self.known.get(&conversation) {
             Some((at, Ok(members))) if at.elapsed() < FRESH => return Known::Members(members.clone()),
-            // Said once; the next time it is asked again.
+            // Report the failure once. The next call asks the server again.
             Some((_, Err(failure))) => {
                 let failure = failure.clone();
                 self.known.remove(&conversation);

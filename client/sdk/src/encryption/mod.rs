@@ -72,7 +72,7 @@ pub struct Encrypter {
     is_backup_full: bool,
     /// The state of fetching this device's queued messages.
     fetches: Fetch,
-    // What waits.
+    // Pending work.
     waiting: Vec<Waiting>,
     /// Encrypted commands, passed to the engine once their keys have reached the server.
     sealed: Vec<(Order, Command)>,
@@ -86,7 +86,7 @@ pub struct Encrypter {
     /// No work until this time, because the database failed.
     rests_until: Option<Instant>,
     patience: Patience,
-    // What comes of it.
+    // Output for the driver.
     inputs: Vec<Input>,
     touched: Touched,
 }
@@ -136,7 +136,7 @@ impl Encrypter {
             early: Vec::new(),
             quiet_until: None,
             is_due: true,
-            // What an earlier run has left.
+            // An earlier run may have left undecrypted messages.
             is_decrypt_due: true,
             rests_until: None,
             patience: Patience::default(),
@@ -248,7 +248,7 @@ impl Encrypter {
         self.server.is_some() && !self.is_published && !self.is_removed && !self.is_erased && self.is_looking
     }
 
-    // --- what the driver has ---
+    // --- input from the driver ---
 
     /// Observes committed changes.
     pub fn heard(&mut self, changes: &[Change]) {
@@ -259,7 +259,7 @@ impl Encrypter {
             _ => false,
         });
         self.members.heard(changes);
-        // An own addition of members is confirmed once its event is stored.
+        // When this device has added members, it confirms that once the event is stored.
         let adds = |event: &tertulia_wire::client::Event| !event.members.is_empty();
         self.is_due |= changes.iter().any(|change| match change {
             Change::Take(taken) => taken.events.iter().any(adds),
@@ -311,7 +311,7 @@ impl Encrypter {
             Duration::ZERO
         };
         let quiet = self.quiet_until.map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()));
-        // Never at once: what could not be done at its time is not tried in a circle.
+        // Always wait a little, so that overdue work that cannot be done does not cause a busy loop.
         Some(next.max(quiet).max(Duration::from_millis(50)))
     }
 
@@ -319,7 +319,7 @@ impl Encrypter {
         self.quiet_until.is_some_and(|until| Instant::now() < until)
     }
 
-    // --- its turn ---
+    // --- running a turn ---
 
     /// Runs one turn of the due work.
     ///

@@ -40,10 +40,11 @@ pub enum RestError {
 }
 
 impl RestError {
-    /// Sorts the failure of a background request by whether to retry it.
+    /// Classifies the failure of a background request as temporary or permanent.
     pub fn into_failure(self) -> SealFailure {
         match self {
-            // The connection renews a token. And `rate_limited` would pause the whole outbox, for a limit of this route.
+            // Token errors are temporary, because the connection renews its token. The code becomes `unavailable`,
+            // because `rate_limited` would pause the whole outbox for a limit of this route alone.
             Self::Refused(error)
                 if error.retryable || matches!(error.code, ErrorCode::Unauthorized | ErrorCode::TokenExpired) =>
             {
@@ -211,7 +212,7 @@ impl Server {
         self.ask(Method::DELETE, &format!("keys/messages/{device}?up_to={}", up_to.get()), None).await.map(|_| ())
     }
 
-    /// The backup's header, where there is one.
+    /// Fetches the backup's header, if there is a backup.
     pub async fn backup(&self) -> Result<Option<String>, RestError> {
         match self.read::<Header>(Method::GET, "keys/backup", None).await {
             Ok(header) => Ok(Some(header.body)),

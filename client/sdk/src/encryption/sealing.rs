@@ -30,7 +30,8 @@ impl Encrypter {
         self.is_due = true;
         match store.unsealed(order) {
             Ok(Some((conversation, command))) => self.waiting.push(Waiting { order, conversation, command }),
-            // Taken back, or sealed already: the engine hears of the first, and loads the second with its next start.
+            // The command was withdrawn, which the engine learns separately, or is already encrypted, which it sees at
+            // its next load.
             Ok(None) => {
                 let error = ErrorReply::new(ErrorCode::Internal, "the message to encrypt was not found");
                 self.fail(order, SealFailure::Later(error));
@@ -99,7 +100,7 @@ impl Encrypter {
         } else {
             let recipients = self.encryption.recipients(store.connection(), *conversation, &members)?;
             let me = self.encryption.user();
-            // Before anything is sent to them.
+            // Notify the app of new recipients before anything is sent to them.
             recipients
                 .new
                 .iter()

@@ -77,7 +77,7 @@ impl Encrypter {
             let members = match self.members_of(request.conversation, store)? {
                 Known::Members(members) => members,
                 Known::Soon | Known::Failed(AskFailure::Offline) => continue,
-                // Not a member any more oneself: nobody is given anything.
+                // This user is no longer a member, so nobody is given a key.
                 Known::Failed(AskFailure::Refused(_)) => Vec::new(),
             };
             if members.is_empty() || self.is_ready(&[request.from.user], store, now_ms)? {

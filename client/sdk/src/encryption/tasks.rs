@@ -148,7 +148,7 @@ impl Tasks {
 
     pub fn acknowledge(&mut self, server: Server, device: KeyDeviceId, up_to: QueuePosition) {
         self.running.spawn(async move {
-            // Where it fails they come again, and are known.
+            // If this fails, the messages are delivered again and dropped as duplicates.
             if let Err(error) = server.acknowledge(device, up_to).await {
                 tracing::debug!(%error, "failed to acknowledge to-device messages");
             }

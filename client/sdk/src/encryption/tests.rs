@@ -1,4 +1,4 @@
-//! Keys whose database fails, whose backup is full, and that cannot be opened any more.
+//! Encryption with a failing database, a full backup and a lost storage key.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -26,7 +26,7 @@ fn encrypter() -> (Encrypter, Store) {
     (Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap(), store)
 }
 
-/// From now on nothing is written into this table.
+/// Makes all further writes to this table fail.
 fn fill(store: &mut Store, table: &str) {
     let full = format!(
         "CREATE TRIGGER full BEFORE UPDATE ON {table} BEGIN SELECT RAISE(ABORT, 'database or disk is full'); END"

@@ -1,5 +1,5 @@
-//! A database that fails while the app is there: what fails is a trigger's doing, at one table and for as long as it is there.
-//! Disks that are full for real are in `tests/cluster`.
+//! A database that fails while the app runs. A trigger makes the writes to one table fail. `tests/cluster` has tests
+//! with disks that are really full.
 
 use std::{
     fs,
@@ -13,7 +13,7 @@ use tertulia_wire::client::Command;
 use super::{ANA, BEA, open, server::Server, until};
 use crate::{Client, ClientError, ClientEvent, Connection, MessageStatus, Stage, driver::Request};
 
-/// A phone, its disk, and what else is done to its disk.
+/// A client, with a second connection to its database for injecting faults.
 struct Phone {
     client: Client,
     disk: Store,
@@ -32,7 +32,7 @@ impl Phone {
         self.disk.connection().execute_batch(sql).unwrap();
     }
 
-    /// From now on nothing is put into this table.
+    /// Makes all further inserts into this table fail.
     fn fill(&mut self, table: &str) {
         self.run(&format!(
             "CREATE TRIGGER full BEFORE INSERT ON {table} BEGIN SELECT RAISE(ABORT, 'database or disk is full'); END"
@@ -53,7 +53,7 @@ fn what_cannot_be_kept_is_refused_and_nothing_of_it_is_there() {
     let mut phone = Phone::new(Vec::new());
     let mut changes = phone.client.changes();
     let conversation = phone.client.direct(BEA);
-    // After the outbox, in the same transaction.
+    // `messages` is written after `outbox`, in the same transaction.
     phone.fill("messages");
     let refused = phone.client.send_to(BEA, "hola").unwrap_err();
     assert!(matches!(refused, ClientError::Store(_)), "{refused:?}");
@@ -87,7 +87,7 @@ fn where_nothing_can_be_kept_the_app_is_told_served_and_connected_again_once_the
     let mut phone = Phone::new(vec![server.url.clone()]);
     let mut changes = phone.client.changes();
     phone.client.watch(vec![BEA]);
-    // What the server says of this user.
+    // The commit after `welcome` fails, because it stores the user's profile.
     phone.fill("profiles");
     phone.client.set_stage(Stage::Foreground);
     until(&mut changes, "the app to be told", is_failure);
@@ -98,7 +98,7 @@ fn where_nothing_can_be_kept_the_app_is_told_served_and_connected_again_once_the
     assert!(matches!(answer, Err(ClientError::Offline)), "{answer:?}");
     assert!(asked_at.elapsed() < Duration::from_secs(1), "at once");
     phone.make_room();
-    // What can be kept shows that there is room: it is not waited any longer.
+    // A successful write shows that the disk has room, and ends the backoff.
     let message = phone.client.send_to(BEA, "hola").unwrap();
     until(&mut changes, "it to be online", |event| *event == ClientEvent::Connection(Connection::Online));
     let status = || phone.client.message(message).unwrap().map(|message| message.status);
@@ -119,7 +119,7 @@ fn a_database_that_cannot_be_read_is_tried_again_and_the_client_can_be_closed_me
     let mut phone = Phone::new(vec![server.url.clone()]);
     let mut changes = phone.client.changes();
     phone.fill("profiles");
-    // What an engine begins with.
+    // Without this table, no engine can be loaded.
     phone.run("ALTER TABLE sync_state RENAME TO gone");
     phone.client.set_stage(Stage::Foreground);
     until(&mut changes, "what cannot be written", is_failure);
@@ -128,7 +128,7 @@ fn a_database_that_cannot_be_read_is_tried_again_and_the_client_can_be_closed_me
     until(&mut changes, "what cannot be read", is_unread);
     phone.make_room();
     phone.run("ALTER TABLE gone RENAME TO sync_state");
-    // The user has come back: it is not waited any longer.
+    // Returning to the foreground ends the backoff.
     phone.client.set_stage(Stage::Foreground);
     until(&mut changes, "it to be online", |event| *event == ClientEvent::Connection(Connection::Online));
 

@@ -1,4 +1,4 @@
-//! The client as a whole, before a server that is made up.
+//! Tests of the whole client against a fake server.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -23,7 +23,7 @@ fn open(database: PathBuf, routers: Vec<String>) -> Client {
     Client::open(Options::new(database, ANA, routers), |_| Some("a token".to_owned())).unwrap()
 }
 
-/// The next of these events.
+/// Waits for the next event that matches `is_it`.
 fn until(changes: &mut Changes, what: &str, is_it: impl Fn(&ClientEvent) -> bool) -> ClientEvent {
     let end = Instant::now() + DEADLINE;
     while let Some(rest) = end.checked_duration_since(Instant::now()) {

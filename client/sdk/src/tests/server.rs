@@ -1,4 +1,4 @@
-//! A server that greets, and takes what is said to it.
+//! A fake server that welcomes clients, and records and acknowledges their commands.
 
 use std::{
     sync::{Arc, Mutex},
@@ -25,7 +25,7 @@ use tokio_tungstenite::{
 
 use super::{ANA, DEADLINE};
 
-/// Of how many a connection it was, and what was said.
+/// The commands received, each with the number of its connection.
 type Said = Arc<Mutex<Vec<(u32, Command)>>>;
 
 pub struct Server {
@@ -53,7 +53,7 @@ impl Server {
         Self { url, said }
     }
 
-    /// Of which connection it was the first time that this was said after so many of them.
+    /// Waits for a matching command on a connection whose number is above `after`, and returns that number.
     pub fn hears(&self, after: u32, what: &str, is_it: impl Fn(&Command) -> bool) -> u32 {
         let end = Instant::now() + DEADLINE;
         while Instant::now() < end {
@@ -67,7 +67,7 @@ impl Server {
         panic!("not heard: {what}");
     }
 
-    /// Messages that were said, each time that they were.
+    /// The messages received, including retries.
     pub fn messages(&self) -> Vec<SendMessage> {
         let said = self.said.lock().unwrap();
         let messages = said.iter().filter_map(|(_, command)| match command {
@@ -85,7 +85,7 @@ async fn serve(stream: TcpStream, connection: u32, said: Said) {
         response.headers_mut().insert("Sec-WebSocket-Protocol", name);
         Ok(response)
     };
-    // Requests of HTTP are not for it.
+    // Plain HTTP requests are ignored.
     let Ok(mut socket) = accept_hdr_async(stream, subprotocol).await else { return };
     while let Some(Ok(message)) = socket.next().await {
         let Message::Binary(frame) = message else { continue };
@@ -123,7 +123,7 @@ fn answer(command: Command) -> Reply {
 fn acked(message: &SendMessage) -> Reply {
     let peer = message.to.unwrap();
     let conversation = DirectPair::new(ANA, peer).conversation_id();
-    // One message is said in each test.
+    // Each test sends only one message, so the ids are fixed.
     let event = json!({
         "id": EventId::from_u128(1), "conversation_id": conversation, "seq": 1, "message_no": 1, "kind": "message",
         "sender_id": ANA, "created_at_ms": 1, "temp_id": message.temp_id, "content": message.content,

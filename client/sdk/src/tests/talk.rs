@@ -1,4 +1,4 @@
-//! The first message to somebody, and the end.
+//! The first message to a user, and closing the client.
 
 use tertulia_wire::client::{Command, KeptChange};
 
@@ -24,7 +24,7 @@ fn where_everything_is_encrypted_the_first_message_waits_for_a_device_that_can_r
     let options = Options { always_encrypt: true, ..Options::new(folder.path().join("ana.db"), ANA, routers) };
     let client = Client::open(options, |_| Some("a token".to_owned())).unwrap();
     let message = client.send_to(BEA, "hola").unwrap();
-    // What has no text goes as it is, and shows that the connection serves.
+    // A command without text needs no encryption, and shows that the connection works.
     client.create_group("we", vec![BEA]).unwrap();
     client.set_stage(Stage::Foreground);
     server.hears(0, "the group", |command| matches!(command, Command::Create(_)));

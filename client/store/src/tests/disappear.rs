@@ -1,4 +1,4 @@
-//! Timers on the device.
+//! The timers of disappearing messages.
 
 use super::*;
 
@@ -6,7 +6,7 @@ fn timed(seq: u64, text: &str, from: &str) -> Event {
     event(seq, "message", json!({ "content": text, "timer": { "after_s": 5, "from": from } }))
 }
 
-/// As the driver does it.
+/// Runs the timers as the driver would at `now_ms`, and returns the remaining texts.
 fn at(store: &mut Store, now_ms: i64) -> Vec<String> {
     if store.next_disappearance().expect("it is read").is_some_and(|ms| ms <= now_ms) {
         store.disappear(now_ms).expect("it is written");

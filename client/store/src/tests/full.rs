@@ -1,4 +1,4 @@
-//! A disk that is full, at each page that a write takes, and an outbox that is: nothing is half kept, and said again it is kept once.
+//! A full disk, at each page of a write, and a full outbox. Nothing is stored partly, and a retry is stored once.
 
 use rusqlite::{ErrorCode as SqliteCode, types::Value};
 use tertulia_client_engine::Order;
@@ -6,7 +6,7 @@ use tertulia_client_engine::Order;
 use super::*;
 use crate::outbox::OUTBOX_MAX;
 
-/// How many pages more the file may have than now.
+/// Lets the file grow by at most this many pages.
 fn leave_room(store: &mut Store, pages: i64) {
     let connection = store.connection();
     let now: i64 = connection.pragma_query_value(None, "page_count", |row| row.get(0)).expect("it is known");
@@ -14,7 +14,7 @@ fn leave_room(store: &mut Store, pages: i64) {
     connection.query_row(&limit, [], |row| row.get::<_, i64>(0)).expect("it is set");
 }
 
-/// All that is in the tables, but for those that the full text is made of.
+/// The contents of all tables, except the full-text index.
 fn held(store: &mut Store) -> Vec<(String, Vec<Vec<Value>>)> {
     let connection = store.connection();
     let tables = "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'message_text%' ORDER BY name";
@@ -34,7 +34,7 @@ fn is_full(error: &StoreError) -> bool {
     matches!(error, StoreError::Sqlite(rusqlite::Error::SqliteFailure(error, _)) if error.code == SqliteCode::DiskFull)
 }
 
-/// Tries it with no page more, with one, with two, until they are enough. How often they were not.
+/// Runs `work` with room for 0, 1, 2, … more pages until it succeeds. Also returns the number of failures.
 fn until_it_fits<T>(store: &mut Store, mut work: impl FnMut(&mut Store) -> Result<T, StoreError>) -> (T, i64) {
     let before = held(store);
     for pages in 0..1_000 {
@@ -58,7 +58,7 @@ fn say(store: &mut Store, text: &str, temp_id: &str) -> Result<Order, StoreError
     }
 }
 
-/// One on a disk that gets full, and one on a disk that never does.
+/// One store whose disk fills up, and one with enough room to compare it with.
 fn two_stores(folder: &tempfile::TempDir) -> [Store; 2] {
     ["full.db", "roomy.db"].map(|name| Store::open(&folder.path().join(name), ANA).expect("it opens"))
 }
@@ -114,7 +114,7 @@ fn what_arrives_is_kept_whole_or_not_at_all_and_an_engine_begins_with_what_was_k
 fn a_full_outbox_refuses_one_more_until_one_was_sent() {
     let mut store = store();
     let first = say(&mut store, "the first", "t1").expect("it is kept");
-    // Others of another conversation.
+    // Fill the outbox with commands of another conversation.
     let many = "INSERT INTO outbox (conversation_id, temp_id, command, sealed, failed) \
                 WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < ?1 - 1) \
                 SELECT zeroblob(16), 'x' || i, '', 1, i % 2 FROM n";
@@ -131,7 +131,7 @@ fn a_full_outbox_refuses_one_more_until_one_was_sent() {
     let next = say(&mut store, "one more", "t3").expect("there is room for one again");
     assert!(next > last, "after what was said before");
     assert!(matches!(store.say(draft("too many"), "t4", 5), Err(SaidError::Full)));
-    // What failed counts until the user has decided about it.
+    // A failed command counts towards the limit until the user retries or withdraws it.
     store
         .commit(&[Change::Failed { order: next, error: ErrorReply::new(ErrorCode::Blocked, "because") }])
         .expect("committed");

@@ -1,4 +1,4 @@
-//! The engine and the store play `client/vectors`, as the TypeScript client does.
+//! Runs the engine and the store against `client/vectors`, as the TypeScript client does.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -15,11 +15,11 @@ use tertulia_client::UserId;
 use super::AccountError;
 use crate::arguments::AccountArgs;
 
-/// One that has just been quit says goodbye to the server first.
+/// How long to wait for the lock. A process that is quitting holds it until its connection is closed.
 const LOCK_LIMIT: Duration = Duration::from_secs(2);
 const LOCK_EVERY: Duration = Duration::from_millis(20);
 
-/// The folder that was asked for, or one for the cluster of the first router: two clusters never share a database.
+/// Returns the `--data` folder, or a default named after the first router, so that two clusters never share a database.
 pub fn of(arguments: &AccountArgs) -> Result<PathBuf, AccountError> {
     let path = match (&arguments.data, base()) {
         (Some(path), _) => path.clone(),
@@ -45,7 +45,7 @@ fn cluster(routers: &[String]) -> String {
         .collect()
 }
 
-/// Held until it is dropped, or the process ends in whatever way.
+/// Locks the user's data until the file is dropped or the process ends.
 pub fn lock(folder: &Path, user: UserId) -> Result<File, AccountError> {
     let path = folder.join(format!("{user}.lock"));
     let failed = |source| AccountError::Folder { path: path.clone(), source };
@@ -68,7 +68,7 @@ pub fn lock(folder: &Path, user: UserId) -> Result<File, AccountError> {
         }
         Err(TryLockError::Error(source)) => return Err(failed(source)),
     }
-    // Who holds it is for people to know: on a full disk, what is there can be read without it.
+    // The pid is only for error messages. Ignore a failure, so that the data stays readable on a full disk.
     let _ = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
     Ok(file)
 }

@@ -15,7 +15,7 @@ use tertulia_shard_map::{DevName, InvalidDevName};
 use crate::arguments::AccountArgs;
 use sign_in::{SignIn, Tokens};
 
-/// Why there is no account to work with.
+/// Why the account cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountError {
     #[error("no user specified: pass --as NAME in development, or --token-command COMMAND")]
@@ -39,17 +39,17 @@ pub enum AccountError {
 }
 
 impl AccountError {
-    /// Whether other arguments would mend it.
+    /// Whether the command-line arguments are at fault.
     pub const fn is_misuse(&self) -> bool {
         matches!(self, Self::Nobody | Self::Name(_) | Self::Router(_) | Self::NoFolder | Self::Authority { .. })
             || matches!(self, Self::Client(ClientError::Tls(_)))
     }
 }
 
-/// What others see this device as: the server knows it, so not the machine's own.
+/// The device name that other users see. It is not the host name, which the server should not learn.
 const DEVICE_NAME: &str = "terminal";
 
-/// Told how each try to get a token went.
+/// Called with the result of each attempt to get a token.
 pub type Tell = Arc<dyn Fn(Result<(), String>) + Send + Sync>;
 
 pub struct Account {
@@ -63,7 +63,7 @@ pub struct Account {
 
 impl Account {
     /// # Errors
-    /// Where the arguments, the folder or the database are of no use, or another process uses them.
+    /// If the arguments, the folder or the database are unusable, or another process holds the lock.
     pub fn open(arguments: &AccountArgs, tell: Tell) -> Result<Self, AccountError> {
         for router in &arguments.router {
             if !["ws", "wss", "http", "https"].iter().any(|scheme| router.trim().starts_with(&format!("{scheme}://"))) {
@@ -95,23 +95,23 @@ impl Account {
     }
 }
 
-/// The authorities of a file, and no others.
+/// Trusts only the certificate authorities in this file.
 fn trust(path: &Path) -> Result<Trust, AccountError> {
     let pem = fs::read(path).map_err(|source| AccountError::Authority { path: path.to_owned(), source })?;
     Ok(Trust::Only(pem))
 }
 
-/// Whom names mean.
+/// Resolves names to users and conversations.
 #[derive(Clone)]
 pub struct Directory {
     client: Client,
-    /// There a name is enough: its id is derived from it.
+    /// With the development sign-in, a user's id is derived from the name.
     is_development: bool,
 }
 
 impl Directory {
     /// # Errors
-    /// Where it is no one user's, in words for the user.
+    /// A message for the user, if the name does not match exactly one user.
     pub fn user(&self, name: &str) -> Result<UserId, String> {
         if let Some(id) = name.strip_prefix("id:") {
             return UserId::named(id).map_err(|error| format!("{name}: {error}"));
@@ -134,15 +134,15 @@ impl Directory {
     }
 
     /// # Errors
-    /// Where one is nobody's, in words for the user.
+    /// A message for the user, if any name does not match exactly one user.
     pub fn users(&self, names: &[String]) -> Result<Vec<UserId>, String> {
         names.iter().map(|name| self.user(name)).collect()
     }
 
-    /// An id, the name of a group, or a user: the direct conversation.
+    /// Resolves a conversation's id, a group's name, or a user, which means the direct conversation.
     ///
     /// # Errors
-    /// Where it is no one conversation, in words for the user.
+    /// A message for the user, if the name does not match exactly one conversation.
     pub fn conversation(&self, name: &str) -> Result<(ConversationId, Option<UserId>), String> {
         if let Ok(conversation) = name.parse::<ConversationId>() {
             let is_here = self.client.conversation(conversation).map_err(|error| explain(&error))?.is_some();
@@ -170,14 +170,14 @@ impl Directory {
         }
     }
 
-    /// As far as it is known.
+    /// The user's name, if it is known on this device.
     pub fn name(&self, user: UserId) -> Option<String> {
         self.client.name_of(user).ok().flatten()
     }
 }
 
 /// # Errors
-/// Where the database cannot be read.
+/// If the database cannot be read.
 pub fn all_conversations(client: &Client) -> Result<Vec<tertulia_client::ConversationSummary>, ClientError> {
     const PAGE: u32 = 200;
     let mut all = Vec::new();
@@ -191,7 +191,7 @@ pub fn all_conversations(client: &Client) -> Result<Vec<tertulia_client::Convers
     }
 }
 
-/// An error and what it comes of, on one line.
+/// Formats an error and its causes on one line.
 pub fn explain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

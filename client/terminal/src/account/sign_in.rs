@@ -17,7 +17,7 @@ use tertulia_shard_map::DevName;
 use super::Tell;
 
 const LOGIN_LIMIT: Duration = Duration::from_secs(5);
-/// Who the token was of, the last time that the command gave one: for a start without a network.
+/// The file that records the user of the last token, so that the chat can start offline.
 const LAST_USER: &str = "last-user";
 
 #[derive(Debug)]
@@ -26,12 +26,12 @@ pub enum SignIn {
     Command { command: String, claim: String },
 }
 
-/// Asked by the client each time that it wants a token.
+/// The client's token source.
 pub struct Tokens {
     sign_in: SignIn,
     routers: Vec<String>,
     trust: Trust,
-    /// One that was got already. Locked while another is being got: one at a time.
+    /// The token obtained at startup, until it is used. The lock also allows only one token request at a time.
     first: Mutex<Option<String>>,
     tell: Tell,
 }
@@ -62,7 +62,7 @@ struct LoggedIn {
     token: String,
 }
 
-/// At the first router that answers.
+/// Gets a development token from the first router that responds.
 fn log_in(name: &DevName, routers: &[String], trust: &Trust) -> Result<String, String> {
     let failed = |error: &dyn std::error::Error| super::explain(error);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|error| failed(&error))?;
@@ -103,7 +103,7 @@ fn host(router: &str) -> &str {
     router.split("://").nth(1).unwrap_or(router).split('/').next().unwrap_or(router)
 }
 
-/// Beside `/v1/ws`.
+/// Derives the URL of the development sign-in from a router's WebSocket URL.
 fn login_url(router: &str) -> String {
     let scheme = if router.starts_with("wss://") { "https" } else { "http" };
     format!("{scheme}://{}/v1/dev/login", host(router))
@@ -121,13 +121,13 @@ fn run(command: &str, claim: &str) -> Result<String, String> {
     user_of(&token, claim).map(|_| token)
 }
 
-/// The user whom the command's token is of, and the token; without one, the user whom the last one was of.
+/// Runs the token command, and returns the user and the token. If it fails, returns the user of the last token.
 pub fn who(command: &str, claim: &str, folder: &Path) -> Result<(UserId, Option<String>), String> {
     let path = folder.join(LAST_USER);
     match run(command, claim) {
         Ok(token) => {
             let user = user_of(&token, claim)?;
-            // Only a help for the next start.
+            // A failure is harmless: the file is needed only for an offline start.
             let _ = fs::write(&path, user.text());
             Ok((user, Some(token)))
         }
@@ -138,7 +138,7 @@ pub fn who(command: &str, claim: &str, folder: &Path) -> Result<(UserId, Option<
     }
 }
 
-/// What a token says. Whether it is true is for the server to say.
+/// Reads the user id from a token, without verifying it. The server does that.
 fn user_of(token: &str, claim: &str) -> Result<UserId, String> {
     let payload = token.split('.').nth(1).and_then(|part| BASE64_URL_SAFE_NO_PAD.decode(part).ok());
     let claims = payload.and_then(|payload| serde_json::from_slice::<Value>(&payload).ok()).unwrap_or_default();

@@ -59,7 +59,7 @@ pub const COMMANDS: &[Entry] = &[
     entry("quit", "", "quit; pending messages are sent next time"),
 ];
 
-/// Those that begin so, for whoever is typing one.
+/// The commands that match a partly typed one.
 pub fn matching(typed: &str) -> Vec<&'static Entry> {
     let Some(typed) = typed.strip_prefix('/') else { return Vec::new() };
     match typed.split_once(' ') {
@@ -119,25 +119,25 @@ pub enum Errand {
     Clear(String),
 }
 
-/// A question to the server that needs no open conversation.
+/// A search on the server, which needs no open conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Lookup {
     Messages(String),
     People(String),
 }
 
-/// What a line is.
+/// A parsed line of input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Line {
     Message(String),
     Command(Command),
-    /// A command that is none, and why.
+    /// An invalid command, with the reason.
     Wrong(String),
 }
 
 impl Line {
-    /// A text of several lines is a message, whatever it begins with; two slashes stand for one. But a recovery key, which takes
-    /// several lines on screen, is never said to anybody.
+    /// Parses the input. Text with several lines is a message even if it starts with a slash, and `//` escapes a slash.
+    /// `/restore` is always a command, so that a recovery key pasted on several lines is never sent to anyone.
     pub fn of(text: &str) -> Self {
         let trimmed = text.trim();
         match trimmed.strip_prefix('/') {
@@ -223,7 +223,7 @@ fn is_restore(line: &str) -> bool {
     line.split_whitespace().next() == Some("restore")
 }
 
-/// As people write it: `@bruno`.
+/// Strips the `@` from a name such as `@bruno`.
 fn bare(name: &str) -> &str {
     name.trim().trim_start_matches('@')
 }

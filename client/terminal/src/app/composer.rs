@@ -11,7 +11,7 @@ pub struct Composer {
     cursor: usize,
 }
 
-/// Where a move or a deletion goes.
+/// How far a cursor movement or a deletion extends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
     Character,
@@ -46,12 +46,12 @@ impl Composer {
         self.text.is_empty()
     }
 
-    /// As typed or pasted. Line ends of other systems become ours.
+    /// Inserts typed or pasted text, normalising line endings to `\n`.
     pub fn insert(&mut self, what: &str) {
         let what = what.replace("\r\n", "\n").replace('\r', "\n");
         self.text.insert_str(self.cursor, &what);
         self.cursor += what.len();
-        // What was inserted may have become one character with what follows.
+        // The inserted text may have merged with the next character into one grapheme cluster.
         self.cursor = self.boundary_from(self.cursor);
     }
 
@@ -89,7 +89,7 @@ impl Composer {
         self.text.replace_range(range, "");
     }
 
-    /// To the row above or below; `false` where there is none.
+    /// Moves the cursor one row up or down. Returns false if there is no such row.
     pub fn go_row(&mut self, direction: Direction, cells: usize) -> bool {
         let shown = self.shown(cells);
         let row = match direction {

@@ -10,7 +10,7 @@ pub struct Conversations {
 }
 
 impl Conversations {
-    /// Pinned ones come first, archived ones last.
+    /// Replaces the list. Pinned conversations come first, and archived ones last.
     pub fn take(&mut self, mut items: Vec<ConversationSummary>) {
         items.retain(|item| !item.kept.is_hidden_at(item.last_seq));
         items.sort_by_key(|item| (item.kept.archived, !item.kept.pinned));
@@ -28,7 +28,7 @@ impl Conversations {
         self.cursor.and_then(|cursor| self.items.iter().position(|item| item.id == cursor))
     }
 
-    /// Moves the cursor by so many lines, as far as there are any.
+    /// Moves the cursor by `lines`, stopping at the ends of the list.
     pub fn go(&mut self, lines: isize) {
         let Some(last) = self.items.len().checked_sub(1) else { return };
         let place = self.place().map_or(0, |place| place.saturating_add_signed(lines).min(last));

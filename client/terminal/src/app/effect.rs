@@ -4,12 +4,12 @@ use tertulia_client::{ConversationId, EventId, KeptChange, MessageId, Order, Rea
 
 use super::{Errand, Lookup};
 
-/// What is to be done.
+/// An action for the effect runner.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Effect {
     SetIdle(bool),
     ReadList,
-    /// So many events from the end, or as many as it takes to reach `until`.
+    /// Read the newest `depth` events, or as many as it takes to reach `until`.
     ReadPage {
         conversation: ConversationId,
         depth: usize,
@@ -74,29 +74,29 @@ pub enum Effect {
         blocks: bool,
     },
     Blocked,
-    /// What is said there is encrypted from now on, or not any more.
+    /// Turn the conversation's encryption on or off.
     Encrypt {
         conversation: ConversationId,
         peer: Option<UserId>,
         encrypts: bool,
     },
-    /// What is known of these users' keys, without asking anybody.
+    /// Read these users' verification states from the local database.
     ReadStandings(Vec<UserId>),
-    /// The number that is to be compared with a user, and their devices.
+    /// Fetch a user's safety number and devices.
     Identify(UserId),
     IdentifyNamed(String),
-    /// The number that was on screen is the same at the user.
+    /// Mark a user as verified with the safety number that was on screen.
     Verify {
         user: UserId,
         number: String,
     },
     Unverify(UserId),
-    /// Whether a backup would replace another.
+    /// Check whether there is a backup that a new one would replace.
     LookForBackup,
     BackUp,
-    /// From the backup, by this recovery key.
+    /// Restore keys from the backup with this recovery key.
     Restore(String),
-    /// `message`: the selected one, or the last.
+    /// Run a command in a conversation. `message` is the selected message, or else the newest.
     Errand {
         conversation: ConversationId,
         message: Option<MessageId>,
@@ -109,12 +109,12 @@ pub enum Effect {
     Join(String),
     Privacy(String),
     Lookup(Lookup),
-    /// The screen may not be what it was drawn to be.
+    /// Redraw everything, because the screen may be garbled.
     Redraw,
     Quit,
 }
 
-/// What was refused for good.
+/// A message or command that the server refused permanently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Refused {
     Message(MessageId),
@@ -122,7 +122,7 @@ pub enum Refused {
 }
 
 impl Effect {
-    /// One that changes nothing: asked twice in a row, once is enough.
+    /// Whether the effect only reads, so that duplicates can be dropped.
     pub const fn is_reading(&self) -> bool {
         matches!(self, Self::ReadList | Self::ReadPage { .. } | Self::Search(_))
     }

@@ -7,27 +7,27 @@ use tertulia_client::{KeyDeviceId, KnownDevice, UserId, Verification};
 
 use super::{Answer, App, Effect, Overlay, Thread};
 
-/// Whom a user's devices say they are.
+/// A user's safety number, verification state and devices.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Identity {
     pub user: UserId,
-    /// To be compared: 60 digits in groups of five. None where no device of the user is believed, and of oneself.
+    /// The safety number: 60 digits in groups of five. `None` for the local user, and for one without a trusted device.
     pub number: Option<String>,
     pub verification: Verification,
     /// The user's devices; for the local user, those other than this one.
     pub devices: Vec<KnownDevice>,
-    /// Those of them that are verified.
+    /// The verified ones among `devices`.
     pub verified: Vec<KeyDeviceId>,
 }
 
-/// A backup that is begun.
+/// The steps of creating a key backup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Backup {
-    /// The user is asked.
+    /// Waiting for the user to confirm.
     Asks { replaces: bool },
-    /// There is nothing to be seen until the server has it.
+    /// Waiting for the server.
     Begins,
-    /// What opens it, which is shown this once.
+    /// The backup exists. Its recovery key is shown only this once.
     Begun { recovery_key: String },
 }
 
@@ -51,7 +51,7 @@ impl App {
         }
     }
 
-    // --- what lies above ---
+    // --- overlays ---
 
     pub(super) fn pressed_in_identity(&mut self, key: KeyCode, effects: &mut Vec<Effect>) {
         let Some(Overlay::Identity { identity, scroll }) = &mut self.overlay else { return };
@@ -71,7 +71,7 @@ impl App {
         }
     }
 
-    /// A recovery key does not go away by a key that was meant for something else.
+    /// Handles a key press in the backup overlay. A stray key press must not dismiss the recovery key.
     pub(super) fn pressed_in_backup(&mut self, key: KeyCode, effects: &mut Vec<Effect>) {
         let Some(Overlay::Backup(backup)) = &mut self.overlay else { return };
         match (key, &backup) {
@@ -88,11 +88,11 @@ impl App {
         matches!(self.overlay, Some(Overlay::Backup(_)))
     }
 
-    // --- what comes of it ---
+    // --- results ---
 
-    /// Something about the keys of this user is not what it was.
+    /// Reads a user's verification state again after their keys have changed.
     pub(super) fn read_standing(&self, user: UserId, effects: &mut Vec<Effect>) {
-        // One's own devices are in everybody's number.
+        // The local user's devices are part of every safety number.
         let users = if user == self.me { self.people.with_standings() } else { vec![user] };
         if !users.is_empty() {
             effects.push(Effect::ReadStandings(users));
@@ -153,7 +153,7 @@ impl App {
     fn show_identity(&mut self, identity: Identity) {
         self.people.stand([(identity.user, identity.verification)]);
         let before = match &self.overlay {
-            // A recovery key is not covered by anything.
+            // Never replace an overlay that may show a recovery key.
             Some(Overlay::Backup(_)) => return,
             Some(Overlay::Identity { identity: before, scroll }) if before.user == identity.user => *scroll,
             _ => 0,
@@ -161,7 +161,7 @@ impl App {
         self.overlay = Some(Overlay::Identity { identity, scroll: before });
     }
 
-    /// What the user is to be warned of in the open conversation, until something is done about it.
+    /// The warning about changed safety numbers in the open conversation, if there are any.
     pub fn warning(&self) -> Option<String> {
         let thread = self.thread.as_ref().filter(|_| self.people.has_changed())?;
         let changed = |user: &UserId| self.people.verification(*user) == Verification::Changed;
@@ -176,7 +176,7 @@ impl App {
     }
 }
 
-/// Those who write there, as far as they have.
+/// The other user of a direct conversation, or the senders of a group's loaded messages.
 fn people_of(thread: &Thread) -> BTreeSet<UserId> {
     if !thread.is_group() {
         return thread.peer.into_iter().collect();

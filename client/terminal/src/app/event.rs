@@ -8,20 +8,20 @@ use tertulia_client::{
 
 use super::Identity;
 
-/// What happens.
+/// An input to the app's state machine.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
     Key(KeyEvent),
     Paste(String),
-    /// Columns and rows.
+    /// The terminal's new size, in columns and rows.
     Resized(u16, u16),
-    /// Whether the terminal is the one that the user looks at, where it says so.
+    /// The terminal has gained or lost the focus. Not all terminals report this.
     Looked(bool),
-    /// It is later.
+    /// A timer tick.
     Woken,
     Client(ClientEvent),
     Answered(Answer),
-    /// How the last try to get a token went: why it failed.
+    /// The result of the last attempt to get a token.
     SignedIn(Result<(), String>),
     /// Why there is no connection, as far as that is known.
     Unreachable(Option<String>),
@@ -29,7 +29,7 @@ pub enum Event {
     Ended,
 }
 
-/// What comes of an [`Effect`].
+/// The result of an [`Effect`].
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
     List {
@@ -43,7 +43,7 @@ pub enum Answer {
         hits: Vec<Hit>,
         names: Names,
     },
-    /// A conversation to be shown: what a command made.
+    /// Open the conversation that a command has created or found.
     Open {
         conversation: ConversationId,
         peer: Option<UserId>,
@@ -67,20 +67,20 @@ pub enum Answer {
     BackupFound {
         is_there: bool,
     },
-    /// Begun: what opens it.
+    /// A backup was created.
     BackedUp {
         recovery_key: String,
     },
-    /// So many keys were not here.
+    /// The number of new keys that were restored from the backup.
     Restored(u64),
-    /// Something to be read.
+    /// Text to show in an overlay.
     Text {
         title: String,
         lines: Vec<String>,
     },
-    /// A word on what was done.
+    /// A short confirmation to show.
     Done(String),
-    /// What was typed is given back where it was not taken.
+    /// The effect failed. `text` is an unsaved message, which goes back into the input.
     Failed {
         reason: String,
         text: Option<String>,
@@ -90,15 +90,15 @@ pub enum Answer {
 pub type Names = Vec<(UserId, String)>;
 pub type Standings = Vec<(UserId, Verification)>;
 
-/// What is held of a conversation, from its end.
+/// The newest stored events of a conversation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Page {
     pub conversation: ConversationId,
     pub summary: Option<ConversationSummary>,
-    /// All kinds of events, ascending; then what is not sent.
+    /// Events of all kinds, oldest first, followed by unsent messages.
     pub messages: Vec<Message>,
     pub streams: Vec<StreamedMessage>,
-    /// Nothing more is held on this device.
+    /// Whether this device has no older events.
     pub is_all: bool,
     pub failed: Vec<FailedCommand>,
     /// The additions of members that a device has confirmed.

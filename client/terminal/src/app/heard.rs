@@ -9,7 +9,7 @@ impl App {
         match event {
             ClientEvent::List => {
                 effects.push(Effect::ReadList);
-                // A name may be among what has changed.
+                // A sender's name may have changed too.
                 self.read_thread(effects);
             }
             ClientEvent::Conversation(conversation) => {
@@ -87,7 +87,7 @@ impl App {
                 let peers: Vec<UserId> = items.iter().filter_map(|item| item.peer).collect();
                 for item in &items {
                     self.people.learn(item.peer.zip(item.title.clone()));
-                    // The database has a newer one.
+                    // Drop the draft in memory if the database has a newer one.
                     if self.conversations.find(item.id).is_some_and(|known| known.kept.draft != item.kept.draft) {
                         self.drafts.remove(&item.id);
                     }
@@ -165,7 +165,7 @@ impl App {
         let before = newest(thread);
         effects.extend(page.summary.as_ref().and_then(|summary| thread.follow(&summary.kept)));
         thread.take(page);
-        // Whoever has said something is not writing it any more.
+        // A new message ends its sender's typing indicator.
         for message in thread.messages.iter().filter(|message| message.seq > before) {
             self.people.said(thread.id, message.sender, thread.changed_turn);
         }

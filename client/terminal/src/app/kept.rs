@@ -9,7 +9,8 @@ impl Thread {
         self.summary.as_ref().map_or("", |summary| &summary.kept.draft)
     }
 
-    /// Before a page is taken. A new draft never replaces what was typed here; to open a conversation is to read it.
+    /// Applies the synced state before a page is loaded. A synced draft never replaces text that was typed here, and
+    /// opening a conversation clears its unread mark.
     pub(super) fn follow(&mut self, kept: &Kept) -> Option<Effect> {
         if self.intent == Intent::New && kept.draft != self.kept_draft() && self.composer.text() == self.kept_draft() {
             self.composer = Composer::default();
@@ -19,7 +20,7 @@ impl Thread {
         (kept.marked_unread && !self.is_read).then_some(Effect::Keep { conversation: self.id, change })
     }
 
-    /// A command is no draft: it may hold a recovery key.
+    /// Saves the input as a draft. A command is never saved, because it may contain a recovery key.
     pub(super) fn keep_draft(&self) -> Option<Effect> {
         let text = self.composer.text();
         let is_draft = self.intent == Intent::New && !text.trim_start().starts_with('/');

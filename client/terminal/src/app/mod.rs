@@ -37,29 +37,29 @@ pub use people::{People, short};
 pub use search::Search;
 pub use thread::{Intent, Older, Scroll, Thread};
 
-/// Where keys go.
+/// The pane that receives key presses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Focus {
     List,
     Thread,
 }
 
-/// What lies above everything else.
+/// A window on top of the panes.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Overlay {
     Help {
         scroll: usize,
     },
     Search(Search),
-    /// A command, where no conversation is written in.
+    /// An input for a command, outside a conversation.
     Prompt(Composer),
-    /// Lines to be read.
+    /// Scrollable text.
     Text {
         title: String,
         lines: Vec<String>,
         scroll: usize,
     },
-    /// A number to be compared.
+    /// A user's safety number and devices.
     Identity {
         identity: Identity,
         scroll: usize,
@@ -67,7 +67,7 @@ pub enum Overlay {
     Backup(Backup),
 }
 
-/// A line for the user, for a while.
+/// A temporary one-line message for the user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notice {
     pub text: String,
@@ -75,11 +75,11 @@ pub struct Notice {
     until_ms: i64,
 }
 
-/// A connection that comes back so soon is not worth a word.
+/// A lost connection is shown only if it stays down for this long.
 pub const TROUBLE_AFTER_MS: i64 = 700;
 const IDLE_AFTER_MS: i64 = 180_000;
 const NOTICE_MS: i64 = 6_000;
-/// Below so many columns one thing is shown at a time.
+/// The fewest columns for showing the list and a conversation side by side.
 pub const TWO_PANES: u16 = 76;
 
 #[derive(Debug)]
@@ -87,7 +87,7 @@ pub struct App {
     pub me: UserId,
     pub zone: TimeZone,
     pub now_ms: i64,
-    /// Counts events.
+    /// The number of events handled so far.
     turn: u64,
     pub size: (u16, u16),
     pub is_looked_at: bool,
@@ -98,7 +98,7 @@ pub struct App {
     pub connection_since_ms: i64,
     /// Why there is no token.
     pub no_token: Option<String>,
-    /// Why no router takes this client.
+    /// Why the client cannot connect to any router.
     pub unreachable: Option<String>,
     pub waiting: u64,
     pub people: People,
@@ -140,7 +140,7 @@ impl App {
         }
     }
 
-    /// `now_ms` since 1970.
+    /// Handles an event. `now_ms` is Unix time.
     pub fn update(&mut self, now_ms: i64, event: Event, effects: &mut Vec<Effect>) {
         (self.now_ms, self.turn) = (now_ms, self.turn + 1);
         self.people.forget_typing(now_ms);
@@ -169,7 +169,7 @@ impl App {
         self.see(effects);
     }
 
-    /// What reaches down to the newest stays there.
+    /// If the newest message is on screen, makes the history follow new messages.
     fn settle(&mut self) {
         let is_scrolled = self.thread.as_ref().is_some_and(|thread| thread.scroll != Scroll::Bottom);
         if is_scrolled && view::history::Layout::of(self).is_at_the_bottom() {
@@ -177,7 +177,7 @@ impl App {
         }
     }
 
-    /// When [`Event::Woken`] is due: something on screen is over by then.
+    /// When [`Event::Woken`] is due, because something on screen expires.
     pub fn wakes_at(&self) -> Option<i64> {
         let trouble = self.connection_since_ms + TROUBLE_AFTER_MS;
         let trouble = (self.connection != Connection::Online && trouble > self.now_ms).then_some(trouble);
@@ -211,7 +211,7 @@ impl App {
         effects.push(Effect::Quit);
     }
 
-    /// The newest event that is on screen has been seen.
+    /// Marks the open conversation as read if the user can see its newest event.
     fn see(&mut self, effects: &mut Vec<Effect>) {
         if self.is_idle || !self.shows_thread() || self.overlay.is_some() {
             return;

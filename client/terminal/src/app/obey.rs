@@ -9,14 +9,14 @@ use super::{
 };
 
 impl App {
-    /// Enter, where a message is written.
+    /// Handles Enter in the message input.
     pub(super) fn submit(&mut self, effects: &mut Vec<Effect>) {
         let Some(thread) = &mut self.thread else { return };
         if thread.composer.text().trim().is_empty() {
             return;
         }
         let text = thread.composer.text().to_owned();
-        // The new text of a message is one, whatever it begins with.
+        // The text of an edit is never a command, even if it starts with a slash.
         let line = if matches!(thread.intent, Intent::Edit(_)) { Line::Message(text) } else { Line::of(&text) };
         match line {
             Line::Wrong(reason) => self.complain(reason),
@@ -76,7 +76,7 @@ impl App {
         self.stop_typing(effects);
     }
 
-    /// `about`: the message that it was typed for.
+    /// Runs a slash command. `about` is the message that it was typed for.
     fn obey(&mut self, command: Command, about: Option<MessageId>, effects: &mut Vec<Effect>) {
         match command {
             Command::Direct(name) => effects.push(Effect::Direct(name)),

@@ -10,19 +10,19 @@ struct Typing {
     conversation: ConversationId,
     user: UserId,
     until_ms: i64,
-    /// When it was heard, among all that was.
+    /// The app's turn in which the indicator arrived, to order it against messages.
     turn: u64,
 }
 
-/// Users whose presence is asked for; the server takes 200.
+/// The most users whose presence is watched. The server allows 200.
 const WATCHED_MAX: usize = 150;
-/// Users whose keys are asked about, which only this device is.
+/// The most users whose verification state is cached.
 const STANDINGS_MAX: usize = 1_000;
 
 #[derive(Debug, Default)]
 pub struct People {
     names: HashMap<UserId, String>,
-    /// As the user called them; for those whose names are not known.
+    /// The names that the local user typed, shown until the real ones are known.
     called: HashMap<UserId, String>,
     presence: HashMap<UserId, PresenceState>,
     typing: Vec<Typing>,
@@ -67,7 +67,7 @@ impl People {
         self.typing.extend(until_ms.map(|until_ms| Typing { conversation, user, until_ms, turn }));
     }
 
-    /// What this user was writing before that turn is there.
+    /// Clears the user's typing indicator if it arrived before `turn`, the turn of their new message.
     pub fn said(&mut self, conversation: ConversationId, user: UserId, turn: u64) {
         self.typing.retain(|it| it.conversation != conversation || it.user != user || it.turn >= turn);
     }
@@ -84,7 +84,7 @@ impl People {
         self.typing.iter().filter(|it| it.conversation == conversation).map(|it| it.user).collect()
     }
 
-    /// Those of whom it is not known how their keys stand, and from now on is asked.
+    /// Returns the users whose verification state is not tracked yet, and starts tracking it.
     pub fn unknown_standings(&mut self, users: impl Iterator<Item = UserId>) -> Vec<UserId> {
         let mut unknown: Vec<UserId> = users.filter(|user| !self.standings.contains_key(user)).collect();
         unknown.sort_unstable();
@@ -112,13 +112,13 @@ impl People {
         self.standings.values().any(|verification| *verification == Verification::Changed)
     }
 
-    /// Whether this user is one more to be watched.
+    /// Adds a user to those whose presence is watched. Returns false if already watched, or if the limit is reached.
     pub fn watches(&mut self, user: UserId) -> bool {
         self.watched.len() < WATCHED_MAX && self.watched.insert(user)
     }
 }
 
-/// The app's own id of a user, or the end of a ULID: its beginning is a time, which many have in common.
+/// A short label for a user: the app's own id, or the end of a ULID, whose start is a timestamp that many share.
 pub fn short(user: UserId) -> String {
     if user.to_u128() == 0 {
         return "the app".to_owned();

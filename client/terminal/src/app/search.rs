@@ -9,7 +9,7 @@ pub struct Search {
     pub words: Composer,
     pub hits: Vec<Hit>,
     pub place: usize,
-    /// What the hits are for.
+    /// The query that produced `hits`.
     pub answered: Option<String>,
 }
 
@@ -19,7 +19,7 @@ impl Search {
         self.place = self.place.saturating_add_signed(lines).min(last);
     }
 
-    /// An answer to what is not asked any more does not count.
+    /// Stores the results, unless the query has changed meanwhile.
     pub fn take(&mut self, words: String, hits: Vec<Hit>) {
         if words == self.words.text() {
             (self.hits, self.answered, self.place) = (hits, Some(words), 0);

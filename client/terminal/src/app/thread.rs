@@ -7,41 +7,41 @@ use tertulia_client::{
 
 use super::{Composer, Effect, Page};
 
-/// Events that are read of it at first, and how many more each time that its beginning is reached.
+/// The number of events loaded at first, and the number added each time the user scrolls to the top.
 const DEPTH_FIRST: usize = 120;
 const DEPTH_MORE: usize = 200;
-/// What lies before is found by searching.
+/// The most events that scrolling loads. Older ones can be found by searching.
 const DEPTH_MAX: usize = 10_000;
-/// Say it again every few seconds while it lasts.
+/// How often the typing indicator is repeated while the user types.
 const TYPING_EVERY_MS: i64 = 3_000;
-/// The server passes over what is said sooner.
+/// The shortest time between typing indicators. The server ignores more frequent ones.
 const TYPING_SOONEST_MS: i64 = 1_100;
 
 /// Which part of the history is on screen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scroll {
-    /// The newest, and what comes.
+    /// The newest messages, following new ones as they arrive.
     Bottom,
-    /// From this row of this message on.
+    /// The screen starts at this row of this message.
     From { message: MessageId, row: usize },
 }
 
-/// What becomes of what is being written.
+/// What the text in the input is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Intent {
     New,
     Edit(MessageId),
     Reply(MessageId),
-    /// A command that reacts to it.
+    /// A `/react` command for this message.
     React(MessageId),
 }
 
-/// What is before the events that are here.
+/// Whether there are events before the loaded ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Older {
-    /// More of it may be there.
+    /// There may be older events.
     There,
-    /// It is asked for.
+    /// Older events have been requested.
     Asked,
     /// This is the beginning of what this user may read.
     Nothing,
@@ -52,7 +52,7 @@ pub struct Thread {
     pub id: ConversationId,
     pub peer: Option<UserId>,
     pub summary: Option<ConversationSummary>,
-    /// As in [`Page`].
+    /// Events of all kinds, oldest first, followed by unsent messages.
     pub messages: Vec<Message>,
     pub streams: Vec<StreamedMessage>,
     pub failed: Vec<FailedCommand>,
@@ -60,34 +60,34 @@ pub struct Thread {
     pub is_read: bool,
     is_all: bool,
     depth: usize,
-    /// An event that is to be shown once it is read.
+    /// An event to jump to once it is loaded.
     pub until: Option<Seq>,
     pub older: Older,
     pub scroll: Scroll,
     pub selected: Option<MessageId>,
-    /// Whether it is to be deleted is being asked.
+    /// Whether the user is being asked to confirm the deletion of the selected message.
     pub confirms: bool,
-    /// The first message that was unread when it was opened.
+    /// The first message that was unread when the conversation was opened.
     pub new_from: Option<MessageId>,
     pub composer: Composer,
     pub intent: Intent,
-    /// What was being written when an edit or a reaction began.
+    /// The draft that was set aside when an edit or a reaction began.
     aside: Composer,
     pub seen: Seq,
     pub members: Option<usize>,
-    /// The first that is encrypted, of those that are here.
+    /// The first encrypted event among those loaded.
     pub encrypted_from: Option<Seq>,
     /// The app's turn in which this conversation last changed.
     pub changed_turn: u64,
     typing: Typing,
 }
 
-/// What the others were told.
+/// The state of the local user's typing indicator.
 #[derive(Debug, Clone, Copy, Default)]
 struct Typing {
     is_told: bool,
     told_ms: i64,
-    /// To be said then, if it is still so.
+    /// When to send a throttled indicator, if the user is still typing then.
     due_ms: Option<i64>,
 }
 
@@ -129,12 +129,12 @@ impl Thread {
         !self.id.is_direct()
     }
 
-    /// Whether what is said here is encrypted.
+    /// Whether new messages are encrypted.
     pub fn encrypts(&self) -> bool {
         self.summary.as_ref().is_some_and(|summary| summary.encrypts)
     }
 
-    /// What to tell the user if the app has closed it.
+    /// The notice to show if the app's back end has closed the conversation.
     pub fn closed(&self) -> Option<String> {
         let reason = &self.summary.as_ref().filter(|it| it.settings.closed)?.settings.closed_reason;
         Some(if reason.is_empty() { "this conversation is closed".into() } else { format!("closed: {reason}") })
@@ -176,7 +176,7 @@ impl Thread {
         }
     }
 
-    /// The user has come to the beginning of what is here.
+    /// Requests older events when the user has scrolled to the top.
     pub fn want_older(&mut self) -> Option<Effect> {
         if !self.is_read || self.older != Older::There || self.depth >= DEPTH_MAX {
             return None;
@@ -197,7 +197,7 @@ impl Thread {
         self.selected.and_then(|id| self.message(id))
     }
 
-    /// To the message before or after; `false` where there is none.
+    /// Moves the selection to an earlier or later message. Returns false if there is none.
     pub fn select(&mut self, lines: isize) -> bool {
         let all: Vec<MessageId> =
             self.messages.iter().filter(|message| is_selectable(message)).map(|message| message.id).collect();
@@ -220,7 +220,7 @@ impl Thread {
         self.messages.iter().rev().find(|message| is_selectable(message) && matches(message))
     }
 
-    /// The newest event that is held and not said to be seen.
+    /// The newest stored event, unless it is already marked as read.
     pub fn unseen(&self) -> Option<Seq> {
         let held = self.summary.as_ref()?.held_seq;
         (held > self.seen).then_some(held)
@@ -245,7 +245,7 @@ impl Thread {
         (self.intent, self.selected) = (Intent::Reply(id), None);
     }
 
-    /// Back to a new message, and to what was being written of it.
+    /// Cancels an edit, a reply or a reaction, and restores the draft.
     pub fn forget_intent(&mut self) {
         if matches!(self.intent, Intent::Edit(_) | Intent::React(_)) {
             self.composer = std::mem::take(&mut self.aside);
@@ -253,7 +253,7 @@ impl Thread {
         self.intent = Intent::New;
     }
 
-    /// Whether the others are to be told that this user writes, or no longer. Asked after each key.
+    /// Starts, repeats or stops the typing indicator as needed. Call it after each key press.
     pub fn typing(&mut self, now_ms: i64) -> Option<Effect> {
         if self.composer.is_empty() || self.composer.text().starts_with('/') {
             return self.stop_typing();
@@ -274,7 +274,7 @@ impl Thread {
         self.typing.due_ms
     }
 
-    /// What was too soon before.
+    /// Sends a typing indicator that was throttled, once it is due.
     pub fn typing_again(&mut self, now_ms: i64) -> Option<Effect> {
         self.typing.due_ms.take_if(|due| *due <= now_ms)?;
         self.typing(now_ms)
@@ -287,7 +287,7 @@ impl Thread {
     }
 }
 
-/// One that something can be done with.
+/// Whether the user can select this event and act on it.
 pub fn is_selectable(message: &Message) -> bool {
     message.kind == ClientEventKind::Message && message.deleted_at_ms.is_none()
 }

@@ -16,13 +16,13 @@ use crate::{
     app::{Answer, Effect, Errand, Event, Names, Page, Refused},
 };
 
-/// Conversations of the list.
+/// The most conversations in the list.
 pub(super) const LIST_MAX: u32 = 500;
-/// Messages that a search finds.
+/// The most search results.
 const HITS_MAX: u32 = 100;
-/// Events of one read.
+/// The most events per database query.
 pub(super) const READ_MAX: u32 = 500;
-/// Where one is wanted that lies far back.
+/// The most events that are loaded to jump to an old message.
 const DEPTH_MAX: usize = 50_000;
 
 pub struct EffectRunner {
@@ -41,13 +41,13 @@ impl EffectRunner {
         Ok(Self { effects, thread })
     }
 
-    /// In order. Nothing is waited for.
+    /// Queues an effect, without waiting for it.
     pub fn perform(&self, effect: Effect) {
-        // It is there until it is told to quit.
+        // Sending cannot fail before `Effect::Quit`, which ends the thread.
         let _ = self.effects.send(effect);
     }
 
-    /// Waits until everything before is done.
+    /// Waits for the queued effects, and stops the thread.
     pub fn finish(self) {
         self.perform(Effect::Quit);
         let _ = self.thread.join();
@@ -61,7 +61,7 @@ pub(super) struct Clerk {
     events: SyncSender<Event>,
 }
 
-/// Why something was not done, in words for the user.
+/// An error message for the user.
 pub(super) struct Failure(pub(super) String);
 
 impl From<ClientError> for Failure {

@@ -171,7 +171,7 @@ impl Clerk {
     }
 }
 
-/// The settings that can be set, under their names in the protocol: a new one is here by itself.
+/// The settings that users can change, by their protocol names. A new setting appears here automatically.
 fn options(settings: &ConversationSettings) -> impl Iterator<Item = (String, Value)> + use<> {
     let all = json!(settings).as_object().cloned().unwrap_or_default();
     all.into_iter().filter(|(name, value)| {
@@ -179,7 +179,7 @@ fn options(settings: &ConversationSettings) -> impl Iterator<Item = (String, Val
     })
 }
 
-/// A name, and a value: text as it is, anything else as JSON.
+/// Parses `NAME VALUE`. The value of a text setting is taken literally, and any other as JSON.
 fn option(words: &str) -> Result<SettingsChange, String> {
     let (name, text) = words.split_once(' ').map_or((words, ""), |(name, text)| (name, text.trim()));
     let known = options(&ConversationSettings::default()).find(|(known, _)| known == name);

@@ -15,7 +15,7 @@ const USAGE: &str = "expected a time (18:30, 2h or 2030-01-31T09:00), then the t
 const ID_CHARACTERS: usize = 4;
 
 impl Clerk {
-    /// `words`: a time and a text; before them, the id of a message that they replace.
+    /// Schedules a message. `words` are `[#ID] TIME TEXT`, where the id names a scheduled message to replace.
     pub(super) fn schedule(&self, id: ConversationId, words: &str) -> Done {
         let (old, words) = match words.split_once(' ') {
             Some((name, rest)) if name.starts_with('#') => (self.named(id, name)?, rest.trim()),
@@ -63,7 +63,7 @@ fn line(it: &ScheduledMessage) -> String {
     format!("#{} · {state} · {}", short_id(it), it.message.content.as_deref().unwrap_or("no text"))
 }
 
-/// The next time that the clock says so; so long from now; or a date with a time. Never in the past.
+/// Parses a future time: the next occurrence of a time of day, a duration from now, or a date with a time.
 fn moment(text: &str, now: &Zoned) -> Option<Zoned> {
     let at = if let Ok(clock) = Time::strptime("%H:%M", text) {
         let day = if clock > now.time() { now.clone() } else { now.tomorrow().ok()? };

@@ -29,11 +29,11 @@ use crate::{
 use effect_runner::EffectRunner;
 use screen::Screen;
 
-/// Events that wait to be looked at; whoever has another one waits.
+/// The capacity of the event queue. Senders block when it is full.
 const EVENTS_MAX: usize = 1024;
-/// As many are taken together, and drawn once.
+/// The most events handled between two redraws.
 const TURN_MAX: usize = 256;
-/// The clock on screen, and what else only time changes.
+/// The longest time between redraws, which keeps the times on screen current.
 const IDLE: Duration = Duration::from_secs(30);
 
 pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
@@ -44,7 +44,7 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     }
     let (events, happened) = mpsc::sync_channel(EVENTS_MAX);
     let told = events.clone();
-    // Where nobody is told any more, it does not matter.
+    // The result is only displayed, so it may be dropped if the queue is full or closed.
     let account = Account::open(arguments, Arc::new(move |result| drop(told.try_send(Event::SignedIn(result)))))?;
     let client = account.client.clone();
     sources::hear_client(&client, events.clone())?;
@@ -57,7 +57,7 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     client.set_stage(Stage::Foreground);
     let ended = converse(&mut app, &mut screen, &happened, &runner);
     drop(screen);
-    // What was said last is kept first.
+    // Save the last messages before closing the client.
     runner.finish();
     let waiting = client.waiting().unwrap_or(0);
     client.close();
@@ -93,7 +93,7 @@ fn converse(
             app.update(now_ms(), Event::Resized(columns, rows), &mut effects);
         }
         let mut asked: Vec<Effect> = Vec::new();
-        // The last of equal questions is answered: what was said before it counts.
+        // Of duplicate reads, keep the last, so that it sees the writes before it.
         for effect in effects.drain(..) {
             if effect == Effect::Redraw {
                 screen.clear()?;

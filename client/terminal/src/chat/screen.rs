@@ -20,12 +20,12 @@ use ratatui::{
     },
 };
 
-/// What is drawn at once is written at once.
+/// The size of the output buffer, so that a frame is written in one piece.
 const FRAME_BYTES: usize = 64 * 1024;
-/// As Rust's own for a panic.
+/// Rust's exit code for a panic.
 const PANICKED: i32 = 101;
 
-/// Given back when it is dropped.
+/// The terminal in full-screen mode. Dropping this restores it.
 #[derive(Debug)]
 pub struct Screen(Terminal<CrosstermBackend<BufWriter<Stdout>>>);
 
@@ -34,10 +34,11 @@ impl Screen {
         enable_raw_mode()?;
         let entered = execute!(stdout(), EnterAlternateScreen, EnableBracketedPaste, EnableFocusChange);
         let terminal = Terminal::new(CrosstermBackend::new(BufWriter::with_capacity(FRAME_BYTES, stdout())));
-        // From here on the screen is left, whatever happens.
+        // From here on, every error path restores the terminal.
         let screen = Self(terminal.inspect_err(|_| leave())?);
         entered?;
-        // A panic of any thread is seen, on a terminal that shows it, and ends the program: the rest would wait for it in vain.
+        // On a panic in any thread, restore the terminal so that the message is visible. Then exit, because the other
+        // threads would hang.
         let report = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             leave();
@@ -52,14 +53,14 @@ impl Screen {
         Ok((size.width, size.height))
     }
 
-    /// Writes what differs from the last time, as one update.
+    /// Writes the differences from the last frame, as one synchronised update.
     pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
         queue!(self.0.backend_mut(), BeginSynchronizedUpdate)?;
         self.0.draw(draw)?;
         execute!(self.0.backend_mut(), EndSynchronizedUpdate)
     }
 
-    /// All of it is written anew the next time.
+    /// Clears the screen, so that the next draw writes everything.
     pub fn clear(&mut self) -> io::Result<()> {
         self.0.clear()
     }
@@ -72,7 +73,7 @@ impl Drop for Screen {
     }
 }
 
-/// The terminal may be gone: then there is nothing to be done.
+/// Restores the terminal. Errors are ignored, because the terminal may be gone.
 fn leave() {
     let _ = execute!(
         stdout(),

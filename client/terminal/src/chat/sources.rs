@@ -10,7 +10,7 @@ use crate::app::Event;
 
 const WAIT: Duration = Duration::from_secs(3_600);
 
-/// What the client tells, until it is closed.
+/// Forwards the client's events until it is closed.
 pub fn hear_client(client: &Client, events: SyncSender<Event>) -> io::Result<()> {
     let (mut changes, client) = (client.changes(), client.clone());
     thread::Builder::new().name("changes".into()).spawn(move || {
@@ -32,7 +32,7 @@ pub fn hear_client(client: &Client, events: SyncSender<Event>) -> io::Result<()>
     Ok(())
 }
 
-/// What the user does, as long as there is a terminal.
+/// Forwards the user's input until the terminal is gone.
 pub fn hear_terminal(events: SyncSender<Event>) -> io::Result<()> {
     thread::Builder::new().name("terminal".into()).spawn(move || {
         loop {
@@ -54,7 +54,7 @@ pub fn hear_terminal(events: SyncSender<Event>) -> io::Result<()> {
     Ok(())
 }
 
-/// What the system asks.
+/// Forwards the process's signals.
 pub fn hear_signals(events: SyncSender<Event>) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     thread::Builder::new().name("signals".into()).spawn(move || {
@@ -68,7 +68,8 @@ pub fn hear_signals(events: SyncSender<Event>) -> io::Result<()> {
                     _ = end.recv() => return io::Result::Ok(()),
                     _ = hang_up.recv() => return Ok(()),
                     _ = interrupt.recv() => return Ok(()),
-                    // `event::read` tells of it too, unless a key comes in the same moment. Whoever is woken looks at the size.
+                    // `event::read` can miss a resize that coincides with a key press. The event loop checks the size
+                    // whenever it wakes.
                     _ = resized.recv() => drop(events.try_send(Event::Woken)),
                 }
             }

@@ -135,7 +135,7 @@ fn back_up(session: &ScriptSession, arguments: &KeysBackupArgs) -> anyhow::Resul
         anyhow::bail!("a backup already exists: restore it first, then create another with --replace");
     }
     let recovery_key = client.create_backup()?.to_string();
-    // Before anything else: nobody can say it again.
+    // Print the recovery key before anything can fail, because it is stored nowhere.
     if arguments.output.json {
         print_json(&BackupLine { recovery_key: &recovery_key })?;
     } else {
@@ -148,7 +148,7 @@ fn back_up(session: &ScriptSession, arguments: &KeysBackupArgs) -> anyhow::Resul
     Ok(ExitCode::from(KEPT))
 }
 
-/// Waits until everything is there.
+/// Waits until all keys are backed up. Returns false on timeout.
 fn is_in_backup(client: &Client, limit: Duration) -> Result<bool, ClientError> {
     let mut changes = client.changes();
     let until = Instant::now() + limit;

@@ -31,20 +31,20 @@ use crate::{
     arguments::{AccountArgs, WaitArgs},
 };
 
-/// Kept on this device, and not sent or fetched in time.
+/// The exit code for work that is saved on this device, but was not sent or fetched in time.
 pub const KEPT: u8 = 3;
 
-/// Nothing that is said is so long: what is more is not read.
+/// The most bytes read from standard input, far more than any valid message.
 const INPUT_BYTES_MAX: u64 = 1024 * 1024;
-/// Events may be missed; then it is looked all the same.
+/// How often to poll the database, in case an event was missed.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// Other arguments would mend it.
+/// An error in the command-line arguments.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct Misuse(pub String);
 
-/// An account, and what scripts want to know of it.
+/// An open account, with its last sign-in error and a cache of names.
 struct ScriptSession {
     account: Account,
     problem: Arc<Mutex<Option<String>>>,
@@ -88,7 +88,7 @@ impl ScriptSession {
         Ok(people.conversation(name).map_err(Misuse)?)
     }
 
-    /// Connects; whether that was done in time.
+    /// Connects. Returns false if that does not succeed in time.
     fn connect(&self, wait: WaitArgs) -> bool {
         let mut changes = self.client().changes();
         self.client().set_stage(Stage::Foreground);
@@ -103,13 +103,13 @@ impl ScriptSession {
         false
     }
 
-    /// Sends what waits and fetches what is new; whether all of it was done in time.
+    /// Sends the outbox and fetches updates. Returns whether all of it finished in time.
     fn flush(&self, wait: WaitArgs) -> bool {
         let mut changes = self.client().changes();
         let limit = Duration::from_secs(wait.timeout);
         let flush_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
         self.client().set_stage(Stage::Background { flush_ms });
-        // The client keeps time itself; a little more, so that it has the last word.
+        // Wait a little longer than the client's own timeout, so that the client reports the result.
         let until = Instant::now() + limit + Duration::from_secs(2);
         while let Some(event) = next(&mut changes, until) {
             match event {
@@ -122,7 +122,7 @@ impl ScriptSession {
     }
 }
 
-/// Standard input, or the words themselves.
+/// Joins the arguments, or reads standard input if the only one is `-`.
 fn words(words: &[String]) -> anyhow::Result<String> {
     if words != ["-"] {
         return Ok(words.join(" "));
@@ -132,7 +132,7 @@ fn words(words: &[String]) -> anyhow::Result<String> {
     Ok(input.trim_end_matches('\n').to_owned())
 }
 
-/// The next event before then.
+/// Waits for the next event until the deadline.
 fn next(changes: &mut Changes, until: Instant) -> Option<ClientEvent> {
     let rest = until.checked_duration_since(Instant::now())?;
     changes.next_within(rest).ok().flatten()
@@ -153,7 +153,7 @@ impl Names {
         self.of(user).unwrap_or_else(|| crate::app::short(user))
     }
 
-    /// What has changed meanwhile counts from now on.
+    /// Clears the cache, so that changed names are picked up.
     fn forget(&mut self) {
         self.known.clear();
     }

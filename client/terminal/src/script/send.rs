@@ -75,7 +75,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     }
     let code = match (message.status, message.seq, message.event_id) {
         (MessageStatus::Failed, ..) => {
-            // The script knows of it, and says it again or does not.
+            // Discard the failed message. The calling script gets the error, and decides whether to send it again.
             if let Some(order) = client.order_of(id)? {
                 client.withdraw(order)?;
             }

@@ -21,21 +21,21 @@ use crate::{
 };
 
 const PAGE: u32 = 200;
-/// While nothing happens, it is only waited.
+/// The timeout of one wait for an event. When it expires, the next wait begins.
 const WAIT: Duration = Duration::from_secs(3_600);
-/// Events without their text that are remembered; beyond, the oldest are forgotten.
+/// The most undecrypted messages that are tracked. Above it the oldest are dropped.
 const UNREADABLE_MAX: usize = 1_024;
 
 struct Tail {
     session: ScriptSession,
-    /// Until then what is not on this device may come from the server.
+    /// The deadline for fetching older history from the server.
     fetches_until: Option<Instant>,
     only: Option<ConversationId>,
     is_json: bool,
     zone: TimeZone,
     /// The newest event shown in each conversation.
     shown: HashMap<ConversationId, Seq>,
-    /// Printed before their keys had come: they are printed again with their texts.
+    /// Messages that were printed before their keys arrived. They are printed again once decrypted.
     unreadable: VecDeque<(ConversationId, MessageId)>,
 }
 
@@ -84,7 +84,7 @@ impl Tail {
         }
     }
 
-    /// The newest over all conversations, in the order of their times.
+    /// Prints the newest `lines` events across all conversations, in time order.
     fn print_last(&mut self, lines: usize) -> anyhow::Result<()> {
         let mut last = Vec::new();
         for id in self.conversations()? {
@@ -97,7 +97,7 @@ impl Tail {
         last[first..].iter().try_for_each(|message| self.print(message))
     }
 
-    /// So many that are printed, from a conversation's end.
+    /// Returns a conversation's newest `lines` printable events.
     fn newest(&self, id: ConversationId, lines: usize, held: Seq) -> anyhow::Result<Vec<Message>> {
         let mut found: Vec<Message> = Vec::new();
         let mut before = held.next();
@@ -116,7 +116,7 @@ impl Tail {
         Ok(found.split_off(found.len().saturating_sub(lines)))
     }
 
-    /// Whether there is more of a conversation on this device than before.
+    /// Fetches older history. Returns whether any arrived.
     fn fetch_older(&self, id: ConversationId) -> anyhow::Result<bool> {
         let first =
             |item: ConversationSummary| (item.first_seq > item.joined_seq.max(Seq::new(1))).then_some(item.first_seq);
@@ -128,7 +128,7 @@ impl Tail {
         while next(&mut changes, until).is_some() {
             match self.session.client().conversation(id)? {
                 Some(item) if item.first_seq < held => return Ok(true),
-                // What was before has expired.
+                // The older events have expired.
                 Some(item) if item.joined_seq >= held => break,
                 _ => {}
             }
@@ -163,7 +163,7 @@ impl Tail {
         new.iter().rev().try_for_each(|message| self.print_quietly(message))
     }
 
-    /// Those whose keys have come since they were printed.
+    /// Prints the messages again whose keys have arrived since they were first printed.
     fn print_decrypted(&mut self, id: ConversationId) -> anyhow::Result<()> {
         let (here, elsewhere): (VecDeque<_>, VecDeque<_>) =
             std::mem::take(&mut self.unreadable).into_iter().partition(|(conversation, _)| *conversation == id);
@@ -178,7 +178,7 @@ impl Tail {
         Ok(())
     }
 
-    /// Where its key may come yet.
+    /// Tracks an undecrypted message whose key may still arrive.
     fn remember(&mut self, message: &Message) {
         if matches!(message.decrypt_state, DecryptState::Waiting | DecryptState::KeyMissing) {
             self.unreadable.push_back((message.conversation, message.id));
@@ -188,7 +188,7 @@ impl Tail {
         }
     }
 
-    /// For people, deletions and reactions are in their messages.
+    /// Whether to print this event. Text output skips deletions and reactions, which are applied to their messages.
     fn prints(&self, message: &Message) -> bool {
         self.is_json
             || !matches!(message.kind, ClientEventKind::Delete | ClientEventKind::Reaction | ClientEventKind::Unknown)
@@ -199,7 +199,7 @@ impl Tail {
         self.print_as(message, name)
     }
 
-    /// Names are looked up anew: they may have come since.
+    /// Prints a message without using the cache of names, because the sender's name may have just arrived.
     fn print_quietly(&mut self, message: &Message) -> anyhow::Result<()> {
         self.print_as(message, self.session.account.people.name(message.sender))
     }

@@ -11,7 +11,7 @@ use tertulia_client::{Connection, StopReason};
 use super::{BAD, BOLD, DIM, WARNING, put, text};
 use crate::app::{App, TROUBLE_AFTER_MS};
 
-/// What there is to say of the connection, and how loudly.
+/// The text and style of the connection state.
 pub fn connection(app: &App) -> (String, Style) {
     let waiting = match app.waiting {
         0 => String::new(),
@@ -25,7 +25,7 @@ pub fn connection(app: &App) -> (String, Style) {
         (Connection::Online, _) if app.waiting > 0 => (format!("● online{waiting}"), DIM),
         (Connection::Online, _) => ("● online".into(), DIM),
         (_, Some(reason)) => (format!("○ not signed in: {reason}{waiting}"), WARNING),
-        // Most come back before anybody has noticed.
+        // Show nothing at first, because most connections recover at once.
         _ if is_new => (String::new(), DIM),
         (Connection::Connecting, None) => {
             let reason =

@@ -11,11 +11,11 @@ use tertulia_client::{FailedCommand, Message, MessageStatus, Verification};
 use super::{ACCENT, BAD, BOLD, DIM, GOOD, Panes, WARNING, message, put, text};
 use crate::app::{App, Backup, Composer, Focus, Intent, Overlay, QUICK_REACTIONS, Scroll, Thread, matching};
 
-/// Above where one writes, where it is so.
+/// The label above the input of an encrypted conversation.
 const ENCRYPTED: &str = "* encrypted";
-/// Beyond this the server refuses a message.
+/// The server's limit on the size of a message.
 const CONTENT_BYTES: usize = 16_384;
-/// And a little before, it is said how much is left.
+/// From this size on, the number of bytes left is shown.
 const CONTENT_BYTES_WARN: usize = 15_000;
 
 pub fn draw(app: &App, panes: &Panes, frame: &mut Frame<'_>) {
@@ -54,7 +54,7 @@ fn draw_status(app: &App, thread: &Thread, area: Rect, frame: &mut Frame<'_>) {
             },
         },
     };
-    // What will become of what is written is always to be seen.
+    // The encryption label must always be visible, so the status text is cut to fit.
     let label = if thread.encrypts() { ENCRYPTED } else { "" };
     let label_cells = if label.is_empty() { 0 } else { text::width(label) + 4 };
     let words = text::cut(&words, cells.saturating_sub(5 + label_cells));
@@ -108,7 +108,7 @@ fn draw_composer(composer: &Composer, is_active: bool, hint: &str, area: Rect, f
     }
 }
 
-/// Commands that fit what is typed, just above it.
+/// Draws the commands that match the input, just above it.
 pub fn draw_commands(composer: &Composer, above: Rect, frame: &mut Frame<'_>) {
     const SHOWN_MAX: u16 = 8;
     let fitting = matching(composer.text());
@@ -127,7 +127,7 @@ pub fn draw_commands(composer: &Composer, above: Rect, frame: &mut Frame<'_>) {
     }
 }
 
-/// A key and what it does; the first are the most important.
+/// A key and its action. Each list has the most important keys first.
 type Key = (&'static str, &'static str);
 
 const LIST: &[Key] = &[
@@ -165,7 +165,7 @@ const QUESTION: &[Key] = &[("y", "delete it for everybody"), ("n", "keep it")];
 
 pub fn draw_keys(app: &App, area: Rect, frame: &mut Frame<'_>) {
     let cells = area.width as usize;
-    // A question that waits for its answer goes before what was said.
+    // A pending confirmation takes priority over a notice.
     let asks = app.overlay.is_none() && app.thread.as_ref().is_some_and(|thread| thread.confirms);
     if let Some(notice) = app.notice.as_ref().filter(|_| !asks) {
         let style = if notice.is_bad { BAD } else { ACCENT };

@@ -49,7 +49,7 @@ impl Block<'_> {
         lines
     }
 
-    /// In an encrypted group: whether more than the server's word stands behind an addition of members.
+    /// In an encrypted group: the note on whether a device has confirmed an addition of members.
     fn confirmation(&self) -> Option<(String, Style)> {
         if !self.thread.encrypts() || !matches!(self.message.kind, ClientEventKind::Created | ClientEventKind::Joined) {
             return None;

@@ -11,10 +11,10 @@ use tertulia_client::Verification;
 use super::{BOLD, DIM, GOOD, WARNING, list, put, text, time};
 use crate::app::{App, Thread};
 
-/// Title and rule.
+/// One row for the title, and one for the line below it.
 const ROWS: u16 = 2;
 
-/// With a warning, one more.
+/// The header's height, including the row of a warning.
 pub fn rows(app: &App) -> u16 {
     ROWS + u16::from(app.warning().is_some())
 }
@@ -31,7 +31,7 @@ pub fn draw(app: &App, thread: &Thread, area: Rect, frame: &mut Frame<'_>) {
     let (about, style) = about(app, thread);
     let encrypted = encrypted(app, thread);
     let between = if about.is_empty() || encrypted.is_empty() { "" } else { " · " };
-    // Of both, who can read it goes first.
+    // If space is short, the encryption state takes priority over the description.
     let room = (cells * 3 / 5).saturating_sub(text::width(encrypted));
     let (about, between) = if room < 8 { ("", "") } else { (about.as_str(), between) };
     let about = text::cut(about, room);
@@ -56,7 +56,7 @@ pub fn draw(app: &App, thread: &Thread, area: Rect, frame: &mut Frame<'_>) {
     rows.next().into_iter().for_each(|row| put(rule.clone(), row, frame));
 }
 
-/// Whether what is said here is encrypted, and whether it is known for whom.
+/// The label that shows whether the conversation is encrypted, and whether the other user is verified.
 fn encrypted(app: &App, thread: &Thread) -> &'static str {
     let verification = thread.peer.map(|peer| app.people.verification(peer)).unwrap_or_default();
     match (thread.encrypts(), verification) {

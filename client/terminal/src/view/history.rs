@@ -17,7 +17,7 @@ use super::{
 };
 use crate::app::{App, Older, Scroll, Thread};
 
-/// Messages of one user so close after each other have one name above them.
+/// Consecutive messages of one user within this time are grouped under one name.
 const CLOSE_MS: i64 = 5 * 60_000;
 
 #[derive(Debug, Clone)]
@@ -26,7 +26,7 @@ struct Row {
     message: MessageId,
 }
 
-/// All rows of what is held here, and the first one that is on screen.
+/// The rows of all loaded events, and the index of the first row on screen.
 #[derive(Debug, Clone, Default)]
 pub struct Layout {
     rows: Vec<Row>,
@@ -51,7 +51,7 @@ impl Layout {
         Self { rows, top, height }
     }
 
-    /// What keeps this row the first on screen, whatever comes before or after.
+    /// The scroll position that keeps this row at the top when messages are added above or below.
     pub fn scroll_of(&self, top: usize) -> Scroll {
         match self.rows.get(top) {
             Some(row) if top + self.height < self.rows.len() => {
@@ -155,7 +155,7 @@ pub fn draw(app: &App, panes: &Panes, frame: &mut Frame<'_>) {
         return draw_empty(panes.history, frame);
     }
     let rows = layout.rows.iter().skip(layout.top).take(layout.height);
-    // What there is sits at the bottom, next to where one writes.
+    // A short history is aligned to the bottom, next to the input.
     let free = layout.height.saturating_sub(layout.rows.len());
     for (row, area) in rows.zip(panes.history.rows().skip(free)) {
         put(row.line.clone(), area, frame);

@@ -12,14 +12,14 @@ use super::{ACCENT, DIM, text};
 
 const CODE: Style = Style::new().fg(Color::Magenta);
 
-/// At least one row. `mentioned` are the names that the message mentions.
+/// Renders a text into at least one row. `mentioned` are the names that the message mentions.
 pub fn rows(source: &str, mentioned: &[String], cells: usize) -> Vec<Vec<Span<'static>>> {
     let mut styled = Styled::default();
     styled.blocks(&markup::parse(&text::clean(source), mentioned), "");
     text::rows(&styled.text, cells).into_iter().map(|row| styled.spans(row)).collect()
 }
 
-/// Without markup, on a single line.
+/// The text without markup, on a single line.
 pub fn one_line(source: &str) -> String {
     markup::plain_text(&text::clean(source))
 }
@@ -96,7 +96,7 @@ impl Styled {
         self.styles.push((start..self.text.len(), style));
     }
 
-    /// Of a row, without the spaces at its end.
+    /// The styled spans of a row, without trailing spaces.
     fn spans(&self, row: Range<usize>) -> Vec<Span<'static>> {
         let start = row.start;
         let end = start + self.text[row].trim_end_matches(' ').len();

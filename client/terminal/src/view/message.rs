@@ -9,13 +9,13 @@ use tertulia_client::{ClientEventKind, DecryptState, Message, MessageStatus, Use
 use super::{ACCENT, BAD, DIM, GOOD, WARNING, markup, name_style, text, time};
 use crate::app::{App, Thread};
 
-/// Left of a message's text.
+/// The columns to the left of a message's text.
 const INDENT: usize = 3;
-/// Right of it: a space or [`ENCRYPTED`], the time, a space, ticks.
+/// The columns to the right of the text: a space or [`ENCRYPTED`], the time, a space and the status ticks.
 const GUTTER: usize = 9;
-/// Beside what only devices of members can read; a letter that every terminal has.
+/// Marks an encrypted message. It is ASCII, so that every terminal can show it.
 pub const ENCRYPTED: &str = "*";
-/// Below so many columns the time goes beside the name.
+/// Below this many columns, the time goes beside the name.
 const NARROW: usize = 44;
 
 pub const fn tick(status: MessageStatus) -> (&'static str, Style) {
@@ -28,7 +28,7 @@ pub const fn tick(status: MessageStatus) -> (&'static str, Style) {
     }
 }
 
-/// What is shown in place of a text that is not there.
+/// The placeholder for a deleted or unreadable text.
 fn instead(message: &Message) -> Option<&'static str> {
     if message.deleted_at_ms.is_some() {
         return Some(if message.timer.is_some() { "disappeared" } else { "deleted" });
@@ -47,7 +47,7 @@ fn instead(message: &Message) -> Option<&'static str> {
     }
 }
 
-/// For the list.
+/// A one-line preview for the conversation list.
 pub fn in_a_line(message: &Message) -> String {
     let files =
         || message.content.attachments.iter().map(|file| text::one_line(&file.name)).collect::<Vec<_>>().join(", ");
@@ -58,7 +58,7 @@ pub fn in_a_line(message: &Message) -> String {
     }
 }
 
-/// Edits, deletions and reactions are in their messages.
+/// Whether an event gets its own rows. Edits, deletions and reactions are shown as part of their messages.
 pub fn is_shown(message: &Message) -> bool {
     let meets_again = message.kind == ClientEventKind::Joined && message.from_app && message.conversation.is_direct();
     !meets_again
@@ -68,7 +68,7 @@ pub fn is_shown(message: &Message) -> bool {
         )
 }
 
-/// How much goes into what is above a message.
+/// How a message relates to the previous one, which decides whether it gets a header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Follows {
     /// It follows a recent message of the same user.
@@ -120,7 +120,7 @@ impl Block<'_> {
         let (name, style) = if self.message.sender == self.app.me {
             ("you".to_owned(), Style::new().add_modifier(Modifier::BOLD))
         } else if self.message.from_app {
-            // A style that no user's name has, whatever it reads.
+            // The app's messages get a style of their own, so that no user can imitate them by name.
             (self.who(self.message.sender), ACCENT.add_modifier(Modifier::REVERSED))
         } else {
             (self.app.people.name(self.message.sender), name_style(self.message.sender))
@@ -143,7 +143,7 @@ impl Block<'_> {
         Some(Line::styled(format!("   ┃ {}", text::cut(&words, self.text_cells().saturating_sub(2))), DIM))
     }
 
-    /// Where it comes from and belongs, and what has come of it.
+    /// The line that notes a message's forwarding, thread, replies and pin.
     fn remarks(&self) -> Option<Line<'static>> {
         let Message { content, thread, replies, event_id, .. } = self.message;
         let mut pins = self.thread.summary.iter().flat_map(|summary| &summary.settings.pinned);
@@ -211,7 +211,7 @@ impl Block<'_> {
         rows
     }
 
-    /// What is to be known of a text beside it, in words.
+    /// The labels after a message's text, such as "not encrypted".
     fn after(&self) -> Vec<(&'static str, Style)> {
         let message = self.message;
         let mut words = Vec::new();
@@ -222,7 +222,7 @@ impl Block<'_> {
             words.push(("edited", DIM));
         }
         if self.thread.encrypts() && message.decrypt_state == DecryptState::NotEncrypted {
-            // From when on nobody should have said anything in the open here.
+            // Warn about plaintext that follows the first encrypted message.
             let is_after = |first| message.seq.is_none_or(|seq| seq > first);
             let is_unexpected = self.thread.encrypted_from.is_some_and(is_after);
             words.push(("not encrypted", if is_unexpected { WARNING } else { DIM }));
@@ -258,7 +258,7 @@ impl Block<'_> {
                 used = 0;
             }
             used += wide;
-            // One's own is underlined: an emoji has its own colours.
+            // The user's own reaction is underlined, because an emoji cannot be coloured.
             let style = if reaction.mine { Style::new().add_modifier(Modifier::UNDERLINED) } else { DIM };
             spans.extend([Span::styled(words, style), Span::raw("  ")]);
         }
@@ -282,7 +282,7 @@ fn cells_of(spans: &[Span<'_>]) -> usize {
     spans.iter().map(|span| text::width(&span.content)).sum()
 }
 
-/// With a bar at its left.
+/// Marks a line as selected, with a bar on its left.
 fn selected(line: Line<'static>) -> Line<'static> {
     let mut spans = line.spans;
     if let Some(first) = spans.first_mut() {

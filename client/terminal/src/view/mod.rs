@@ -36,10 +36,10 @@ pub const GOOD: Style = Style::new().fg(Color::Green);
 pub const WARNING: Style = Style::new().fg(Color::Yellow).add_modifier(Modifier::BOLD);
 pub const BAD: Style = Style::new().fg(Color::Red);
 
-/// Rows of the composer at most; then it scrolls.
+/// The input's maximum height. Longer text scrolls.
 const COMPOSER_ROWS_MAX: usize = 8;
 
-/// What is where. An area that is not shown is empty.
+/// The areas of the screen. An area that is not shown is empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Panes {
     pub bar: Rect,
@@ -47,7 +47,7 @@ pub struct Panes {
     pub between: Rect,
     pub head: Rect,
     pub history: Rect,
-    /// Who writes, or what is being written.
+    /// The line that shows who is typing, or which message is being edited or answered.
     pub status: Rect,
     pub composer: Rect,
     pub keys: Rect,
@@ -78,7 +78,7 @@ impl Panes {
         Self { bar, list, between, head, history, status, composer, keys }
     }
 
-    /// Beside the prompt, with room for the cursor after a full row.
+    /// The input's width, leaving room for the prompt and for the cursor after a full row.
     const fn cells_of(thread: Rect) -> usize {
         (thread.width as usize).saturating_sub(4)
     }

@@ -68,7 +68,7 @@ const SIGNS: &[(&str, &str)] = &[
     (message::ENCRYPTED, "encrypted: only devices of members can read it"),
 ];
 
-/// Below so many columns what a key does is below it.
+/// Below this many columns, the help puts each description under its key.
 const NARROW: usize = 70;
 
 fn help(cells: usize) -> Vec<Line<'static>> {
@@ -94,7 +94,7 @@ fn help(cells: usize) -> Vec<Line<'static>> {
     lines
 }
 
-/// A window in the middle, as large as it needs to be; what is inside it.
+/// Draws a centred window, and returns its inner area.
 fn window(title: &str, width: u16, height: u16, frame: &mut Frame<'_>) -> Rect {
     let screen = frame.area();
     let (width, height) = (width.min(screen.width), height.min(screen.height.saturating_sub(1)));
@@ -178,7 +178,7 @@ fn draw_search(app: &App, search: &Search, frame: &mut Frame<'_>) {
     }
 }
 
-/// With what was found made to stand out.
+/// Renders a search excerpt with its matches highlighted.
 fn excerpt(words: &str, cells: usize) -> Vec<Span<'static>> {
     let found = Style::new().add_modifier(Modifier::BOLD | Modifier::UNDERLINED);
     let words = text::cut(&text::one_line(words), cells);

@@ -6,7 +6,7 @@ use tertulia_client::{FailedCommand, MessageStatus};
 use super::{BAD, message::Block, text};
 
 impl Block<'_> {
-    /// What was refused of a message.
+    /// The lines that explain why a message, or a change to it, was not sent.
     pub fn trouble(&self) -> Vec<Line<'static>> {
         let mut said = Vec::new();
         match (self.message.status, &self.message.error) {

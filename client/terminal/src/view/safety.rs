@@ -9,13 +9,13 @@ use tertulia_client::{DeviceState, KnownDevice, Verification};
 use super::{BAD, BOLD, DIM, GOOD, WARNING, text, time};
 use crate::app::{App, Backup, Identity};
 
-/// Columns of text; what is narrower has less.
+/// The maximum width of the text, in columns.
 const CELLS_MAX: usize = 64;
-/// Groups of digits, or of letters, on a row: as it is read out.
+/// How many groups of a safety number, and of a recovery key, go on one row.
 const DIGITS_A_ROW: usize = 4;
 const LETTERS_A_ROW: usize = 7;
 
-/// Of the window's borders.
+/// The width of the text inside the window's borders.
 fn cells_of(screen: usize) -> usize {
     screen.saturating_sub(6).clamp(1, CELLS_MAX)
 }

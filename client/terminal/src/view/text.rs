@@ -5,8 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
-/// What others wrote, without anything that a terminal or the order of letters would obey: control characters and overrides of
-/// direction. Line ends stay, tabs become spaces.
+/// Sanitises untrusted text of control characters and bidirectional overrides. Newlines stay, and tabs become spaces.
 pub fn clean(text: &str) -> Cow<'_, str> {
     if !text.chars().any(|letter| is_obeyed(letter) && letter != '\n') {
         return Cow::Borrowed(text);
@@ -28,17 +27,17 @@ fn is_obeyed(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{2028}' | '\u{2029}')
 }
 
-/// The same, on a single line.
+/// Like [`clean`], but joins the text into a single line.
 pub fn one_line(text: &str) -> String {
     clean(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// In cells.
+/// The display width, in terminal cells.
 pub fn width(text: &str) -> usize {
     text.width()
 }
 
-/// As much of it as fits, with `…` where something is missing.
+/// Truncates a text to `cells`, ending with `…` if anything was cut.
 pub fn cut(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_owned();
@@ -58,8 +57,8 @@ pub fn cut(text: &str, cells: usize) -> String {
     kept
 }
 
-/// The rows that a text takes, as ranges of bytes; at least one. They break between words where that is possible; a row's last
-/// spaces belong to it and may reach beyond its end. Line ends belong to no row.
+/// Wraps a text into at least one row, as byte ranges, breaking between words if possible. A row includes its trailing
+/// spaces, which may exceed the width. Newlines belong to no row.
 pub fn rows(text: &str, cells: usize) -> Vec<Range<usize>> {
     let cells = cells.max(1);
     let mut rows = Vec::new();
@@ -92,7 +91,7 @@ fn rows_of_line(line: &str, offset: usize, cells: usize, rows: &mut Vec<Range<us
     rows.push(offset + start..offset + line.len());
 }
 
-/// The rows themselves, without the spaces at their ends.
+/// Wraps a text into rows, without trailing spaces.
 pub fn wrap(text: &str, cells: usize) -> Vec<String> {
     rows(text, cells).into_iter().map(|row| text[row].trim_end_matches(' ').to_owned()).collect()
 }

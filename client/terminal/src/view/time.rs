@@ -10,12 +10,12 @@ pub fn day(ms: i64, zone: &TimeZone) -> Date {
     at(ms, zone).date()
 }
 
-/// `14:02`.
+/// Formats a time as `14:02`.
 pub fn clock(ms: i64, zone: &TimeZone) -> String {
     at(ms, zone).strftime("%H:%M").to_string()
 }
 
-/// `Today`, `Friday 27 November`, with the year where it is another.
+/// Formats a day as `Today` or `Friday 27 November`, adding the year unless it is the current one.
 pub fn day_name(ms: i64, now_ms: i64, zone: &TimeZone) -> String {
     let (then, today) = (at(ms, zone), at(now_ms, zone));
     match days_between(&then, &today) {
@@ -26,7 +26,7 @@ pub fn day_name(ms: i64, now_ms: i64, zone: &TimeZone) -> String {
     }
 }
 
-/// The shortest that is clear: `14:02` today, `Mon` this week, `27 Nov`, `Nov 2025`.
+/// The shortest unambiguous form: `14:02` today, `Mon` this week, then `27 Nov` or `Nov 2025`.
 pub fn brief(ms: i64, now_ms: i64, zone: &TimeZone) -> String {
     let (then, today) = (at(ms, zone), at(now_ms, zone));
     match days_between(&then, &today) {
@@ -37,7 +37,7 @@ pub fn brief(ms: i64, now_ms: i64, zone: &TimeZone) -> String {
     }
 }
 
-/// `2026-11-28 14:02`.
+/// Formats a time as `2026-11-28 14:02`.
 pub fn full(ms: i64, zone: &TimeZone) -> String {
     at(ms, zone).strftime("%F %H:%M").to_string()
 }

@@ -59,7 +59,7 @@ impl Server {
         let link: Link = self.read(Method::GET, &path, None).await?;
         let range = format!("bytes=0-{}", size_bytes.saturating_sub(1));
         let mut answer = accepted(self.http.get(link.url).timeout(TRANSFER_LIMIT).header(RANGE, range).send().await?)?;
-        // A store that ignores the range starts at the same byte.
+        // A bucket that ignores the `Range` header sends the whole object, so stop at `size_bytes`.
         let mut bytes = Vec::new();
         while bytes.len() < size_bytes
             && let Some(chunk) = answer.chunk().await?

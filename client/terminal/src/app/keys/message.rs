@@ -52,7 +52,7 @@ impl App {
         }
     }
 
-    /// What of it was refused: the message itself, or a change of it.
+    /// Returns the message if it failed, or else a failed change to it.
     pub(in crate::app) fn refused(&self, message: &Message) -> Option<Refused> {
         if is_failed(message) {
             return Some(Refused::Message(message.id));

@@ -11,7 +11,7 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use super::{App, Effect, Focus, Overlay, Search};
 use crate::view;
 
-/// Reactions that are one key away.
+/// The reactions that have a single-key shortcut.
 pub const QUICK_REACTIONS: [&str; 6] = ["👍", "👎", "😂", "😮", "😢", "🎉"];
 
 impl App {

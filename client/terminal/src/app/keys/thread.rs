@@ -50,7 +50,7 @@ impl App {
         effects.extend(thread.typing(self.now_ms));
     }
 
-    /// Out of what was begun last.
+    /// Cancels an edit, reply or reaction; or else scrolls to the bottom; or else moves the focus to the list.
     fn step_back(&mut self, effects: &mut Vec<Effect>) {
         let Some(thread) = &mut self.thread else { return };
         if thread.intent != Intent::New {
@@ -63,7 +63,7 @@ impl App {
         }
     }
 
-    /// Completes a command, where one is being typed.
+    /// Completes a partly typed command, or else moves the focus to the list.
     fn complete_or_leave(&mut self) {
         let Some(thread) = &mut self.thread else { return };
         if !complete(&mut thread.composer) {
@@ -75,7 +75,7 @@ impl App {
         effects.extend(self.thread.as_mut().and_then(Thread::stop_typing));
     }
 
-    // --- where in it ---
+    // --- scrolling and selection ---
 
     pub(super) fn turn_page(&mut self, direction: Direction, effects: &mut Vec<Effect>) {
         let height = view::Panes::of(self).history.height as usize;
@@ -95,7 +95,7 @@ impl App {
         thread.scroll = layout.scroll_of(top);
     }
 
-    /// Where nothing is above what is on screen, more is fetched.
+    /// Loads older events if the history is scrolled to its top.
     pub(in crate::app) fn load_at_the_top(&mut self, effects: &mut Vec<Effect>) {
         if view::history::Layout::of(self).top == 0 {
             effects.extend(self.thread.as_mut().and_then(Thread::want_older));

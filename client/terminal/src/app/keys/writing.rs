@@ -8,7 +8,7 @@ use crate::app::{
     matching,
 };
 
-/// Writing and moving, the same wherever something is written.
+/// Handles the editing and cursor keys that all text inputs share.
 pub fn write(composer: &mut Composer, key: KeyEvent) {
     let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
     let is_alt = key.modifiers.contains(KeyModifiers::ALT);
@@ -35,7 +35,7 @@ pub fn write(composer: &mut Composer, key: KeyEvent) {
     }
 }
 
-/// Completes the name of a command as far as it is clear; `false` where none is being typed.
+/// Completes a command's name as far as it is unambiguous. Returns false if the input is not a command.
 pub fn complete(composer: &mut Composer) -> bool {
     let typed = composer.text().to_owned();
     let Some(name) = typed.strip_prefix('/').filter(|rest| !rest.contains(' ')) else {

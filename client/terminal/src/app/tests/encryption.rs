@@ -1,4 +1,4 @@
-//! What is encrypted, numbers that are compared, and the backup.
+//! Encrypted conversations, safety numbers and the key backup.
 
 use tertulia_client::{Authorship, DeviceAddress, DeviceState, KeyDeviceId, KnownDevice, Verification};
 
@@ -146,7 +146,7 @@ fn other_keys_are_a_warning_until_something_is_done_about_it() {
     rig.enters("/verify");
     rig.tell(Event::Answered(identity(Verification::Changed)));
     assert!(rig.shows("! It has changed since you compared it") && rig.shows("w clear verification"));
-    // What is compared is what there is now.
+    // The safety number on screen is refreshed when the devices change.
     rig.tell(Event::Client(ClientEvent::Devices(BRUNO)));
     assert_eq!(rig.done(), [Effect::ReadStandings(vec![BRUNO]), Effect::Identify(BRUNO)]);
     rig.types("v");
@@ -154,7 +154,7 @@ fn other_keys_are_a_warning_until_something_is_done_about_it() {
     rig.key(KeyCode::Esc);
     assert!(!rig.shows("has changed"), "{:#?}", rig.screen());
     rig.done();
-    // A device of one's own is in everybody's number.
+    // The local user's devices are part of every safety number.
     rig.tell(Event::Client(ClientEvent::Devices(ANA)));
     assert_eq!(rig.done(), [Effect::ReadStandings(vec![BRUNO])]);
 }
@@ -204,7 +204,7 @@ fn a_backup_is_asked_about_and_its_key_stays_on_screen_until_it_is_written_down(
     assert!(rig.done().is_empty());
     rig.key(KeyCode::Esc);
     assert!(!rig.shows("AAAA"));
-    // Where it cannot be begun, nothing is waited for.
+    // If the backup cannot be created, the overlay stops waiting.
     rig.tell(Event::Answered(Answer::BackupFound { is_there: false }));
     rig.types("y");
     rig.tell(Event::Answered(Answer::Failed { reason: "not connected".into(), text: None }));

@@ -18,7 +18,7 @@ fn what_is_typed_is_said() {
     rig.with(KeyModifiers::ALT, KeyCode::Enter);
     assert_eq!(rig.enters("three"), [say("one\ntwo\nthree")]);
     assert_eq!(rig.enters("//not a command"), [say("/not a command")]);
-    // What could not be kept is given back.
+    // A message that could not be saved goes back into the input.
     rig.tell(Event::Answered(Answer::Failed { reason: "too much waits".into(), text: Some("again".into()) }));
     assert!(rig.shows("› again") && rig.shows("too much waits"), "{:#?}", rig.screen());
 }

@@ -1,4 +1,4 @@
-//! The app without a terminal, a database or a server: what happens is told to it, and what it shows is read as text.
+//! Tests of the app without a terminal, a database or a server. They feed it events, and read its screen as text.
 
 mod app_rules;
 mod encryption;
@@ -115,7 +115,7 @@ impl Rig {
         rig
     }
 
-    /// With a conversation open.
+    /// An app with a conversation open.
     fn chatting(columns: u16, rows: u16, messages: Vec<Message>) -> Self {
         let mut rig = Self::new(columns, rows);
         rig.list(vec![summary(direct(), &messages, 0)]);
@@ -153,7 +153,7 @@ impl Rig {
         self.done()
     }
 
-    /// What is to be done, but for telling that somebody types.
+    /// Takes the effects so far, except typing indicators.
     fn done(&mut self) -> Vec<Effect> {
         let mut done = std::mem::take(&mut self.effects);
         done.retain(|effect| !matches!(effect, Effect::Typing { .. }));
@@ -187,7 +187,7 @@ impl Rig {
         self.tell(Event::Answered(Answer::Page(Box::new(page))));
     }
 
-    /// The rows on screen, without what is only space at their ends.
+    /// The rows on screen, without trailing spaces.
     fn screen(&self) -> Vec<String> {
         let (columns, rows) = self.app.size;
         let mut terminal = Terminal::new(TestBackend::new(columns, rows)).unwrap();

@@ -1,4 +1,4 @@
-//! What is seen.
+//! Rendering of the screen.
 
 use tertulia_client::{Hit, Order, PresenceState, Reactions, StopReason};
 
@@ -96,7 +96,7 @@ fn what_is_new_is_marked_and_seen_when_it_is_on_screen() {
     let seen = Effect::See { conversation: direct(), seq: Seq::new(3) };
     assert_eq!(rig.done().last(), Some(&seen));
 
-    // Not while the user looks elsewhere.
+    // Nothing is marked as read while the terminal has no focus.
     rig.tell(Event::Looked(false));
     rig.page(direct(), [messages, vec![said(4, BRUNO, "four")]].concat());
     assert!(!rig.done().iter().any(|effect| matches!(effect, Effect::See { .. })));
@@ -169,7 +169,7 @@ fn typing_shows_until_it_is_over_or_said() {
     rig.tell(Event::Client(typing(false)));
     assert!(!rig.shows("typing"));
 
-    // A message ends what came before it, and not what came after.
+    // A message ends an earlier typing indicator, but not a later one.
     rig.tell(Event::Client(typing(true)));
     rig.tell(Event::Client(ClientEvent::Conversation(direct())));
     rig.page(direct(), vec![said(1, BRUNO, "hola"), said(2, BRUNO, "ana")]);
