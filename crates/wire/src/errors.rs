@@ -45,38 +45,47 @@ impl ErrorReply {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ErrorCode {
-    /// The frame is not valid JSON or MessagePack, or not an envelope.
+    /// The frame is not JSON or MessagePack, is not an envelope, or has more than 64. Nothing in it was executed, and
+    /// the error has no `id`.
     BadFrame,
-    /// A field is missing, of the wrong type, unknown or outside its limits.
+    /// A field is missing, unknown, of the wrong type or out of range; `message` names it. The frame's other envelopes
+    /// are executed.
     BadRequest,
     /// No such command.
     UnknownType,
     /// A command came before `hello`, or `hello` came twice.
     NotExpected,
-    /// The token is missing, malformed, wrongly signed, signed out, or meant for someone else.
+    /// The token is missing, malformed, wrongly signed or signed out, or has another issuer or audience. Close code
+    /// 4401 follows.
     Unauthorized,
+    /// The token has expired: get a new one. Close code 4401 follows.
     TokenExpired,
-    /// The client's version is below the cluster's minimum for its platform. The app must be updated.
+    /// The client's version is unreadable, or below the cluster's minimum for its platform. Close code 4426 follows.
     ClientOutdated,
-    /// The conversation does not exist, or the user is not a member. Both get the same error.
+    /// The message or conversation does not exist, or the user is not a member. All get the same error.
     NotFound,
-    /// The `temp_id` was already used with another payload, or the conversation id belongs to another group.
+    /// The user has used this `temp_id` in this conversation with another payload, the id of a new group is taken, or
+    /// `if_last_message_no` does not match.
     Conflict,
     /// One of the two users of this direct conversation has blocked the other.
     Blocked,
-    /// The user's role does not allow this, the user is disabled, or moderation stopped it.
+    /// The user's role or the kind of conversation does not allow this, or moderation stopped it. A disabled user gets
+    /// it too, followed by close code 4401.
     Forbidden,
-    /// The command would change nothing: the reaction, membership or name is already as requested.
+    /// The state is already as requested. Nothing was written.
     NoChange,
-    /// The command would exceed a limit of the conversation or the message.
+    /// The command would exceed a limit of the conversation, the message or the session.
     LimitReached,
-    /// The user exceeded a rate limit, and the command was not carried out. Retry after `retry_after_ms`.
+    /// The user exceeded a rate limit, or the group is in slow mode. The command was not executed.
     RateLimited,
-    /// A queue is full. Retry after `retry_after_ms`.
+    /// Too many commands or bytes are in flight, the user has too many sessions, or a queue is full. The command was
+    /// not executed.
     Overloaded,
-    /// The slot's owner could not be reached in time. Retry with the same `temp_id`.
+    /// The slot's owner was not reached within 5 s, or the feature needs a cluster upgrade that is incomplete. The
+    /// outcome of a write is unknown.
     Unavailable,
-    /// A server error; the session continues. Clients treat unknown codes as this one, and follow `retryable`.
+    /// A server fault; the session continues. The outcome of a write is unknown. Clients treat unknown codes as this
+    /// one, and follow `retryable`.
     #[serde(other)]
     Internal,
 }
@@ -134,25 +143,27 @@ impl ErrorCode {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u16)]
 pub enum CloseCode {
-    /// The router is stopping; reconnect (1001).
+    /// The router is stopping. Reconnect.
     GoingAway = 1001,
-    /// An invalid or unexpected WebSocket frame (1002).
+    /// The client sent an invalid WebSocket frame, or frames in an order that RFC 6455 forbids.
     ProtocolError = 1002,
-    /// A binary frame on a JSON session, or a text frame on a MessagePack one (1003).
+    /// The client sent a binary frame in a JSON session, or a text frame in a MessagePack session.
     WrongFrameType = 1003,
-    /// A text frame that is not UTF-8 (1007).
+    /// The client sent a text frame that is not UTF-8.
     NotUtf8 = 1007,
-    /// A frame above `frame_bytes` (1009).
+    /// The client sent a frame above `client_frame_bytes`.
     TooBig = 1009,
-    /// No valid token: get a new one first (4401).
+    /// The token is invalid, has expired or is signed out: get a new one and reconnect. After `forbidden` the user is
+    /// disabled: do not reconnect automatically.
     Unauthorized = 4401,
-    /// No `hello` in time (4408).
+    /// No `hello` arrived in time. Reconnect.
     HelloTimeout = 4408,
-    /// The client did not answer pings (4409).
+    /// The client was silent for two ping intervals. Reconnect.
     PingTimeout = 4409,
-    /// The client reads too slowly to receive even a `resync` (4410).
+    /// The client read nothing for one ping interval. Reconnect. The connection just ends, so this code appears only in
+    /// the cluster's metrics.
     TooSlow = 4410,
-    /// The client is too old: update it first (4426).
+    /// The client is too old. Do not reconnect; ask the user to update the app.
     ClientOutdated = 4426,
 }
 

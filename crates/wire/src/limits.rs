@@ -4,16 +4,15 @@ macro_rules! client_limits {
     ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*) => {
         $( $(#[$doc])* pub const $name: $type = $value; )*
 
-        /// Every limit that a client can meet. `docs/reference/protocol.md` lists them under the same names, in lower case.
+        /// Every limit that a client can meet. `scripts/generate` copies them and their comments to the manual.
         pub const CLIENT_LIMITS: &[(&str, u64)] = &[$( (stringify!($name), $name as u64), )*];
     };
 }
 
 client_limits! {
-    /// Largest client frame, in bytes, before and after decoding.
+    /// Largest client frame, before and after decoding. A larger one closes the session with 1009.
     CLIENT_FRAME_BYTES: usize = 64 * 1024;
-    /// Largest frame to a client, in bytes: a full page of history, each of its bytes escaped as `\u0001`. What a client
-    /// must be ready to read.
+    /// Largest frame that a client must be able to read: a full page of history with every byte escaped.
     SERVER_FRAME_BYTES: usize = 4 * 1024 * 1024;
     /// Most envelopes in one frame, from a client or to one.
     CLIENT_FRAME_ENVELOPES: usize = 64;
@@ -25,7 +24,7 @@ client_limits! {
     CRYPTO_FIELD_BYTES: usize = 256;
     /// Longest `temp_id`, in bytes. At least 1.
     TEMP_ID_BYTES: usize = 64;
-    /// Longest display name, in bytes of UTF-8.
+    /// Longest name of a user or a group, in bytes of UTF-8.
     NAME_BYTES: usize = 128;
     /// Longest `type` of a conversation, in bytes.
     CONVERSATION_TYPE_BYTES: usize = 64;
@@ -37,13 +36,15 @@ client_limits! {
     TOKEN_BYTES: usize = 16 * 1024;
     /// Longest client platform or version text in `hello`, in bytes.
     CLIENT_INFO_BYTES: usize = 64;
-    /// Most events in one page of history, and what a query without `limit` gets.
+    /// Most events in one page of `history`.
     HISTORY_PAGE_MAX: u32 = 200;
+    /// Default number of events in one page of `history`.
     HISTORY_PAGE_DEFAULT: u32 = 50;
     /// Most conversations in one `history:batch`.
     HISTORY_BATCH_MAX: usize = 100;
-    /// Most rows in one page of sync, and what a query without `limit` gets.
+    /// Most rows in one page of `sync`, not counting large groups.
     SYNC_PAGE_MAX: u32 = 200;
+    /// Default number of rows in one page of `sync`.
     SYNC_PAGE_DEFAULT: u32 = 100;
     /// Most users in one `profile:get`.
     PROFILES_MAX: usize = 100;
@@ -55,9 +56,11 @@ client_limits! {
     REACTIONS_PER_MESSAGE_MAX: u32 = 64;
     /// Most attachments of one message.
     ATTACHMENTS_MAX: usize = 10;
-    /// Longest `key`, `name` and `content_type` of an attachment, in bytes.
+    /// Longest `key` of an attachment.
     ATTACHMENT_KEY_BYTES: usize = 512;
+    /// Longest `name` of an attachment.
     ATTACHMENT_NAME_BYTES: usize = 255;
+    /// Longest `content_type` of an attachment.
     CONTENT_TYPE_BYTES: usize = 127;
     /// Longest `receipt` and `ticket` of an attachment, in bytes.
     ATTACHMENT_RECEIPT_BYTES: usize = 256;
@@ -65,9 +68,11 @@ client_limits! {
     PLACEHOLDER_BYTES: usize = 64;
     /// Most levels of a voice message's waveform, one byte each.
     WAVEFORM_BYTES: usize = 64;
-    /// Longest `url`, `title` and `description` of a link card, in bytes.
+    /// Longest `url` of a link card.
     LINK_URL_BYTES: usize = 2048;
+    /// Longest `title` of a link card.
     LINK_TITLE_BYTES: usize = 256;
+    /// Longest `description` of a link card.
     LINK_DESCRIPTION_BYTES: usize = 1024;
     /// Most users that one message mentions.
     MENTIONS_MAX: usize = 50;
@@ -77,18 +82,22 @@ client_limits! {
     GROUP_MEMBERS_MAX: u64 = 100_000;
     /// Most members of an encrypted group. A message's key may have to go to all their devices.
     ENCRYPTED_MEMBERS_MAX: u64 = 500;
-    /// Most members in one page, and what a query without `limit` gets.
+    /// Most members in one page.
     MEMBERS_PAGE_MAX: u32 = 500;
+    /// Default number of members in one page.
     MEMBERS_PAGE_DEFAULT: u32 = 100;
-    /// Most users in one page of blocks, and what a query without `limit` gets.
+    /// Most users in one page of blocks.
     BLOCKS_PAGE_MAX: u32 = 500;
+    /// Default number of users in one page of blocks.
     BLOCKS_PAGE_DEFAULT: u32 = 100;
     /// Most users whose presence one session has subscribed to.
     PRESENCE_USERS_MAX: usize = 200;
     /// How long a `dm:typing` lasts unless it is repeated, in milliseconds.
     TYPING_EXPIRES_MS: u64 = 6000;
-    /// Longest `name` of a signal, and its largest `data` as JSON without spaces, in bytes. A WebRTC offer must fit.
+    /// Longest `name` of a signal.
     SIGNAL_NAME_BYTES: usize = 64;
+    /// Largest `data` of a signal, as JSON without spaces. A WebRTC offer must fit. It may be nested as deep as
+    /// `custom`.
     SIGNAL_DATA_BYTES: usize = 16 * 1024;
     /// Most `user_ids` of a signal.
     SIGNAL_USERS_MAX: usize = 50;
@@ -96,13 +105,13 @@ client_limits! {
     STREAM_EXPIRES_MS: u64 = 15_000;
     /// Most open streams of users in one conversation. The back end may have as many.
     STREAMS_MAX: usize = 16;
-    /// Most of them that are from one user.
+    /// Most open streams of one user in one conversation.
     STREAMS_PER_USER_MAX: usize = 4;
     /// Longest URL of an avatar, in bytes.
     AVATAR_URL_BYTES: usize = 2048;
-    /// Most devices of one user that are pushed to; the one that was registered first makes room for one more.
+    /// Most devices of one user that get notifications. One more replaces the one that was registered first.
     DEVICES_MAX: usize = 20;
-    /// Longest token of a device, in bytes: of a browser, its subscription.
+    /// Longest push token or Web Push subscription.
     DEVICE_TOKEN_BYTES: usize = 4096;
     /// Longest version of an app, in bytes.
     APP_VERSION_BYTES: usize = 64;
@@ -124,25 +133,29 @@ client_limits! {
     DEVICE_MESSAGE_BYTES: usize = 8 * 1024;
     /// Most messages that wait for one device to acknowledge them.
     DEVICE_QUEUE_MAX: usize = 1000;
-    /// Most of them that are from one other user.
+    /// Most messages from one other user that wait for one device.
     DEVICE_QUEUE_OF_ONE_MAX: usize = 200;
-    /// Most messages in one page of a device's queue, and what a query without `limit` gets.
+    /// Most messages in one page of a device's queue.
     DEVICE_QUEUE_PAGE_MAX: u32 = 100;
+    /// Default number of messages in one page of a device's queue.
     DEVICE_QUEUE_PAGE_DEFAULT: u32 = 50;
     /// Longest header of a backup of keys, in bytes.
     BACKUP_HEADER_BYTES: usize = 4096;
-    /// Longest entry of a backup of keys, and longest id of one, in bytes.
+    /// Longest entry of a key backup.
     BACKUP_ENTRY_BYTES: usize = 4096;
+    /// Longest id of a backup entry.
     BACKUP_ENTRY_ID_BYTES: usize = 128;
-    /// Most entries in one request.
+    /// Most backup entries in one request.
     BACKUP_ENTRIES_AT_ONCE_MAX: usize = 100;
     /// Most ids of entries that one user's backup has ever had.
     BACKUP_ENTRIES_MAX: usize = 100_000;
-    /// Most entries in one page of a backup, and what a query without `limit` gets.
+    /// Most entries in one page of a key backup.
     BACKUP_PAGE_MAX: u32 = 200;
+    /// Default number of entries in one page of a key backup.
     BACKUP_PAGE_DEFAULT: u32 = 100;
-    /// Largest `custom`, in bytes of JSON without spaces, and how deep its objects and lists may be nested.
+    /// Largest `custom`, as JSON without spaces.
     CUSTOM_BYTES: usize = 4096;
+    /// Deepest nesting of objects and lists in a `custom`.
     CUSTOM_DEPTH_MAX: usize = 8;
     /// Longest description of a group, in bytes of UTF-8.
     DESCRIPTION_BYTES: usize = 2048;
@@ -156,22 +169,23 @@ client_limits! {
     INVITATIONS_MAX: usize = 20;
     /// Most users who are banned from a group.
     BANS_MAX: usize = 10_000;
-    /// Shortest and longest code of an invitation, in bytes.
+    /// Shortest code of an invitation.
     INVITATION_CODE_BYTES_MIN: usize = 16;
+    /// Longest code of an invitation.
     INVITATION_CODE_BYTES: usize = 128;
-    /// Most threads in a `thread:list`, and most of a conversation for which a user's read mark is kept.
+    /// Most threads in a `thread:list`, and most read marks in a conversation's `threads_read`.
     THREADS_MAX: usize = 50;
-    /// A `thread:list` has threads with a reply among so many of the newest events.
+    /// How many of the newest events `thread:list` scans for replies.
     THREADS_EVENTS_MAX: u32 = 10_000;
-    /// Scheduled messages of one user that wait or have failed.
+    /// Most pending and failed scheduled messages of one user.
     SCHEDULED_MAX: u32 = 100;
-    /// Their contents together.
+    /// Largest total content of a user's scheduled messages.
     SCHEDULED_BYTES: u32 = 524_288;
     /// How far ahead a message may be scheduled.
     SCHEDULED_DAYS_MAX: u32 = 366;
-    /// A reporter's comment, and a moderator's note.
+    /// Longest comment of a reporter, and longest note of a moderator.
     REPORT_COMMENT_BYTES: usize = 2_000;
-    /// Reports of one reporter that wait for a moderator. As many of a sender's messages may be held.
+    /// Most open reports of one reporter, and most messages of one sender that are held for review.
     REPORTS_OPEN_MAX: u32 = 100;
     /// The longest search text.
     SEARCH_TEXT_BYTES: usize = 256;
