@@ -69,7 +69,7 @@ operator:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 1Gi}
   verify: "17 3 * * *"
-  # Needs rights in Postgres: see docs/operate/recovery.md.
+  # Needs rights in Postgres: see docs/operate/backups.md.
   restorePoint: ""
 
 # Runs `tertuliactl backup` on a schedule, with the operator's settings.

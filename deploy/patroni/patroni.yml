@@ -1,6 +1,6 @@
 # A store that survives the loss of a machine: Postgres and Patroni on two or more machines, and etcd to elect the primary.
 #
-# Use this file on all machines. Put secrets and per-machine settings in Patroni's environment: see docs/operate/scaling.md, "Failover with
+# Use this file on all machines. Put secrets and per-machine settings in Patroni's environment: see docs/operate/databases.md, "Failover with
 # Patroni".
 scope: store-a
 

@@ -2,6 +2,7 @@
 
 Pages link to files by their paths in the repository, so that a git browser can follow the links. For the book, pages
 outside docs/ move to repository/, and every other file or folder that is linked there becomes a page of an appendix.
+SUMMARY.md is also the front page, and the decisions become subchapters of their own index.
 """
 
 import json
@@ -28,7 +29,7 @@ def book_path(source: Path) -> Path:
         path = "repository" / source.relative_to(ROOT)
         if path.suffix != ".md":
             path = path.with_name(f"{path.name}.md")
-    return path.with_name("index.md") if path.name == "README.md" else path
+    return path.with_name("index.md") if path.name in ("README.md", "SUMMARY.md") else path
 
 
 def relink(text: str, source: Path, linked: set[Path]) -> str:
@@ -68,6 +69,12 @@ def new_chapter(name: str, path: Path, content: str, number: list[int], sub_item
     return {"Chapter": {**fields, "sub_items": sub_items, "parent_names": []}}
 
 
+def decisions(number: list[int]) -> Iterator[Json]:
+    for position, source in enumerate(sorted(DOCS.glob("adr/[0-9]*.md")), 1):
+        text = source.read_text(encoding="utf-8")
+        yield new_chapter(text.splitlines()[0].lstrip("# "), book_path(source), text, [*number, position], [])
+
+
 def main() -> None:
     _context, book = json.load(sys.stdin.buffer)
     included: set[Path] = set()
@@ -75,6 +82,8 @@ def main() -> None:
     for chapter in chapters(book["items"]):
         source = (DOCS / chapter["path"]).resolve()
         included.add(source)
+        if source == DOCS / "adr/README.md":
+            chapter["sub_items"] = list(decisions(chapter["number"]))
         chapter["path"] = str(book_path(source))
         chapter["content"] = relink(chapter["content"], source, linked)
 

@@ -1,4 +1,4 @@
-//! Deliberate bugs, enabled one at a time to confirm that chaos runs find them: see docs/concepts/reliability.md. They are
+//! Deliberate bugs, enabled one at a time to confirm that chaos runs find them: see tests/chaos/README.md. They are
 //! compiled only with the feature `known-faults`, and an environment variable selects one.
 
 /// Names the fault that is on.

@@ -391,7 +391,7 @@ wal_buffers = 16MB
 min_wal_size = 1GB
 max_wal_size = 4GB
 checkpoint_timeout = 15min
-# By default, crash recovery syncs many thousands of files one by one: see docs/operate/recovery.md.
+# By default, crash recovery syncs many thousands of files one by one: see docs/operate/databases.md.
 recovery_init_sync_method = syncfs
 # Message content is passed in parameters. Keep it out of the log of slow statements.
 log_parameter_max_length = 0

@@ -19,7 +19,7 @@ NEEDS=(
     'program nginx' ' operations::packages::nginx'
     'program prometheus' ' operations::(alerts|prometheus)::| operations::packages::the_one_machine| faults::chaos::doctor'
     'pgbouncer' ' operations::joining::pooler::'
-    'program pgbackrest' ' (faults::recovery::|run::recovery)'
+    'program pgbackrest' ' (faults::recovery::|run::backups)'
     'typescript' ' (clients|releases|edge::polling)::'
     'sqlite' ' releases::old_data::.*client_databases'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'

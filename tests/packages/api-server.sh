@@ -56,7 +56,7 @@ sed -i 's/whenScaled: Retain/whenScaled: Delete/' old-chart/templates/nodes.yaml
 helm upgrade tertulia ./old-chart "${chart[@]:2}" --set node.replicas=4
 eventually has_nodes 4
 equal 4 "$(kept_claims)"
-eval "$(grep '^kubectl .* patch statefulset' "$CHECKOUT/deploy/kubernetes/README.md")"
+eval "$(grep '^kubectl .* patch statefulset' "$CHECKOUT/CHANGELOG.md")"
 scale_nodes 3
 equal 4 "$(kept_claims)"
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The commands of "Adding a second machine" in docs/start/install.md as they stand, and Prometheus for the result.
+# The commands of "Adding a second machine" in docs/operate/production.md as they stand, and Prometheus for the result.
 #
 #   tests/packages/sandbox --deb bash "$PWD/tests/packages/second-machine.sh"
 # shellcheck source=tests/packages/lib.sh
@@ -8,7 +8,7 @@ source "$(dirname "$0")/lib.sh"
 # block N: the Nth block that names this test.
 block() {
     awk -v n="$1" '/tested: .*second-machine/ { found++; getline; inside = found == n; next } /^```/ { inside = 0 } inside' \
-        "$CHECKOUT/docs/start/install.md"
+        "$CHECKOUT/docs/operate/production.md"
 }
 serves_slots() { curl --silent "http://$1:7201/metrics" | grep '^tertulia_node_slots_serving.* [1-9]'; }
 

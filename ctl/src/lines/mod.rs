@@ -1,4 +1,4 @@
-//! The JSON Lines that `import` reads and `export` writes. `docs/operate/import.md` is their reference.
+//! The JSON Lines that `import` reads and `export` writes. `docs/reference/history-format.md` is their reference.
 //!
 //! An unknown field is refused, so that a misspelt one loses no data. `null` is the same as an absent field.
 

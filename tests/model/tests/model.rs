@@ -1,4 +1,4 @@
-//! Random steps on a real cluster, compared with the model. `docs/concepts/reliability.md` lists the variables that steer a run.
+//! Random steps on a real cluster, compared with the model. `tests/model/README.md` lists the variables that steer a run.
 
 use tertulia_test_model::run;
 

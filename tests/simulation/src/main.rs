@@ -23,7 +23,7 @@ struct Arguments {
     /// So many of the four users have the offline-first client. If left out: 2; none with a fault that is not of devices.
     #[arg(long, value_name = "N")]
     devices: Option<usize>,
-    /// A fault put back that some seed must find: see docs/concepts/reliability.md.
+    /// A fault put back that some seed must find: see tests/simulation/README.md.
     #[arg(long, value_name = "NAME")]
     known_fault: Option<KnownFault>,
 }

@@ -1,7 +1,7 @@
 //! The audit log: what operators, staff, API keys and the cluster itself did.
 //!
 //! The log is one chain of JSON lines in [`SLOT`]. Each line has its number and the SHA-256 of the line before, so the
-//! hash of one line vouches for all up to it. `docs/moderate/audit.md` has the format.
+//! hash of one line vouches for all up to it. `docs/reference/moderation.md` has the format.
 //!
 //! Not here: message text, and the app's own user ids. Users appear by their internal id, so an erasure changes no line.
 

@@ -19,6 +19,8 @@ macro_rules! pages {
 pages! {
     audit: "docs/moderate/audit.md",
     authentication: "docs/build/authentication.md",
+    backups: "docs/operate/backups.md",
+    console_api: "docs/reference/console.md",
     console: "docs/operate/console.md",
     deploy: "deploy/README.md",
     encryption: "docs/build/encryption.md",
@@ -29,8 +31,8 @@ pages! {
     operations: "docs/operate/operations.md",
     personal_data: "docs/moderate/personal-data.md",
     protocol: "docs/reference/protocol.md",
+    push_services: "docs/operate/push.md",
     quick_start: "docs/start/quick-start.md",
-    recovery: "docs/operate/recovery.md",
     reports: "docs/moderate/reports.md",
     rest: "docs/reference/rest.md",
     scaling: "docs/operate/scaling.md",

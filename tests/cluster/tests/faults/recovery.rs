@@ -1,4 +1,4 @@
-//! Runs the recovery steps of `docs/operate/recovery.md`: after each loss, users keep chatting from the data that survived.
+//! Runs the recovery steps of `docs/operate/backups.md`: after each loss, users keep chatting from the data that survived.
 
 use std::{
     collections::BTreeSet,
@@ -16,7 +16,7 @@ use tertulia_test_support::{Cluster, Member, binary, eventually, postgres_accoun
 
 use crate::fixtures::{chatting::Chatting, phone::Phone};
 
-const MANUAL: &str = include_str!("../../../../docs/operate/recovery.md");
+const MANUAL: &str = include_str!("../../../../docs/operate/backups.md");
 /// For Postgres to be stopped, restored and started, and all else with it.
 const SCRIPT_LIMIT: Duration = Duration::from_secs(180);
 

@@ -1,4 +1,4 @@
-//! `tertuliactl backup` and `restore`, as `docs/operate/recovery.md` has them.
+//! `tertuliactl backup` and `restore`, as `docs/operate/backups.md` has them.
 
 use std::{fs, io};
 

@@ -21,7 +21,7 @@ use crate::{
     messaging::cache::API_KEY,
 };
 
-const MANUAL: &str = include_str!("../../../../../docs/moderate/personal-data.md");
+const MANUAL: &str = include_str!("../../../../../docs/reference/personal-data.md");
 const CANARY: &str = "canary4711";
 /// In all that the other user writes.
 const OTHERS: &str = "sparrow0815";
@@ -243,7 +243,7 @@ async fn every_table_is_in_the_manual(cluster: &Cluster) {
         let table: &str = row.get(0);
         assert!(
             named.contains(&format!("`{table}`")),
-            "export and erase `{table}`, and add it to docs/moderate/personal-data.md"
+            "export and erase `{table}`, and add it to docs/reference/personal-data.md"
         );
     }
 }

@@ -45,7 +45,7 @@ async fn an_erasure_outlives_its_router_its_node_a_move_and_a_restore() {
     assert_eq!((&report["removed"]["messages"], &report["removed"]["user_text"]), (&json!(1), &json!(1)), "{report}");
     assert!(!is_stored(&cluster, CANARY).await);
 
-    // As docs/operate/recovery.md restores: the stores go back, and new nodes adopt them.
+    // As docs/operate/backups.md restores: the stores go back, and new nodes adopt them.
     let ours: Vec<Member> = cluster.members().into_iter().filter(|member| member.is_ours()).collect();
     ours.iter().for_each(|member| cluster.kill(*member));
     cluster.put_stores_back(backup).await;
