@@ -8,7 +8,7 @@ const [router, page, bucket] = process.argv.slice(2);
 // Larger than one of SeaweedFS's chunks.
 const FILE = Buffer.alloc(5_000_000, "Flour, eggs, milk\n");
 
-/** With the CORS checks of a browser. */
+/** Sends a request, with the CORS checks that a browser would make. */
 async function request(url, { method = "GET", headers = {}, body } = {}, retries = 5) {
   const preflight = await fetch(url, {
     method: "OPTIONS",

@@ -19,7 +19,7 @@ export class Api {
      */
     pages(path: string, query: Record<string, string | number>, items: string, after: (last: any) => Record<string, string | number>): AsyncGenerator<any, void, any>;
     /**
-     * The same for pages with a `next_cursor`, which may be empty.
+     * Iterates over pages that have a `next_cursor`. A page may be empty.
      * @param {string} path
      * @param {Record<string, string | number | undefined>} query
      * @param {string} items

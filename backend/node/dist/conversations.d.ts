@@ -17,7 +17,7 @@ export class ConversationCalls {
     /** Every event of every conversation. After a `reset`, drop what you have: the feed goes on from its start. */
     feed(options?: import("./types.js").FeedOptions): AsyncGenerator<import("./types.js").FeedRecord, void, any>;
     /**
-     * Reaches the members who are online, and is not stored. It may be lost or arrive twice.
+     * Sends a signal to the members who are online. It is not stored, and may be lost or arrive twice.
      * @param {string} conversationId
      * @param {string} name
      * @param {object} [data]
@@ -28,8 +28,8 @@ export class ConversationCalls {
         as_user?: UserId;
     }): Promise<void>;
     /**
-     * Shows `chunks` as they come, then sends them as a message, which it returns. An error cancels the stream.
-     * Text beyond 16 KiB continues in further messages, which of the options have `as_user`, `thread`, `silent` and `custom`.
+     * Streams `chunks` to the members, then sends them as a message and returns it. An error cancels the stream. Text
+     * beyond 16 KiB continues in further messages, which inherit only `as_user`, `thread`, `silent` and `custom`.
      * @param {string} conversationId
      * @param {import("./streams.js").Chunks} chunks
      * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
@@ -132,7 +132,7 @@ export class ConversationCalls {
      */
     keep(conversationId: string, user: UserId, change: import("./types.js").KeptChange): Promise<void>;
     /**
-     * Lasts six seconds unless it is repeated.
+     * Sends a typing indicator. It lasts six seconds unless it is repeated.
      * @param {string} conversationId
      * @param {{ as_user?: UserId, typing?: boolean }} [options]
      */
@@ -141,7 +141,7 @@ export class ConversationCalls {
         typing?: boolean;
     }): Promise<void>;
     /**
-     * Creates the two users' conversation if need be, and applies `settings`. Each `key` has one of its own.
+     * Creates the two users' conversation if necessary, and applies `settings`. Each `key` names a separate conversation.
      * @param {UserId} user
      * @param {UserId} other
      * @param {{ key?: string, settings?: ConversationChange["settings"] }} [options]
@@ -224,7 +224,7 @@ export class ConversationCalls {
      */
     setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
-     * Removes those who are members. Until `unban` they can neither join nor be added.
+     * Bans users, and removes those who are members. Until `unban` they can neither join nor be added.
      * @param {string} conversationId
      * @param {readonly UserId[]} users
      * @param {ChangeOptions} [options]

@@ -41,7 +41,7 @@ export class Api {
   }
 
   /**
-   * The same for pages with a `next_cursor`, which may be empty.
+   * Iterates over pages that have a `next_cursor`. A page may be empty.
    * @param {string} path
    * @param {Record<string, string | number | undefined>} query
    * @param {string} items
@@ -63,7 +63,7 @@ export class Api {
    * @returns {Promise<Event>}
    */
   async change(method, path, body, { as_user, temp_id = randomUUID(), ...unknown } = {}) {
-    // A misspelt option would act as the app, or send twice.
+    // Ignoring a misspelt option would act as the app instead of the user, or send twice.
     for (const name of Object.keys(unknown)) throw new TypeError(`unknown option ${name}: expected as_user or temp_id`);
     try {
       const ack = await (method === "DELETE"

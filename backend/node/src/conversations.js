@@ -44,22 +44,22 @@ export class ConversationCalls {
   }
 
   /**
-   * Reaches the members who are online, and is not stored. It may be lost or arrive twice.
+   * Sends a signal to the members who are online. It is not stored, and may be lost or arrive twice.
    * @param {string} conversationId
    * @param {string} name
    * @param {object} [data]
    * @param {{ user_ids?: readonly UserId[], as_user?: UserId }} [options]
    */
   async signal(conversationId, name, data, { user_ids, as_user, ...unknown } = {}) {
-    // A misspelt option would reach all members.
+    // Ignoring a misspelt option would send the signal to all members.
     for (const key of Object.keys(unknown)) throw new TypeError(`unknown option ${key}: expected user_ids or as_user`);
     const body = { name, data, user_ids: user_ids && texts(user_ids) };
     await this.#api.call("POST", `${conversationPath(conversationId)}/signals`, acting(as_user), body);
   }
 
   /**
-   * Shows `chunks` as they come, then sends them as a message, which it returns. An error cancels the stream.
-   * Text beyond 16 KiB continues in further messages, which of the options have `as_user`, `thread`, `silent` and `custom`.
+   * Streams `chunks` to the members, then sends them as a message and returns it. An error cancels the stream. Text
+   * beyond 16 KiB continues in further messages, which inherit only `as_user`, `thread`, `silent` and `custom`.
    * @param {string} conversationId
    * @param {import("./streams.js").Chunks} chunks
    * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
@@ -75,7 +75,7 @@ export class ConversationCalls {
       sent.push(await this.send({ ...fields, conversation_id: conversationId, temp_id: tempId(), content }));
     };
     const cancel = async () => {
-      // URLs resolve dots in a path. Such a stream is left to expire.
+      // A `temp_id` of only dots cannot be a path segment, so its stream is left to expire.
       if (!/[^.]/.test(tempId())) return;
       await this.#api.call("DELETE", `${path}/${encodeURIComponent(tempId())}`, query).catch(() => {});
     };
@@ -224,7 +224,7 @@ export class ConversationCalls {
   }
 
   /**
-   * Lasts six seconds unless it is repeated.
+   * Sends a typing indicator. It lasts six seconds unless it is repeated.
    * @param {string} conversationId
    * @param {{ as_user?: UserId, typing?: boolean }} [options]
    */
@@ -236,7 +236,7 @@ export class ConversationCalls {
   }
 
   /**
-   * Creates the two users' conversation if need be, and applies `settings`. Each `key` has one of its own.
+   * Creates the two users' conversation if necessary, and applies `settings`. Each `key` names a separate conversation.
    * @param {UserId} user
    * @param {UserId} other
    * @param {{ key?: string, settings?: ConversationChange["settings"] }} [options]
@@ -353,7 +353,7 @@ export class ConversationCalls {
   }
 
   /**
-   * Removes those who are members. Until `unban` they can neither join nor be added.
+   * Bans users, and removes those who are members. Until `unban` they can neither join nor be added.
    * @param {string} conversationId
    * @param {readonly UserId[]} users
    * @param {ChangeOptions} [options]

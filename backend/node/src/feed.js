@@ -18,7 +18,7 @@ import { EventEmitter, on } from "node:events";
  */
 export async function* readFeed(get, options = {}) {
   const { cursor, save, types, since_ms = null, share = [0, 1], follow = true, wait_s = 10, signal, ...rest } = options;
-  // A misspelt option would read everything again.
+  // Ignoring a misspelt option could read the whole feed again.
   for (const name of Object.keys(rest)) throw new TypeError(`unknown option ${name}`);
   if (types != null && !Array.isArray(types)) throw new TypeError("expected an array of types");
   if (!(share.every(Number.isInteger) && share[0] >= 0 && share[0] < share[1])) {
@@ -65,7 +65,7 @@ function parse(/** @type {string} */ cursor, /** @type {readonly number[]} */ sh
     const hasParts = Object.keys(position.parts).length > 0;
     if (position.version === 1 && position.share.join() === share.join() && hasParts) return position;
   } catch {
-    // Refused below.
+    // The error below covers invalid JSON too.
   }
   throw new RangeError("cursor must be a value that `save` was given, with the same share");
 }

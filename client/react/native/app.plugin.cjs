@@ -70,7 +70,7 @@ function isInstalled(config, library) {
 
 /** @type {ConfigPlugin} */
 function withPermissions(config) {
-  // In the config and not by a mod, because the libraries' own plugins would put their general texts first.
+  // Set in the config rather than by a mod, or the generic texts of the libraries' own plugins would win.
   const infoPlist = ((config.ios ??= {}).infoPlist ??= {});
   /** @type {Record<string, string>} */
   const spanish = {};
@@ -107,7 +107,7 @@ function withNotifications(config) {
     },
   ]);
 
-  // After all other mods, wherever they are listed: that of expo-notifications removes these if it has no values.
+  // Run after all other mods, because that of expo-notifications removes these entries if it has no values.
   return withBaseMod(config, {
     platform: "android",
     mod: "manifest",

@@ -6,7 +6,7 @@ import { DIRECT, ok, stage } from "./support/app.mjs";
 import { ANA, ME } from "./support/events.mjs";
 import { isOnline, until } from "./support/server.mjs";
 
-/** A call that waits for this deadline never ends. */
+/** No timeout, so that a call that wrongly waits for its deadline hangs the test. */
 const PATIENT = { timeoutMs: Infinity };
 const committed = (server) => server.conversations.get(DIRECT)?.events.map((event) => event.content) ?? [];
 

@@ -132,7 +132,7 @@ for (const [where, later] of [
     await before.client.edit(before.conversation, own, "secret edit");
     await before.client.keep(before.conversation, { draft: "secret draft" });
     for (const fields of [...plain(later), SEALED, ...plain(later)]) commit(fields);
-    // The list never arrives, so only asking for the events can tell.
+    // The list never arrives, so the client can detect encryption only by fetching events.
     answers.sync = () => null;
 
     const client = await connect(await open());

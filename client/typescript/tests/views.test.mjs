@@ -17,7 +17,7 @@ import { until } from "./support/server.mjs";
 const rows = (view) => view.getSnapshot().items.filter((row) => row.type === "message");
 const texts = (view) => rows(view).map((row) => row.text);
 
-/** `told` has each snapshot that a subscriber was told of. */
+/** Subscribes to a view. `told` collects the snapshot of each notification. */
 function watched(t, view) {
   const told = [];
   t.after(view.subscribe(() => told.push(view.getSnapshot())));

@@ -8,7 +8,7 @@ import { APP_ID } from "tertulia-client";
 import { Stage, eventually } from "./support/stage.mjs";
 
 const [ANA, BEA] = ["01ARZ3NDEKTSV4RRFFQ69G5FAV", "01BX5ZZKBKACTAV9WEVGEMMVRZ"];
-/** Theirs with the key `order-17`. */
+/** The id of Ana's and Bea's conversation with the key `order-17`. */
 const KEYED = "63GD0N3S4Y4J59F8NV62P01049";
 
 async function begun(t, peer = BEA, options) {

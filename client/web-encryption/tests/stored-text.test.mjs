@@ -22,7 +22,7 @@ async function setUp(t) {
   const [ana, bea] = [await stage.app("ana"), await open()];
   const stores = (...texts) =>
     eventually(`${texts} to be stored`, () => {
-      // As a screen does.
+      // Read the timeline, as a screen would.
       bea.client.timeline(bea.with(ana));
       const hasTable = database.prepare("SELECT 1 FROM sqlite_master WHERE name = 'tertulia_decrypted'").all().length;
       return hasTable && stored().join() === texts.join();
@@ -41,7 +41,7 @@ test("a message is decrypted once, is there at once after a restart, and is foun
   await stores("the Straße is secret", "the last one");
   await bea.close();
 
-  // Without its sessions, it could not decrypt them again.
+  // Delete the sessions, so that the texts can come only from the database.
   for (const key of bea.profile.records.keys()) if (key.startsWith("inbound/")) bea.profile.records.delete(key);
   const again = await open({ isStarted: false });
   assert.equal(again.client.preview(again.with(ana)).text, "the last one");

@@ -16,7 +16,10 @@ const OPTIONS =
   --enum-field-as-literal all --use-schema-description --use-field-description --use-single-line-docstring --use-double-quotes
   --formatters builtin`.split(/\s+/);
 
-/** Under a name, such an object would become a TypedDict without keys. In place, it is a `dict`. @param {Schema} [schema] */
+/**
+ * A named free-form object would become a TypedDict without keys. Inlined, it becomes a `dict`.
+ * @param {Schema} [schema]
+ */
 const isFreeForm = (schema) => schema?.additionalProperties === true;
 
 /** @param {Record<string, Schema>} schemas */

@@ -1,4 +1,4 @@
-// Chooses the schemas that a package needs, and makes them say what the server writes, not all that it would read.
+// Chooses the schemas that a package needs, and narrows them from what the server accepts to what it writes.
 
 import { fieldsOf, nameOf, oneLine, reference, resolve, withoutNull } from "./document.mjs";
 

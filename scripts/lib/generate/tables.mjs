@@ -46,7 +46,7 @@ export function withTables(page) {
   });
 }
 
-/** As GitHub makes it. @param {string} heading */
+/** A heading's anchor, as GitHub generates it. @param {string} heading */
 const anchorOf = (heading) =>
   `#${heading
     .toLowerCase()

@@ -171,7 +171,7 @@ export const scenes = {
     await phone.tap("Go to the latest message");
     await phone.inSight(phone.message("News 1"));
     await until(() => ana.client.shown.unread === 0);
-    // As a keyboard would.
+    // Shrink the viewport, as an on-screen keyboard would.
     await phone.page.setViewportSize({ width: 390, height: 480 });
     await phone.frames();
     await phone.inSight(phone.message("News 1"));

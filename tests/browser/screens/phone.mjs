@@ -146,7 +146,7 @@ export class Phone {
 
   role = (role, name) => this.page.getByRole(role, { name, exact: true });
   button = (name) => this.role("button", name);
-  /** By what a screen reader says. */
+  /** Finds a message by its accessible name. */
   message = (name) => this.page.getByRole("group", { name });
   shows = (text) => this.page.getByText(text).and(this.page.locator(":not([inert] *)")).first().waitFor();
   type = (text, field = "Message") => this.role("textbox", field).fill(text);
@@ -187,7 +187,7 @@ export class Phone {
       .waitFor();
   }
 
-  /** Holds the microphone until the recording is so long. */
+  /** Holds the microphone button until the recording has this length. */
   async holdToRecord(length) {
     await this.button("Record a voice message").hover();
     await this.page.mouse.down();

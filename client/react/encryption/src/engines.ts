@@ -8,7 +8,7 @@ import { checkEngine } from "./self-check";
 
 export type EngineKind = "native" | "javascript";
 
-/** The JavaScript engine lets the screen draw after so much work. */
+/** The JavaScript engine yields to the UI after working for this long. */
 const BUSY_MS = 16;
 
 async function javascriptEngine(): Promise<Engine> {

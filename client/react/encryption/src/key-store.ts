@@ -36,7 +36,7 @@ function newQueue() {
 export class KeyDatabase {
   readonly #driver;
   readonly #inTurn = newQueue();
-  /** By user and key. */
+  /** Stored values, by user and key. */
   readonly #cache = new Map<string, string | undefined>();
   readonly #locks = new Map<string, ReturnType<typeof newQueue>>();
 
@@ -54,10 +54,10 @@ export class KeyDatabase {
       get: async (key) => (key === HIDDEN_KEY ? decoded(await secret.get()) : this.#get(user, key)),
       keys: (prefix, limit = -1) => this.#keys(user, prefix, limit),
       write: async (changes) => {
-        // First, so that an interruption leaves a key without records, or records that nobody can open.
+        // Write the secure store first: an interruption then leaves a key without records, or unreadable records.
         const hidden = changes.get(HIDDEN_KEY) as Uint8Array | undefined;
         if (changes.has(HIDDEN_KEY)) await (hidden ? secret.set(encoded(hidden)) : secret.remove());
-        // Its row is empty, and only makes `keys` list it.
+        // The wrapping key gets an empty row, only so that `keys` lists it.
         const rows = [...changes].map(([key, value]) => [key, key === HIDDEN_KEY && value ? "" : value]);
         await this.#write(user, rows as [string, string | undefined][]);
       },

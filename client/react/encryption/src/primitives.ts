@@ -8,13 +8,13 @@ type Bytes = Uint8Array<ArrayBuffer>;
 const HMAC_BLOCK_BYTES = 64;
 const TAG_BYTES = 16;
 
-/** The native side is not promised to respect a view's offset. */
+/** Copies a partial view, because native code may ignore its offset. */
 const whole = (bytes: Bytes) => (bytes.byteLength === bytes.buffer.byteLength ? bytes : bytes.slice());
 
 const digest: Primitives["digest"] = async (algorithm, bytes) =>
   new Uint8Array(await crypto.digest(algorithm as crypto.CryptoDigestAlgorithm, whole(bytes)));
 
-/** RFC 2104, which expo-crypto lacks. */
+/** HMAC (RFC 2104), which expo-crypto lacks. */
 async function hmac(secret: Bytes, bytes: Bytes) {
   const key = secret.length > HMAC_BLOCK_BYTES ? await digest("SHA-256", secret) : secret;
   const hash = (pad: number, message: Bytes) => {

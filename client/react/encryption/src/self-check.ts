@@ -1,4 +1,4 @@
-// No phone has run this code, so it compares the native side with known answers before it trusts it.
+// Checks the native code against known answers before it is trusted, because it has not been tested on a real phone.
 
 import type { Engine, Primitives } from "tertulia-web-encryption/portable";
 

@@ -14,7 +14,7 @@ import { nativeModule } from "./native-module";
 /** Background tasks run while the phone is locked. */
 const ON_THIS_DEVICE = { keychainAccessible: secureStore.AFTER_FIRST_UNLOCK_THIS_DEVICE_ONLY };
 
-/** Without the native module, it is in the usual folder. */
+/** Opens a database in a folder that backups exclude. Without the native module, it uses the default folder. */
 export async function openPrivateDatabase(fileName: string): Promise<Database> {
   const folder = await nativeModule?.privateFolderWith(fileName, sqlite.defaultDatabaseDirectory);
   const database = await sqlite.openDatabaseAsync(fileName, undefined, folder);
@@ -24,11 +24,11 @@ export async function openPrivateDatabase(fileName: string): Promise<Database> {
 
 const opened = new Map<string, Promise<KeyDatabase>>();
 
-/** Apart from the messages' database, which is replaced if it is damaged. */
+/** Keys have their own database, because that of the messages is replaced if it is damaged. */
 export async function openKeyStore({ userId, storageName, openDatabase }: EncryptionSetup): Promise<KeyStore> {
   const user = internalUserId(userId);
   const name = `${storageName}.keys.${user}`;
-  // It stays open, because a sign-out can come after the client has closed.
+  // The store stays open, because a sign-out can come after the client has closed.
   if (Platform.OS === "web") return { ...indexedDbStore(name), close() {} };
   const opening =
     opened.get(storageName) ?? openDatabase(`${storageName}-keys.db`).then(({ driver }) => KeyDatabase.open(driver));

@@ -72,7 +72,7 @@ const shows = (app, other, texts) =>
 async function run(t, writes) {
   const stage = await Stage.open(t);
   const [phone, bea] = [new Phone(), await stage.app("bea")];
-  /** What the user was shown as accepted. */
+  /** The messages that the app has accepted from the user, and must not lose. */
   const expected = [];
   const first = await phone.start(stage, writes);
   let isKilled = false;

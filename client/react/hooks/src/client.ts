@@ -23,7 +23,7 @@ export function ClientProvider({ client, fallback, embedded, children }: ClientP
 }
 
 function Embedded({ client, children }: ClientProviderProps): ReactNode {
-  // A new one after each sign-out, so that a guest finds nothing of an earlier one.
+  // Each sign-out gets a new placeholder, so that no state passes from one guest to the next.
   const value = useMemo(() => client ?? Client.placeholder(), [client]);
   return createElement(Context.Provider, { value }, children);
 }

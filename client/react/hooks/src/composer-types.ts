@@ -37,13 +37,13 @@ export interface ComposerActions {
   edit(message: MessageItem): void;
   /** Ends an edit, which brings the draft back, or else a reply. */
   cancel(): void;
-  /** Adds those that the server would take. `error` names the first that it would not. */
+  /** Adds the files that the server would accept. `error` names the first one that it would refuse. */
   addFiles(files: ComposerFile[]): void;
   removeFile(file: ComposerFile): void;
   mention(suggestion: Suggestion): void;
-  /** The same, with a link card or the app's own data. An edit takes only `custom`. */
+  /** Sends the draft with a link card or the app's own data. An edit accepts only `custom`. */
   send(extras: ComposerExtras | undefined): Promise<boolean>;
-  /** Resolves with whether the outbox has it. If not, the text and the files are back, with an `error`. */
+  /** Resolves with whether the message was queued. If not, the text and the files are restored, and `error` is set. */
   send(): Promise<boolean>;
   /** Sends other content, such as a voice message, with the draft's reply and thread. The text and the files stay. */
   sendApart(content: NewMessage): Promise<boolean>;

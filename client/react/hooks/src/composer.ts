@@ -45,7 +45,7 @@ export class ComposerModel {
 
   readonly actions: ComposerActions = {
     setText: (text) => {
-      // Phones report the new cursor before or after the text. One at the end stays there in both cases.
+      // Phones report the new cursor before or after the new text. Either way, a cursor at the end stays at the end.
       if (this.#cursor >= this.#input.text.length) this.#cursor = Infinity;
       this.#input.text = text;
       this.#tellTyping(!this.#edit && text.trim() !== "");
@@ -94,12 +94,12 @@ export class ComposerModel {
       this.actions.setText(start + text.slice(this.#cursor).replace(/^ /, ""));
       this.actions.setCursor(start.length);
     },
-    // As a button's listener it is given an event, so only these two fields are read.
+    // Read only these two fields, because a button's listener is passed an event as `extras`.
     send: (extras?: ComposerExtras) => this.#send({ link: extras?.link, custom: extras?.custom }),
     sendApart: (content) => this.#sendApart(content),
   };
 
-  /** The conversation was deleted. */
+  /** Discards the draft of a deleted conversation. */
   clear(conversationId: string): void {
     if (conversationId !== this.#id) return;
     this.#draft = new Draft(this.#client, this.#thread);
@@ -168,7 +168,7 @@ export class ComposerModel {
     };
   }
 
-  /** From when a message cannot be quoted or edited: it is unsent, deleted, cleared or has disappeared. */
+  /** The time from which a message cannot be quoted or edited, because it is unsent, deleted, cleared or expired. */
   #goesAtMs(message: MessageItem | null | undefined): number {
     const conversation = this.#conversation;
     if (!message) return Infinity;
@@ -197,7 +197,7 @@ export class ComposerModel {
       this.#show(error);
       return false;
     }
-    // Emptied first, so that a second tap sends nothing and the user can go on typing.
+    // Clear the input first, so that a second tap sends nothing and the user can keep typing.
     if (edited) this.#edit = null;
     else this.#draft.input = emptyInput();
     const write = async () => {
@@ -230,7 +230,7 @@ export class ComposerModel {
     });
   }
 
-  /** Resolves with whether the outbox has taken it. */
+  /** Resolves with whether the message was queued in the outbox. */
   async #attempt(conversation: Conversation, write: () => Promise<unknown>, undo: () => void) {
     this.#show();
     try {

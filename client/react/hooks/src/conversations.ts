@@ -24,7 +24,7 @@ export function useConversation(id: string): ConversationInfo | null {
   return useView(useMemo(() => conversationView(client, id), [client, id]));
 }
 
-/** Fetches a conversation that the client has not heard of. It is `gone` only if it was deleted, or the server says so. */
+/** Fetches an unknown conversation. It is `gone` only if it was deleted, or the server does not find it. */
 export function useLookUp(id: string): LookUpState {
   const client = useClient();
   return useView(useMemo(() => lookUpView(client, id), [client, id]));

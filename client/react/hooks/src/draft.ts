@@ -1,5 +1,5 @@
-// A draft between the field and the storage. The field is stored a moment after a key press, and another device may
-// change the stored text meanwhile.
+// Syncs a draft between the text field and the storage. The field is saved shortly after a key press, and another
+// device may change the stored text meanwhile.
 
 import type { Client, Conversation, MessageItem } from "tertulia-client";
 
@@ -19,7 +19,7 @@ export const emptyInput = (): Input => ({ text: "", target: null, files: [], pic
 
 export const targetIdOf = ({ target, storedTarget }: Input) => target?.event?.id ?? storedTarget;
 
-/** What could not be sent, with what was written since. */
+/** Merges an input that could not be sent with what the user has typed since. */
 export function joined(failed: Input, since: Input): Input {
   return {
     text: [failed.text, since.text].filter(Boolean).join("\n"),
@@ -34,7 +34,7 @@ export class Draft {
   input = emptyInput();
   #client;
   #thread;
-  /** The stored text as last seen; `null` before the first look. */
+  /** The stored text as last read; `null` before the first read. */
   #stored: string | null = null;
 
   constructor(client: Client, thread = "") {
@@ -42,7 +42,7 @@ export class Draft {
     this.#thread = thread;
   }
 
-  /** Takes in a change of the stored text. */
+  /** Applies a change of the stored text to the input. */
   load(conversation: Conversation): void {
     const [{ input }, before, stored] = [this, this.#stored ?? "", this.#storedText(conversation)];
     const details = conversation.draftDetails[this.#thread];
@@ -52,7 +52,7 @@ export class Draft {
     }
     this.#stored = stored;
     if (stored === before) return;
-    // Another device has sent or removed it.
+    // Another device has sent or removed the draft.
     if (!stored && input.text === before) this.input = { ...emptyInput(), files: input.files };
     else input.text = merged(before, input.text, stored);
   }

@@ -6,7 +6,7 @@ import { useClientValue } from "./values.ts";
 
 export interface FileState {
   uri: string | null;
-  /** Of the upload, from 0 to 1; `null` once the message is sent. */
+  /** The upload's progress from 0 to 1; `null` once the message is sent. */
   progress: number | null;
   isLoading: boolean;
   error: Error | null;
@@ -25,7 +25,7 @@ export function useFile(
   const attachment = message.attachments[index];
   const local = useClientValue(() => upload?.uri ?? (event && attachment && client.files?.peek(event, index)) ?? null);
   const [attempt, setAttempt] = useState(0);
-  // Lists recycle their rows, so a result says which file it is of.
+  // Lists recycle their rows, so each result is tagged with its file.
   const key = event && attachment ? `${event.id} ${attachment.key} ${attempt}` : null;
   const [last, setLast] = useState<{ client: Client; key: string; uri?: string; error?: Error } | null>(null);
   const result = last?.key === key && last.client === client ? last : null;

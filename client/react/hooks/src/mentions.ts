@@ -1,4 +1,4 @@
-// The people of a group for the text module's rules of mentions.
+// Supplies a group's members to the mention rules of `tertulia-client/text`.
 
 import { APP_ID, type Client, type Content, type Conversation } from "tertulia-client";
 import { findMentions, suggestMentions } from "tertulia-client/text";

@@ -13,12 +13,12 @@ export interface ScreenOptions {
 }
 
 export interface PagedMessages extends Messages {
-  /** Never rejects: see `error`. */
+  /** Loads the previous page. It never rejects: a failure appears in `error`. */
   loadOlder(): Promise<void>;
 }
 
 export interface ConversationMessages extends PagedMessages {
-  /** Up to this message, or all. It does nothing unless the user can see the screen. */
+  /** Marks messages as read up to this one, or all of them. It does nothing unless the user can see the screen. */
   markRead(message?: Event): void;
   /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
   reach(messageId: string, seq?: number, eventsMax?: number): Promise<string | null>;
@@ -26,7 +26,7 @@ export interface ConversationMessages extends PagedMessages {
   locate(messageId: string): Promise<number | null>;
 }
 
-/** Shows the conversation while the screen is active. The result returns it while the user can see it. */
+/** Shows the conversation while the screen is active. The returned function gives the conversation if it is visible. */
 function useScreen(id: string, active: boolean) {
   const client = useClient();
   useEffect(() => (active ? showing(client, id) : undefined), [client, id, active]);
@@ -84,7 +84,7 @@ export function useThread(
     const mark = () => {
       const conversation = visible();
       if (!conversation) return;
-      // Once: the server keeps only the newest marks, so that of an old thread may never come back.
+      // Mark only once: the server keeps only the newest threads' marks, so it may never confirm an old thread's.
       unsubscribe();
       const isRead = conversation.kept.threads_read.some(
         (it) => it.thread_seq === newest.thread_seq && it.read_seq >= newest.seq,
@@ -111,7 +111,9 @@ export function useThread(
   return useMemo(() => ({ ...messages, loadOlder: view.loadOlder }), [messages, view]);
 }
 
-/** A conversation has one read mark. It can pass the messages that were seen in threads, up to the first that was not. */
+/**
+ * Finds how far the conversation's read mark can advance: over the messages seen in threads, to the first unseen one.
+ */
 function lastSeen({ log, kept, readNo, unread }: Conversation, me: string, shown: Set<string>): Event | undefined {
   if (unread === 0) return undefined;
   let last: Event | undefined;

@@ -5,12 +5,12 @@ import { useClient } from "./client.ts";
 import { useClientValue } from "./values.ts";
 import { fold } from "./words.ts";
 
-/** `undefined` until it is known. */
+/** A user's profile; `undefined` until it is known. */
 export function useProfile(userId: string | null | undefined): Profile | undefined {
   return useClientValue((client) => (userId ? client.profileOf(userId) : undefined));
 }
 
-/** Of the other user of a direct conversation; `null` where it is not known or not shared. */
+/** The presence of the other user of a direct conversation; `null` if it is unknown or not shared. */
 export function usePresence(userId: string | null | undefined): PresenceState | null {
   return useClientValue((client) => (userId ? client.presence.of(userId) : null));
 }

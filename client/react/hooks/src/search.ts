@@ -22,8 +22,8 @@ const ENCRYPTED_HITS_MAX = 100;
 const PEOPLE_MAX = 50;
 
 /**
- * Searches on the server, and encrypted messages on the device. Where the server fails, as it does offline, it searches all
- * that SQLite has on the device.
+ * Searches on the server, and searches encrypted messages on the device. If the server fails, as it does offline, it
+ * searches all messages in the device's SQLite.
  */
 export function useSearch(
   text: string,
@@ -61,7 +61,7 @@ function searching(client: Client, text: string, id?: string) {
   async function nextPage() {
     const options = { conversation: id ? { id } : undefined, cursor };
     const within = id ? client.conversation(id) : undefined;
-    // The words would show the server what the conversation is about.
+    // Search an encrypted conversation only locally, because the query would reveal its topic to the server.
     const isSecret = !cursor && client.search.hasLocal && within && client.isEncrypted(within);
     try {
       if (source === "server" && !isSecret) {

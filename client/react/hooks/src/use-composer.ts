@@ -8,7 +8,7 @@ import { useView } from "./values.ts";
 
 export type Composer = ComposerState & ComposerActions;
 
-/** Beyond this, the one that was used longest ago and is not mounted is forgotten, but for its stored draft. */
+/** Above this limit, the least recently used unmounted composer is dropped. Its stored draft stays. */
 const COMPOSERS_MAX = 100;
 
 const registries = new WeakMap<Client, Map<string, ComposerModel>>();
@@ -32,7 +32,7 @@ function useModel(id: string, thread?: string) {
   return useMemo(() => modelOf(client, id, thread), [client, id, thread]);
 }
 
-/** The draft, reply, edit, mentions and files of a conversation or thread. It also tells the others that the user types. */
+/** The draft, reply, edit, mentions and files of a conversation or thread. It also sends typing indicators. */
 export function useComposer(id: string, { thread }: { thread?: string } = {}): Composer {
   const { view, actions } = useModel(id, thread);
   const state = useView(view);

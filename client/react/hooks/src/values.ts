@@ -36,9 +36,9 @@ class ValueCache<T> {
 
 export interface Connection {
   state: ConnectionState;
-  /** Why the client does not try again by itself. */
+  /** Why the client has stopped reconnecting, if it has. */
   stoppedBy: string | null;
-  /** Tries now, also if it had given up. */
+  /** Connects now, even if the client had stopped. */
   reconnect(): void;
 }
 

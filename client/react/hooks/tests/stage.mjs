@@ -14,7 +14,7 @@ export { until } from "../../../typescript/tests/support/server.mjs";
 
 globalThis.window = new JSDOM().window;
 
-/** The test fails if React warns. */
+/** Creates a React root. The test fails if React warns. */
 export function screen(t) {
   const warnings = t.mock.method(console, "error");
   const element = window.document.createElement("div");

@@ -44,7 +44,7 @@ serve({
     for (const text of texts) await client.send(chat, text);
     await until(client, () => client.state !== "online" || client.outgoing(chat).length === 0);
   },
-  /** Opens a chat, and resolves with its texts once it shows so many. */
+  /** Opens a chat, and resolves with its texts once it shows `count` of them. */
   async read(id, count) {
     await until(client, () => client.conversation(id));
     client.show(client.conversation(id));

@@ -10,7 +10,7 @@ const vectors = JSON.parse(readFileSync(new URL("../../../vectors/encryption.jso
 const TEXTS = ["¿Qué tal la Straße? 🐈", "Precioso, 東京", "Written offline", "On the other engine"];
 const [phone, bruno] = [new Phone(await account("ana")), await device(await account("bruno"))];
 
-// As in Expo Go.
+// The native module is missing, as in Expo Go.
 const [engine, reports] = await phone.restart({ module: "missing" });
 assert.deepEqual([engine, reports.length], ["javascript", 1]);
 assert.deepEqual(...(await phone.step("vectors", vectors)));
@@ -30,7 +30,7 @@ assert.deepEqual(await phone.step("read", id, 2), TEXTS.slice(0, 2));
 assert.equal(await phone.step("search", "strass"), 1);
 await phone.step("send", id, [TEXTS[2]]);
 
-// The native engine goes on with the keys of the other.
+// The native engine continues with the keys that the JavaScript engine stored.
 assert.deepEqual(await phone.restart({ module: "sound" }), ["native", []]);
 assert.deepEqual(...(await phone.step("vectors", vectors)));
 await phone.step("connect");

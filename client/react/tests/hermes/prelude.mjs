@@ -79,7 +79,7 @@ globalThis.HermesInternal.enablePromiseRejectionTracker({
   onUnhandled: (_, error) => fail(error),
 });
 
-// The one addition to the language: React Native's Hermes has it, and 0.12 does not.
+// The only polyfill: React Native's Hermes has `Array.prototype.at`, but Hermes 0.12 does not.
 Object.defineProperty(Array.prototype, "at", {
   value(index) {
     return this[index < 0 ? this.length + index : index];

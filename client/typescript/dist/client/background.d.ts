@@ -6,11 +6,13 @@ export class Background {
     isBorrowed: boolean;
     /** Whether running uploads go on although the connection is stopped. */
     get allowsUploads(): boolean;
-    /** Resolves with what is still unsent. */
+    /** Enters the background. Resolves with the commands that are still unsent. */
     enter(timeoutMs: number, keepsUploads: boolean): Promise<import("./outbox.js").Outgoing[]>;
-    /** Sends in any state, and returns to that state. Resolves with what is still unsent. */
+    /**
+     * Sends the outbox in any state, and then returns to that state. Resolves with the commands that are still unsent.
+     */
     flush(timeoutMs: number): Promise<import("./outbox.js").Outgoing[]>;
-    /** An upload has ended. If it has outlasted the connection, its message needs another. */
+    /** Handles a finished upload. If the connection was closed meanwhile, it reconnects to send the message. */
     uploaded(): void;
     /** Returns whether the client was started, and has not been stopped since. */
     leave(): boolean;

@@ -5,21 +5,21 @@ export class ClientBase {
     get userId(): string;
     /** `offline`, `connecting` or `online`. */
     get state(): import("./connection.js").ConnectionState;
-    /** Why it does not try again by itself, as the event `stopped` said; else `null`. */
+    /** Why the client has stopped reconnecting, as in the event `stopped`; otherwise `null`. */
     get stoppedBy(): string | null;
-    /** Milliseconds until the next attempt to connect; `null` where none is waited for. */
+    /** Milliseconds until the next attempt to connect; `null` if none is scheduled. */
     get retryInMs(): number | null;
     get isInBackground(): boolean;
     /** Whether the whole list of conversations was fetched, in this run or an earlier one. */
     get isSynced(): boolean;
-    /** Whether it is online, and has fetched the rows that changed while it was away. */
+    /** Whether the client is online, and has fetched the conversations that changed while it was offline. */
     get isCaughtUp(): boolean;
     /** The outbox of all conversations, the oldest first: what is pending or has failed. */
     get unsent(): import("./outbox.js").Outgoing[];
     /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
     get version(): number;
     /**
-     * Returns what ends it.
+     * Adds a listener, and returns a function that removes it.
      * @template {keyof ClientEvents} Name
      * @param {Name} name
      * @param {(...values: ClientEvents[Name]) => void} listener
@@ -28,13 +28,13 @@ export class ClientBase {
     on<Name extends keyof ClientEvents>(name: Name, listener: (...values: ClientEvents[Name]) => void): () => void;
     /** Connects, and stays connected until `stop`. */
     start(): void;
-    /** Resolves once everything is kept. */
+    /** Disconnects. Resolves once everything is stored. */
     stop(): Promise<void>;
-    /** A hint that the network has changed. The client checks for itself, and stays in the background if it is there. */
+    /** Reports a network change. It is only a hint, and does not end the background. */
     network(isReachable: boolean): void;
-    /** `network(true)`. In an app that has never called `foreground`, it also ends the background. */
+    /** The same as `network(true)`. In an app that has never called `foreground`, it also ends the background. */
     online(): void;
-    /** `network(false)`. */
+    /** The same as `network(false)`. */
     offline(): void;
     /**
      * The app goes out of sight. Stores everything, sends what is waiting for up to `timeoutMs`, and disconnects until
@@ -49,7 +49,7 @@ export class ClientBase {
         keepsUploads?: boolean;
     }): Promise<Outgoing[]>;
     /**
-     * The same, for up to three seconds.
+     * Enters the background, sending for up to three seconds.
      * @overload
      * @returns {Promise<void>}
      */
@@ -62,14 +62,14 @@ export class ClientBase {
     flush({ timeoutMs }?: {
         timeoutMs?: number;
     }): Promise<import("./outbox.js").Outgoing[]>;
-    /** The app is in front again. A client that was stopped stays so. */
+    /** Reports that the app is in the foreground again. A stopped client stays stopped. */
     foreground(): void;
     /**
      * Sets whether nobody is using the app although it stays connected, as in a hidden tab. What arrives meanwhile is still
      * notified on the user's devices.
      */
     setIdle(isIdle: boolean): void;
-    /** Asks whether the link still lives; a dead one is noticed within seconds. */
+    /** Pings the server, so that a dead connection is noticed within seconds. */
     probe(): void;
     /**
      * The user's sessions, this one first.
@@ -91,7 +91,9 @@ export class ClientBase {
     }): Promise<{
         serverKnows: boolean;
     }>;
-    /** Stops for good, and removes all of this user from the device, unsent messages too. Rejects with a `StorageError`. */
+    /**
+     * Stops permanently, and removes all of the user's data, including unsent messages. May reject with a `StorageError`.
+     */
     wipe(): Promise<void>;
     /**
      * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.

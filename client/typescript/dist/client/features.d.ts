@@ -11,7 +11,7 @@ export class Features {
     createsGroups: boolean;
     /** Whether users may create groups with the setting `encrypted`. */
     createsEncrypted: boolean;
-    /** @type {import("../protocol.js").UploadRules | undefined} which files it takes, if it says so */
+    /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
     uploads: import("../protocol.js").UploadRules | undefined;
     load(): Promise<void>;
     welcomed(welcome: import("../protocol.js").Welcome): void;

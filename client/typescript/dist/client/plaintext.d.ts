@@ -10,10 +10,10 @@ export class PlaintextGuard {
     /**
      * Looks for ciphertext in what the client holds of a conversation.
      * @param {Conversation} conversation
-     * @param {Event} [message] one more, which the app has
+     * @param {Event} [message] an additional event to check
      */
     observe(conversation: Conversation, message?: Event): void;
-    /** Whether the server must not see its content, as far as is known now. */
+    /** Whether the conversation is known to be encrypted. */
     isEncrypted(id: string): boolean;
     /** Whether it is encrypted, and this client cannot encrypt. */
     needsEncryption(conversation: Conversation): boolean;

@@ -1,7 +1,7 @@
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("./core.js").Core} Core */
 /**
- * What this version does not know is passed over.
+ * Applies a push. Unknown types are ignored.
  * @param {Core} core
  * @param {string} type
  * @param {any} data
@@ -9,7 +9,7 @@
 export function applyPush(core: Core, type: string, data: any): void;
 export function took(core: Core, event: Event): void;
 /**
- * Events that came after what was held.
+ * Handles the events that were appended to a conversation's window.
  * @param {Core} core
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {Event[]} events

@@ -15,7 +15,7 @@ export class Rest {
         };
         stoppedBy: string | null;
     });
-    /** After a wipe, the app's `token` may give the next user's. */
+    /** Set by a wipe, after which the app's `token` callback may return the next user's token. */
     isClosed: boolean;
     /**
      * @param {string} method

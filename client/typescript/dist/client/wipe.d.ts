@@ -6,7 +6,7 @@ export function isWipeUnfinished(core: Core): Promise<boolean>;
 export function wipe(core: Core, encryption?: {
     wipe?: () => unknown;
 }): Promise<void>;
-/** Over REST, which works in the background too. */
+/** Signs out over REST, which also works in the background, and then wipes. */
 export function signOutAndWipe(core: Core, timeoutMs: number): Promise<{
     serverKnows: boolean;
 }>;

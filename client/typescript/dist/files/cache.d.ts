@@ -12,7 +12,7 @@ export class FileCache {
     hasFile(name: string): boolean;
     get(message: Event, key: string): Entry | undefined;
     has(entry: Entry): boolean;
-    /** The order is stored with the next change. */
+    /** Marks an entry as recently used. The new order is stored with the next change. */
     used(entry: Entry): void;
     /**
      * An entry is made before its download, so that a deletion meanwhile finds it.
@@ -55,7 +55,7 @@ export type Entry = {
     key: string;
     bytes: number;
     /**
-     * only its place and its timer
+     * only its ids, its position and its timer
      */
     message: Event;
     uri?: string | null | undefined;

@@ -1,4 +1,4 @@
-/** Details that the server would refuse are left out: the file matters more. */
+/** Describes a file. Details that the server would refuse are left out, so that the file is still sent. */
 export function describe(file: import("./types.js").NewFile): {
     name: string;
     content_type: string;

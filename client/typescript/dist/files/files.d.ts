@@ -29,7 +29,7 @@ export class Files {
     link(message: Event, index: number): Promise<string>;
     /** The size of the cache. */
     get usedBytes(): number;
-    /** Unsent files stay. */
+    /** Empties the cache. Unsent files stay. */
     clearCache(): Promise<void>;
     /** Resolves once the cache's index is stored. */
     settled(): Promise<void>;

@@ -1,6 +1,6 @@
 /** The usual name of a type: `image/jpeg` for `image/jpg`. */
 export function announcedType(type: string | undefined): string;
-/** The same, or for a vague type that of the file's extension. */
+/** Like `announcedType`, but a vague type is replaced with that of the file's extension. */
 export function usualType({ name, content_type }: {
     name?: string;
     content_type?: string;

@@ -18,7 +18,7 @@ export class OutgoingFiles {
      * @returns {Promise<Outgoing>}
      */
     queue(id: string, content: import("../protocol.js").NewMessage, files: NewFile[], add: (uploads?: Upload[], content?: object) => Promise<Outgoing>): Promise<Outgoing>;
-    /** Follows the outbox, which other windows change too. */
+    /** Reconciles the copies with the outbox, which other windows change too. */
     review(): Promise<void[]>;
     sent({ data, uploads }: Outgoing, event: import("../protocol.js").Event): void;
     /** Removes those of these files that neither the cache nor any window's outbox needs. */

@@ -6,7 +6,7 @@ export class Uploader {
     constructor(core: Core, options: Required<import("./types.js").FilesOptions>);
     /** Aborts the uploads that must not go on. */
     review(): void;
-    /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
+    /** Resolves with the command's data. Rejects with `lost` if the upload should resume on the next connection. */
     upload(item: Outgoing): Promise<{
         files?: {
             attachment_key: string;

@@ -10,7 +10,8 @@ export function isThumbHash(hash: unknown): hash is string;
  */
 export function attachmentsOf({ attachments, placeholders, media }: Content): Content["attachments"];
 /**
- * A command's data as a cluster of this level takes it. Beside ciphertext, these details would reveal what it hides.
+ * Converts a command's data for a cluster of this level. An encrypted message loses the details that would reveal its
+ * content.
  * @template {Content} Data
  * @param {Data} data
  * @param {number} level

@@ -3,7 +3,7 @@
  * @param {import("../protocol.js").Row} row
  */
 export function applyPreview(conversation: Conversation, row: import("../protocol.js").Row): void;
-/** Drops the copy of the newest message once it is cleared, or the window knows better. */
+/** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview({ summary, log, goneSeq }: Conversation): void;
 /**
  * How many unread messages are still there, and how many of those mention the user.

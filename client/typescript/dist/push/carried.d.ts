@@ -6,7 +6,7 @@ export class Carried {
      * @param {string} [title]
      */
     take({ type, conversationId: id, userId, eventId, seq, event }: import("./payload.js").PushData, title?: string): void;
-    /** Only until the server has answered. */
+    /** The title from a notification, until the server has confirmed the conversation and its messages. */
     titleOf(id: string): string | undefined;
     clear(): void;
     #private;

@@ -11,7 +11,7 @@ export class Push {
     /** Why the last attempt failed. */
     get error(): import("../errors.js").CommandError | null;
     get deviceId(): string | null;
-    /** Resolves once it is stored. It is sent when the client is online, and replaces the device of an earlier token. */
+    /** Stores the registration. It is sent when the client is online, and replaces the device of an earlier token. */
     register(registration: import("./device.js").Registration): Promise<void>;
     /** Ends notifications on this device. Resolves once that is stored. */
     unregister(): Promise<void>;
@@ -24,7 +24,7 @@ export class Push {
     }>;
     /** Whether notifications show the message, on all of the user's devices. */
     setPreviews(enabled: boolean): Promise<void>;
-    /** `null` turns them off. Without a zone or an offset, the device's zone applies. */
+    /** Sets quiet hours; `null` turns them off. Without a zone or an offset, the device's zone applies. */
     setQuietHours(hours: QuietHours | null): Promise<void>;
     /**
      * Takes in a notification, so that its conversation opens with its message, even offline. Returns `null` if the

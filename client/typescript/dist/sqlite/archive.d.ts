@@ -10,7 +10,9 @@ export class Archive {
         failed: (error: unknown) => void;
     });
     texts: DecryptedTexts;
-    /** Whether it probably has the event before the window; without a window, events to begin one with. */
+    /**
+     * Whether the event before the window is probably stored. For an empty window: whether there are events to fill it.
+     */
     continues({ id, log, isMember }: Conversation): boolean;
     /** The events just before the window, up to a gap; without a window, the newest. */
     page(conversation: Conversation, limit: number): Promise<{

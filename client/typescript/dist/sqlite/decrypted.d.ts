@@ -9,7 +9,7 @@ export class DecryptedTexts {
     /** @returns {Promise<string[]>} the bodies that are stored for events with these ids */
     find(ids: string[]): Promise<string[]>;
     /**
-     * Leaves out those whose event is not stored with this ciphertext: not yet, or no longer.
+     * Stores decrypted texts. It skips any whose event is not currently stored with this ciphertext.
      * @param {{ event: Event, text: string, body: string }[]} entries
      */
     add(entries: {

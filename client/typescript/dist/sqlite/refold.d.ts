@@ -1,2 +1,2 @@
-/** If it cannot write, as on a full disk, the search uses the older words, and the next one continues. */
+/** If writing fails, as on a full disk, this search uses the old words and the next one resumes the work. */
 export function refold(database: import("./database.js").Database): Promise<void>;

@@ -40,13 +40,13 @@ export class StoredLog {
     settle(me: string): Promise<void>;
     /** Removes the events before `seq`. */
     cut(seq: number): Promise<void>;
-    /** The same where the user may no longer read them: later edits of them lose their text too. */
+    /** Like `cut`, for events that the user may no longer read: later edits of them lose their text too. */
     forget(seq: number): Promise<void>;
     /** Empties the reaction events of a message that has all of them applied. */
     emptyReactions(seq: number): Promise<void>;
     /** Starts the timers of the messages that have been read. */
     startTimers(reader: Reader): Promise<void>;
-    /** Empties events whose time is over. Resolves with whether it had any of them. */
+    /** Erases the content of expired events. Resolves with whether any of them was stored. */
     expire(seqs: number[]): Promise<boolean>;
     #private;
 }

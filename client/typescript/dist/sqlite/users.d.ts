@@ -13,7 +13,7 @@ export function loadUser(database: Database, userKey: string): Promise<{
         state: import("./stored-log.js").LogState;
     }[];
 }>;
-/** In steps, so that it needs little room for the journal and little time for each. It can be repeated. */
+/** Deletes a user's data in batches, to keep the journal small and each transaction short. It is idempotent. */
 export function removeUser(database: Database, userKey: string): Promise<void>;
 export type Database = import("./database.js").Database;
 export type Sql = import("./database.js").Sql;

@@ -16,9 +16,9 @@ export class Writer {
     seen: WeakSet<import("../protocol.js").Event>;
     /** Takes the window's new events at once, because it may be trimmed before the next write. */
     note(id: string): void;
-    /** Nothing that is stored of this conversation is read again. */
+    /** Invalidates everything that is stored of this conversation. */
     discard(id: string): void;
-    /** What fails stays unwritten. */
+    /** Writes the pending changes. Those that fail stay pending. */
     write(ids?: string[]): Promise<void>;
     /**
      * Reads a conversation's stored events. Resolves with `null` if it has none.
@@ -32,7 +32,7 @@ export class Writer {
      * @param {(log: StoredLog) => Promise<void>} work
      */
     change(id: string, work: (log: StoredLog) => Promise<void>): Promise<void>;
-    /** Whom the timers of a conversation's messages run for. */
+    /** The user's read position and the time, from which the timers of disappearing messages start. */
     readerOf({ readNo }: Conversation): {
         me: string;
         readNo: number;

@@ -30,7 +30,7 @@ export function findMentions(text: string, people: Mentionable[], { picked, send
  */
 export function typedMention(text: string, cursor: number): string | undefined;
 /**
- * The best six people for what `typedMention` gave: whole names, then names that begin so, then those with such a word.
+ * The best six matches for the result of `typedMention`: exact names, then prefixes of names, then prefixes of words.
  * @template {{ name: string }} Person
  * @param {Person[]} people
  * @param {string} typed

@@ -37,12 +37,12 @@ declare class Quotes {
     /** The message as it is now, if it is in the window or was fetched. */
     find(id: string): import("../protocol.js").Event | null;
     /**
-     * Fetches some of those that are missing, and then calls `loaded`, which should ask again.
+     * Fetches a batch of the missing messages, and then calls `loaded`, which should request the rest.
      * @param {string[]} ids
      * @param {() => void} loaded
      */
     want(ids: string[], loaded: () => void): void;
-    /** Resolves with the message, from the disk or the server; with `null` if it cannot be had. */
+    /** Resolves with the message from the disk or the server, or with `null` if it is unavailable. */
     load(id: string): Promise<import("../protocol.js").Event | null>;
     #private;
 }

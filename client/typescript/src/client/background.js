@@ -15,7 +15,7 @@ export class Background {
   isBorrowed = false;
   #keepsUploads = false;
   #timeoutMs = 0;
-  /** @type {Map<() => void, boolean>} ends each call that is still sending; with whether it is a `flush` */
+  /** @type {Map<() => void, boolean>} the function that ends each pending call, and whether that is a `flush` */
   #waits = new Map();
 
   /** @param {import("./core.js").Core} core */
@@ -32,7 +32,7 @@ export class Background {
     return this.#isSuspended && this.#keepsUploads;
   }
 
-  /** Resolves with what is still unsent. */
+  /** Enters the background. Resolves with the commands that are still unsent. */
   async enter(/** @type {number} */ timeoutMs, /** @type {boolean} */ keepsUploads) {
     const core = this.#core;
     this.isActive = true;
@@ -47,7 +47,9 @@ export class Background {
     return this.#unsent;
   }
 
-  /** Sends in any state, and returns to that state. Resolves with what is still unsent. */
+  /**
+   * Sends the outbox in any state, and then returns to that state. Resolves with the commands that are still unsent.
+   */
   async flush(/** @type {number} */ timeoutMs) {
     const core = this.#core;
     await this.#send(timeoutMs, true);
@@ -55,7 +57,7 @@ export class Background {
     return this.#unsent;
   }
 
-  /** An upload has ended. If it has outlasted the connection, its message needs another. */
+  /** Handles a finished upload. If the connection was closed meanwhile, it reconnects to send the message. */
   uploaded() {
     if (this.allowsUploads) void this.flush(Math.max(this.#timeoutMs, AFTER_UPLOAD_MS));
   }
@@ -101,7 +103,7 @@ export class Background {
     });
   }
 
-  /** Read marks and drafts use an open connection, and are not worth a new one. */
+  /** Whether anything is left to send. Read marks and drafts count only if the connection is already open. */
   #hasWork(/** @type {number} */ deadlineMs) {
     const { connection, conversations, marker, outbox } = this.#core;
     const isLeaving = connection.isOnline && (this.isActive || this.isBorrowed);
@@ -112,7 +114,7 @@ export class Background {
     );
   }
 
-  /** Unless the app is in front and has started the client. */
+  /** Disconnects, unless the app is in the foreground and has started the client. */
   #disconnect() {
     const { connection } = this.#core;
     const { isActive, isBorrowed } = this;

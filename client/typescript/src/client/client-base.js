@@ -12,7 +12,7 @@ const SIGN_OUT_MS = 5_000;
 
 export class ClientBase {
   #core;
-  /** Whether the app calls `foreground`. Apps that do not come back with `online`. */
+  /** Whether the app calls `foreground`. In apps that never do, `online` ends the background. */
   #usesForeground = false;
 
   /** @param {import("./core.js").Core} core */
@@ -33,12 +33,12 @@ export class ClientBase {
     return this.#core.connection.state;
   }
 
-  /** Why it does not try again by itself, as the event `stopped` said; else `null`. */
+  /** Why the client has stopped reconnecting, as in the event `stopped`; otherwise `null`. */
   get stoppedBy() {
     return this.#core.stoppedBy;
   }
 
-  /** Milliseconds until the next attempt to connect; `null` where none is waited for. */
+  /** Milliseconds until the next attempt to connect; `null` if none is scheduled. */
   get retryInMs() {
     return this.#core.connection.retryInMs;
   }
@@ -52,7 +52,7 @@ export class ClientBase {
     return this.#core.inbox.isComplete;
   }
 
-  /** Whether it is online, and has fetched the rows that changed while it was away. */
+  /** Whether the client is online, and has fetched the conversations that changed while it was offline. */
   get isCaughtUp() {
     return this.state === "online" && this.isSynced && !this.#core.inbox.isSyncing;
   }
@@ -68,7 +68,7 @@ export class ClientBase {
   }
 
   /**
-   * Returns what ends it.
+   * Adds a listener, and returns a function that removes it.
    * @template {keyof ClientEvents} Name
    * @param {Name} name
    * @param {(...values: ClientEvents[Name]) => void} listener
@@ -88,14 +88,14 @@ export class ClientBase {
     this.#core.connection.start();
   }
 
-  /** Resolves once everything is kept. */
+  /** Disconnects. Resolves once everything is stored. */
   async stop() {
     this.#core.connection.stop();
     this.#core.background.leave();
     await Promise.all([this.#core.keep(), this.#core.files?.outgoing.queued()]);
   }
 
-  /** A hint that the network has changed. The client checks for itself, and stays in the background if it is there. */
+  /** Reports a network change. It is only a hint, and does not end the background. */
   network(/** @type {boolean} */ isReachable) {
     if (isReachable) {
       this.#core.flushOutbox();
@@ -104,13 +104,13 @@ export class ClientBase {
     this.probe();
   }
 
-  /** `network(true)`. In an app that has never called `foreground`, it also ends the background. */
+  /** The same as `network(true)`. In an app that has never called `foreground`, it also ends the background. */
   online() {
     if (!this.#usesForeground) this.#resume();
     this.network(true);
   }
 
-  /** `network(false)`. */
+  /** The same as `network(false)`. */
   offline() {
     this.network(false);
   }
@@ -124,7 +124,7 @@ export class ClientBase {
    * @returns {Promise<Outgoing[]>}
    */
   /**
-   * The same, for up to three seconds.
+   * Enters the background, sending for up to three seconds.
    * @overload
    * @returns {Promise<void>}
    */
@@ -145,7 +145,7 @@ export class ClientBase {
     return this.#core.background.flush(timeoutMs);
   }
 
-  /** The app is in front again. A client that was stopped stays so. */
+  /** Reports that the app is in the foreground again. A stopped client stays stopped. */
   foreground() {
     this.#usesForeground = true;
     this.#resume();
@@ -164,7 +164,7 @@ export class ClientBase {
     if (this.isInBackground && this.#core.background.leave()) this.start();
   }
 
-  /** Asks whether the link still lives; a dead one is noticed within seconds. */
+  /** Pings the server, so that a dead connection is noticed within seconds. */
   probe() {
     this.#core.connection.probe();
   }
@@ -195,7 +195,9 @@ export class ClientBase {
     return signOutAndWipe(this.#core, timeoutMs);
   }
 
-  /** Stops for good, and removes all of this user from the device, unsent messages too. Rejects with a `StorageError`. */
+  /**
+   * Stops permanently, and removes all of the user's data, including unsent messages. May reject with a `StorageError`.
+   */
   wipe() {
     return wipe(this.#core);
   }

@@ -3,7 +3,7 @@
 /**
  * @param {import("./core.js").Core} core
  * @param {string} id
- * @param {{ seq: number, isReopened: boolean }} deletion its event, and whether the pair has met again since
+ * @param {{ seq: number, isReopened: boolean }} deletion its event, and whether the conversation was reopened since
  */
 export function applyDeletion(core, id, { seq, isReopened }) {
   const { conversations, outbox } = core;
@@ -13,7 +13,7 @@ export function applyDeletion(core, id, { seq, isReopened }) {
   const isOver = !isReopened && conversation.log.knownSeq <= seq;
 
   for (const { afterSeq, data, state } of outbox.of(id)) {
-    // A first message to the user begins the conversation again.
+    // Keep a pending first message to the other user, because it reopens the conversation.
     const isFirst = data.to !== undefined && state === "pending";
     if (afterSeq ? afterSeq < seq : isOver && !isFirst) outbox.remove(data.temp_id);
   }

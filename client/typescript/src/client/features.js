@@ -1,4 +1,4 @@
-// What the cluster offers its users, as the last `welcome` said. It is cached for a start without a network.
+// The cluster's features, from the last `welcome`. They are cached for an offline start.
 
 import { failure } from "../errors.js";
 
@@ -15,7 +15,7 @@ export class Features {
   createsGroups = true;
   /** Whether users may create groups with the setting `encrypted`. */
   createsEncrypted = false;
-  /** @type {import("../protocol.js").UploadRules | undefined} which files it takes, if it says so */
+  /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
   uploads;
 
   /**
@@ -31,7 +31,7 @@ export class Features {
     try {
       Object.assign(this, JSON.parse((await this.#store?.get(this.#key)) ?? "{}"));
     } catch {
-      // The next welcome has them.
+      // An unreadable cache is harmless: the next `welcome` has the features.
     }
   }
 

@@ -1,4 +1,4 @@
-// Fetches a conversation that the client has not heard of yet, as after a link or a call of the app's back end.
+// Fetches a conversation that the client does not know yet, as after a link or a call to the app's back end.
 
 import { asError, lost } from "../errors.js";
 import { patiently } from "./patience.js";
@@ -16,7 +16,7 @@ export async function lookUp(core, id) {
     id = (await patiently(() => connection.request("conversation:get", { conversation_id: id }))).conversation_id;
   } catch (error) {
     if (!["not_found", "bad_request"].includes(asError(error).code ?? "")) throw error;
-    // A former member has only its row.
+    // A former member cannot fetch the conversation, but gets its row from the sync.
     await inbox.settled();
     if (!connection.isOnline) throw lost();
     return conversations.get(id);

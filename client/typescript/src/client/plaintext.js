@@ -15,7 +15,7 @@ import { userKey } from "../model/ids.js";
 
 /** How many of the newest events are searched for ciphertext. */
 const LOOKBACK_EVENTS = 200;
-/** Enough for most of what was missed while offline, and small for a slow network. */
+/** The page size for missed events: enough for most gaps, and small enough for a slow network. */
 const MISSED_PAGE = 20;
 const MESSAGE_COMMANDS = ["dm:send", "dm:edit", "schedule:set", "stream:append"];
 
@@ -29,7 +29,7 @@ export const encrypted = () =>
 const showsEncryption = (/** @type {Event | undefined} */ event) =>
   event?.ciphertext !== undefined || event?.settings?.encrypted === true;
 
-/** Events up to this one need no look: they were checked, are too old, or cannot be read. */
+/** Events up to this `seq` need no check: they were checked already, are too old, or cannot be read. */
 function floorOf(/** @type {Conversation} */ conversation, /** @type {number} */ newestSeq) {
   const { checkedSeq, joinedSeq, beginsAtSeq, goneSeq } = conversation;
   return Math.max(checkedSeq, newestSeq - LOOKBACK_EVENTS, joinedSeq - 1, beginsAtSeq - 1, goneSeq);
@@ -49,7 +49,7 @@ export class PlaintextGuard {
   constructor(core, allowed) {
     this.#core = core;
     this.#prefix = `tertulia.encrypted.${userKey(core.userId)}.`;
-    // No client encrypts a large group, and one member must not be able to silence it.
+    // Large groups allow plain text: no client encrypts them, and one member's ciphertext must not block everyone.
     this.#isAllowed = (/** @type {Conversation} */ it) =>
       !it.settings.encrypted &&
       (it.kind === "large_group" || (typeof allowed === "function" ? allowed(it) : allowed) === true);
@@ -63,7 +63,7 @@ export class PlaintextGuard {
   /**
    * Looks for ciphertext in what the client holds of a conversation.
    * @param {Conversation} conversation
-   * @param {Event} [message] one more, which the app has
+   * @param {Event} [message] an additional event to check
    */
   observe(conversation, message) {
     const { id, log, settings, summary } = conversation;
@@ -74,7 +74,7 @@ export class PlaintextGuard {
     }
   }
 
-  /** Whether the server must not see its content, as far as is known now. */
+  /** Whether the conversation is known to be encrypted. */
   isEncrypted(/** @type {string} */ id) {
     const { conversations, encryption } = this.#core;
     const conversation = conversations.get(id);
@@ -116,7 +116,7 @@ export class PlaintextGuard {
   async check(conversation, afterSeq = 0) {
     const { encryption } = this.#core;
     if (!encryption && this.#isAllowed(conversation)) return;
-    // An encryption can be turned off, so there only later events that it has not seen count.
+    // With the option `encryption` the user can turn encryption off, so only new, unseen events count.
     const ignoredSeq = encryption ? Math.max(afterSeq, conversation.log.lastSeq) : 0;
     if (!this.isEncrypted(conversation.id) && (await this.#lookBack(conversation, ignoredSeq))) {
       this.#remember(conversation.id);
@@ -161,7 +161,7 @@ export class PlaintextGuard {
       if (events.some(isEncrypted)) return true;
       beforeSeq = hasMore ? Math.min(beforeSeq - 1, events[0]?.seq ?? 0) : 0;
     }
-    // A reset replaces the window, and numbers the events anew.
+    // A reset replaces the window and renumbers the events, which makes this result invalid.
     if (ignoredSeq === 0 && conversation.log === log && newestSeq > conversation.checkedSeq) {
       conversation.checkedSeq = newestSeq;
       cache?.touch(id);
@@ -178,7 +178,7 @@ export class PlaintextGuard {
     try {
       return await this.#core.history.request(conversation, range);
     } catch (error) {
-      // It does not exist yet, or the user is no member and cannot write in it.
+      // The conversation does not exist yet, or the user is not a member and cannot write in it.
       if (asError(error).code === "not_found") return { events: [], has_more: false, last_seq: 0 };
       throw error;
     }

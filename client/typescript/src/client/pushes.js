@@ -6,7 +6,7 @@ import { patiently, report } from "./patience.js";
 /** @typedef {import("./core.js").Core} Core */
 
 /**
- * What this version does not know is passed over.
+ * Applies a push. Unknown types are ignored.
  * @param {Core} core
  * @param {string} type
  * @param {any} data
@@ -34,7 +34,7 @@ export function took(/** @type {Core} */ core, /** @type {Event} */ event) {
 }
 
 /**
- * Events that came after what was held.
+ * Handles the events that were appended to a conversation's window.
  * @param {Core} core
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {Event[]} events
@@ -63,7 +63,7 @@ function applyKept(core, { conversation_id: id, kept }) {
   core.touched(conversation);
 }
 
-/** Pushes were dropped, or may have been; what no row repeats is asked for too. */
+/** Recovers from lost pushes: syncs the list, and refetches the state that sync does not cover. */
 async function resync(/** @type {Core} */ core, /** @type {string} */ reason) {
   await core.inbox.resync(reason);
   core.blocks.load();

@@ -4,10 +4,10 @@
 import { monotonicMs } from "../environment.js";
 import { report } from "./patience.js";
 
-/** An attempt comes after three quarters of the time that is left, but no earlier than this before the expiry. */
+/** Renewal starts after three quarters of the token's remaining time, but at most this long before it expires. */
 const LEAD_MAX_MS = 30_000;
 const PAUSE_MIN_MS = 1_000;
-/** A longer timer would fire at once. */
+/** The longest delay that `setTimeout` accepts. A longer timer would fire at once. */
 const PAUSE_MAX_MS = 2 ** 31 - 1;
 
 /**

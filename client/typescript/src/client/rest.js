@@ -17,7 +17,7 @@ export const signedOut = () => failure("signed_out", "this user has no token");
 export class Rest {
   #options;
   #core;
-  /** After a wipe, the app's `token` may give the next user's. */
+  /** Set by a wipe, after which the app's `token` callback may return the next user's token. */
   isClosed = false;
   /** @type {{ ofSession: string | null, token: Promise<string | null> } | null} shared by concurrent calls */
   #current = null;
@@ -103,7 +103,7 @@ function errorOf(/** @type {number} */ status, /** @type {string} */ text) {
     const problem = JSON.parse(text);
     if (problem.code) return new CommandError({ ...problem, message: problem.detail });
   } catch {
-    // A proxy has answered.
+    // The body is not Tertulia's JSON, so a proxy has probably answered.
   }
   const retryable = status >= 500 || status === 429;
   return failure(retryable ? "unavailable" : "failed", `HTTP ${status}`, retryable);

@@ -14,7 +14,7 @@ const INTERVAL_MS = 100;
 const RETRY_MS = 1_000;
 /** The server drops a stream after 15 s without a delta. */
 const KEEP_ALIVE_MS = 5_000;
-/** A source that is silent for so long may hang, so its text is left to expire. */
+/** A source that is silent for this long may hang, so its stream is left to expire. */
 const SILENCE_MAX_MS = 120_000;
 const TEXT_BYTES_MAX = 16_384;
 /** Stops a source that never ends. */
@@ -39,7 +39,7 @@ export async function writeStream(core, conversation, chunks, options) {
       while (utf8Bytes(text) > TEXT_BYTES_MAX) {
         const [head, rest] = split(text);
         const last = await part.commit(head);
-        // The rest must not follow a beginning that was refused.
+        // Wait for the previous message, so that the rest is not sent if that one is refused.
         while (last.state === "pending" && core.connection.isOnline && core.outbox.items.includes(last))
           await sleep(INTERVAL_MS);
         if (last.reason) throw failure(last.reason.code, last.reason.message);
@@ -70,7 +70,7 @@ function split(/** @type {string} */ text) {
 }
 
 /**
- * Begins to show one message.
+ * Starts the stream of one message.
  * @param {Core} core
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {StreamOptions} options
@@ -107,7 +107,7 @@ function openPart(core, conversation, { thread, ifLastMessageNo, tempId = newUli
 }
 
 /**
- * One delta at a time, each with all that was written since the last.
+ * Sends one delta at a time, each with all text that was written since the last.
  * @param {Core} core
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {object} fields

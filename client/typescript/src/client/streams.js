@@ -10,7 +10,7 @@ import { Timers } from "./timers.js";
 /** @typedef {import("../protocol.js").StreamDelta} StreamDelta */
 /** @typedef {Pick<StreamDelta, "conversation_id" | "sender_id" | "temp_id">} StreamName */
 
-/** Further ones are shown when they are committed. */
+/** The most streams shown at once. Further ones appear only as finished messages. */
 const STREAMS_MAX = 100;
 
 const keyOf = (/** @type {StreamName} */ it) => JSON.stringify([it.conversation_id, it.sender_id, it.temp_id]);
@@ -73,7 +73,7 @@ export class Streams {
     if (delta.offset > points.length) return void this.load(conversation);
     if (!this.#open.has(key) && this.#open.size >= STREAMS_MAX) return;
     const text = points.slice(0, delta.offset).join("") + delta.text;
-    // A list may be older than the last delta.
+    // A fetched list of streams may be older than the last delta, and must not shorten the text.
     this.#open.set(key, { ...delta, text: held.startsWith(text) ? held : text, atMs });
     this.#timers.set(key, delta.expires_in_ms, () => this.end(delta));
   }

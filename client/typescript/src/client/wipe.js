@@ -7,7 +7,7 @@ import { deadline } from "./timers.js";
 
 /** @typedef {import("./core.js").Core} Core */
 
-/** Unlike the user's other keys, so that `Store.wipe` leaves it. */
+/** The marker's key has another form than the user's other keys, so that `Store.wipe` leaves it. */
 const markOf = (/** @type {Core} */ core) => `tertulia.wiping-${userKey(core.userId)}`;
 
 export async function isWipeUnfinished(/** @type {Core} */ core) {
@@ -39,7 +39,7 @@ export async function wipe(core, encryption = core.encryption) {
   core.inbox.unreadTotal = 0;
   core.streams.clear();
 
-  // One part that fails must not leave the data of the others.
+  // If one part fails, the others must still be wiped.
   const errors = [];
   for (const part of [
     encryption,
@@ -61,7 +61,7 @@ export async function wipe(core, encryption = core.encryption) {
     throw new StorageError("wipe", errors[0] ?? "not finished");
 }
 
-/** Over REST, which works in the background too. */
+/** Signs out over REST, which also works in the background, and then wipes. */
 export async function signOutAndWipe(/** @type {Core} */ core, /** @type {number} */ timeoutMs) {
   await begin(core);
   const abort = abortController();

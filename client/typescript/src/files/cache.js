@@ -1,4 +1,4 @@
-// The index of cached files. A file belongs to one message, and goes with it or when its room is needed.
+// The index of cached files. A file belongs to one message, and is removed with it or evicted to make room.
 
 import { Timers } from "../client/timers.js";
 import { StorageError } from "../errors.js";
@@ -13,7 +13,7 @@ import { userKey } from "../model/ids.js";
  * @property {string} name in the file store
  * @property {string} key of the attachment
  * @property {number} bytes
- * @property {Event} message only its place and its timer
+ * @property {Event} message only its ids, its position and its timer
  * @property {string | null} [uri]
  * @property {import("./transfer.js").Controller} [download] until the file is complete
  */
@@ -93,7 +93,7 @@ export class FileCache {
     return this.get(entry.message, entry.key) === entry;
   }
 
-  /** The order is stored with the next change. */
+  /** Marks an entry as recently used. The new order is stored with the next change. */
   used(/** @type {Entry} */ entry) {
     const id = idOf(entry.message, entry.key);
     if (this.#entries.delete(id)) this.#entries.set(id, entry);
@@ -208,7 +208,7 @@ export class FileCache {
     }
   }
 
-  /** Changes during one write share the next. */
+  /** Stores the index. Changes during a write are batched into the next one. */
   #save() {
     if (this.#isDirty) return;
     this.#isDirty = true;

@@ -13,7 +13,7 @@ const WAVEFORM = /^(?=.)(?:[A-Za-z\d+/]{4}){0,20}(?:[A-Za-z\d+/]{3}=|(?:[A-Za-z\
 
 const extensionOf = (/** @type {string} */ name) => /\.[A-Za-z0-9]{1,8}$/.exec(name)?.[0] ?? "";
 
-/** Details that the server would refuse are left out: the file matters more. */
+/** Describes a file. Details that the server would refuse are left out, so that the file is still sent. */
 export function describe(/** @type {import("./types.js").NewFile} */ file) {
   const { placeholder, waveform } = file;
   return {

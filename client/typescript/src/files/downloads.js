@@ -122,7 +122,7 @@ export class Downloads {
   }
 
   /**
-   * Resolves with `null` if only a link can be had, as with a full disk.
+   * Resolves with `null` if the file cannot be cached, as on a full disk. The caller then uses a link.
    * @param {Entry} entry
    * @param {Event} message
    * @param {number} index
@@ -169,7 +169,7 @@ export class Downloads {
     );
     if (status === 404) throw failure("not_found", "the file is no longer in the bucket");
     if (status !== 200) throw failure("unavailable", `the bucket answered ${status}`, true);
-    // A deletion meanwhile has removed only the encrypted file.
+    // If the message is deleted during decryption, the decrypted copy must be removed too.
     if (sealed) await unseal(store, name, sealed).finally(() => signal.aborted && this.#cache.removeFile(name));
     const uri = await store.uri(name);
     if (signal.aborted) throw cancelled();

@@ -1,4 +1,4 @@
-// Puts the parts together for one client.
+// Combines uploads, downloads and the file cache for one client.
 
 import { StorageError } from "../errors.js";
 import { FileCache } from "./cache.js";
@@ -82,7 +82,7 @@ export class Files {
     return this.#cache.usedBytes;
   }
 
-  /** Unsent files stay. */
+  /** Empties the cache. Unsent files stay. */
   clearCache() {
     return this.#cache.clear();
   }
@@ -112,7 +112,7 @@ export class Files {
     await this.#cache.load(new Set(names));
     this.#cache.review();
     await this.outgoing.review();
-    // A young file may be one that another window is about to queue.
+    // Skip recent files, which another window may be about to queue.
     await this.outgoing.removeUnused(names.filter((name) => ageMsOf(name) > COPY_TIMEOUT_MS));
   }
 

@@ -60,7 +60,7 @@ export function announcedType(/** @type {string | undefined} */ type) {
   return (essence.includes("/") && USUAL.get(essence)) || essence;
 }
 
-/** The same, or for a vague type that of the file's extension. */
+/** Like `announcedType`, but a vague type is replaced with that of the file's extension. */
 export function usualType(/** @type {{ name?: string, content_type?: string }} */ { name = "", content_type }) {
   const type = announcedType(content_type);
   return (VAGUE_TYPES.includes(type) && USUAL.get(/\.(\w+)$/.exec(name)?.[1].toLowerCase() ?? "")) || type;

@@ -83,7 +83,7 @@ export class OutgoingFiles {
     for (const file of files) checkFile(this.#core.features.uploads, file);
     /** @type {Upload[]} */
     const uploads = [];
-    /** A picture that only decorates is left out if it cannot be sent. Resolves with its index. */
+    /** Adds a thumbnail or a card's picture, unless it cannot be sent. Resolves with its index. */
     const decorate = async (/** @type {NewFile} */ picture, /** @type {Partial<Upload>} */ fields = {}) => {
       const hasRoom = first + uploads.length < FILES_MAX;
       const upload = maySend() && hasRoom && (await this.#copy(picture, isSealed).catch(() => null));
@@ -100,7 +100,7 @@ export class OutgoingFiles {
       }
       if (uploads.length === 0) return await add(undefined, content);
       check();
-      // With `files`, the encryption takes the message even if it has no text.
+      // An empty `files` makes the encryption handle the message even if it has no text.
       return await add(uploads, isSealed ? { files: [], ...content } : content);
     } catch (error) {
       await Promise.all(uploads.flatMap(copiesOf).map((name) => this.#cache.removeFile(name)));
@@ -133,7 +133,7 @@ export class OutgoingFiles {
     }
   }
 
-  /** Follows the outbox, which other windows change too. */
+  /** Reconciles the copies with the outbox, which other windows change too. */
   review() {
     const { conversations, outbox, userId } = this.#core;
     const before = this.#tracked;

@@ -22,17 +22,17 @@ import { Semaphore, newController, pause, watched } from "./transfer.js";
  */
 
 const UPLOADS_AT_ONCE = 3;
-/** For one file, while the router answers. Then its message fails, and those behind it go on. */
+/** The most failures of one file while the router is reachable. Then its message fails, and later ones are sent. */
 const FAILURES_MAX = 8;
 const RATE_LIMIT_WAIT_MAX_MS = 60_000;
 const PROGRESS_STEPS = 50;
 
 const isSealed = (/** @type {Outgoing} */ { uploads = [] }) => uploads.every((it) => it.sealed);
 
-/** What goes to the bucket. */
+/** The object to upload: the encrypted copy if there is one. */
 const objectOf = (/** @type {Upload} */ upload) => (upload.sealed ? { ...SEALED, ...upload.sealed } : upload);
 
-/** The command's data with the uploaded files. Only an encryption may send what describes the encrypted ones. */
+/** The command's data with the uploaded files. Descriptions of encrypted files may be sent only inside ciphertext. */
 function withAttachments(/** @type {Outgoing} */ { data, uploads = [] }) {
   const [attachments, files] = [[...(data.attachments ?? [])], [...(data.files ?? [])]];
   for (const { attachment, sealed, width, height, duration_ms, placeholder, waveform, thumbnail_of } of uploads) {
@@ -73,7 +73,7 @@ export class Uploader {
     return !isSealed(item) && this.#core.plaintext.isEncrypted(item.conversationId);
   }
 
-  /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
+  /** Resolves with the command's data. Rejects with `lost` if the upload should resume on the next connection. */
   async upload(/** @type {Outgoing} */ item) {
     const controller = newController();
     const { signal } = controller;
@@ -167,7 +167,7 @@ export class Uploader {
     const file = { filename, content_type, size_bytes };
     checkFile(this.#core.features.uploads, { name: filename, content_type, size: size_bytes });
     const offer = await this.#core.rest.request("POST", "/v1/attachments", file, job.signal).catch((error) => {
-      // The server has one code for both, and names the field.
+      // The server uses `bad_request` for both a wrong type and a wrong size, and names the field in its message.
       const field = error.code === "bad_request" && /`(content_type|size_bytes)`/.exec(error.message)?.[1];
       throw field
         ? refusedFile(field === "size_bytes" ? "too_large" : "file_type", `${filename}: ${error.message}`)

@@ -1,4 +1,4 @@
-// A link card as the server takes it. Pure.
+// Validates a link card against the server's limits. Pure.
 
 import { cutToBytes, utf8Bytes } from "../environment.js";
 

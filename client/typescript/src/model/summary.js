@@ -14,7 +14,7 @@ import { mentionsUser } from "./mentions.js";
  * @property {Event} [message] the newest, until the window has it or a later one
  */
 
-/** Whether an event takes a `message_no`. */
+/** Whether an event increments `message_no`. */
 export const isCounted = (/** @type {Event} */ event) => event.kind === "message" && !event.silent;
 
 /**
@@ -33,7 +33,7 @@ export function applyPreview(conversation, row) {
   conversation.settings = { ...conversation.settings, ...shown };
 }
 
-/** Drops the copy of the newest message once it is cleared, or the window knows better. */
+/** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview(/** @type {Conversation} */ { summary, log, goneSeq }) {
   if (!summary?.message) return;
   const { id, seq } = summary.message;

@@ -64,7 +64,7 @@ export class Carried {
     if (isNew || this.#unconfirmed.has(id)) this.#verify(id, event);
   }
 
-  /** Only until the server has answered. */
+  /** The title from a notification, until the server has confirmed the conversation and its messages. */
   titleOf(/** @type {string} */ id) {
     const isAwaited = this.#unconfirmed.has(id) || this.#events.some((it) => it.conversation_id === id);
     return isAwaited ? this.#titles.get(id) : undefined;
@@ -111,17 +111,17 @@ export class Carried {
   #isNeeded(/** @type {Event} */ event) {
     const { connection, conversations, shown, userId } = this.#core;
     const conversation = conversations.get(event.conversation_id);
-    // Timers and decryption work on the log.
+    // Disappearing and encrypted messages are not shown early, because timers and decryption need the log.
     const isPlain = !event.timer && event.ciphertext === undefined && !event.deleted_at_ms;
     if (!conversation || !isPlain || event.sender_id === userId || this.#withdrawn.includes(event.id)) return false;
     const { log, goneSeq, leftSeq } = conversation;
     if (event.seq <= Math.max(log.lastSeq, goneSeq, leftSeq ?? 0)) return false;
-    // A later event may have deleted it. On screen it stays while that event is fetched.
+    // A later event may have deleted the message. On screen, it stays while that event is fetched.
     return log.knownSeq <= event.seq || (conversation === shown && connection.isOnline);
   }
 
   /**
-   * Drops what the server does not have. Without a connection, the next one asks.
+   * Drops a notification's data if the server does not confirm it. Offline, the check waits for the next connection.
    * @param {string} id
    * @param {Event} [event]
    */

@@ -42,7 +42,7 @@ export class Device {
     this.#core = core;
     this.#key = `tertulia.push1.${userKey(core.userId)}`;
     core.emitter.on("connection", (state) => {
-      // The operator may have added the provider, or finished an upgrade.
+      // Register again, because the operator may have added the provider or finished an upgrade.
       if (state === "online" && (this.error || this.#answered?.level !== core.level)) this.#answered = null;
       this.#flush();
     });
@@ -56,7 +56,7 @@ export class Device {
       if (wanted?.token) this.#wanted = wanted;
       if (sent?.registration.token) this.#sent = sent;
     } catch {
-      // The app registers at every start.
+      // An unreadable record is harmless, because the app registers at every start.
     }
   }
 
@@ -79,7 +79,7 @@ export class Device {
     this.#answered = this.error = null;
     const saved = this.#save();
     this.#flush();
-    // A sign-out has often ended the session already.
+    // Send a removal without waiting for a session, which a sign-out has often ended already.
     if (!registration && this.id) this.running ??= this.#run();
     this.#core.changed();
     await saved;
@@ -91,7 +91,10 @@ export class Device {
     return this.want(null);
   }
 
-  /** Needs a session: its welcome proves whose token it is, and gives the cluster's level. */
+  /**
+   * Sends the pending change once online: `welcome` proves which user the token belongs to, and gives the cluster's
+   * level.
+   */
   #flush() {
     this.#timers.clearAll();
     if (this.#core.connection.isOnline && this.#isPending) this.running ??= this.#run();

@@ -16,7 +16,7 @@ import { CONTENT_SHAPE } from "./content.generated.js";
  * @property {Event} [event] the message, if the notification carries it
  */
 
-/** Push services carry 4 KB. */
+/** A generous limit, since push services carry only 4 KB. */
 const JSON_LENGTH_MAX = 16_384;
 const WRAPPERS = ["dataString", "data", "body"];
 

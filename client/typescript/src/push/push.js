@@ -1,4 +1,4 @@
-// What an app asks of `client.push`.
+// The API of `client.push`.
 
 import { asError } from "../errors.js";
 import { MOBILE_LEVEL } from "../model/placeholders.js";
@@ -46,7 +46,7 @@ export class Push {
     return this.#device.id;
   }
 
-  /** Resolves once it is stored. It is sent when the client is online, and replaces the device of an earlier token. */
+  /** Stores the registration. It is sent when the client is online, and replaces the device of an earlier token. */
   async register(/** @type {import("./device.js").Registration} */ registration) {
     const { token, platform = this.#app.platform, app_version = this.#app.version } = registration;
     if (typeof token !== "string" || !token) throw new TypeError("`token` must be the device's push token, as text");
@@ -74,7 +74,7 @@ export class Push {
     await this.#core.rest.request("PUT", "/v1/notifications/previews", { enabled });
   }
 
-  /** `null` turns them off. Without a zone or an offset, the device's zone applies. */
+  /** Sets quiet hours; `null` turns them off. Without a zone or an offset, the device's zone applies. */
   async setQuietHours(/** @type {QuietHours | null} */ hours) {
     const put = (/** @type {QuietHours} */ body) =>
       this.#core.rest.request("PUT", "/v1/notifications/quiet-hours", body);

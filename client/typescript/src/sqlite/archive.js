@@ -26,7 +26,9 @@ export class Archive {
     this.texts = new DecryptedTexts(parts);
   }
 
-  /** Whether it probably has the event before the window; without a window, events to begin one with. */
+  /**
+   * Whether the event before the window is probably stored. For an empty window: whether there are events to fill it.
+   */
   continues(/** @type {Conversation} */ { id, log, isMember }) {
     const { core, writer } = this.#parts;
     const runs = writer.states.get(id)?.runs ?? [];
@@ -96,7 +98,7 @@ export class Archive {
    */
   async search(text, options = {}) {
     const { core, database, writer, failed } = this.#parts;
-    /** @type {Set<string>} a deletion may be among what could not be written */
+    /** @type {Set<string>} conversations with unwritten changes, which may include deletions */
     let behind = new Set();
     await writer.write().catch((error) => {
       behind = new Set(writer.unwritten.keys());
@@ -117,7 +119,7 @@ export class Archive {
     const { writer, failed } = this.#parts;
     if (writer.isClosed || isDeleted) return null;
     try {
-      // Without new events the stored ones are current, also on a disk that takes no more.
+      // Write only if there are new events, so that reading still works on a full disk.
       if (writer.unwritten.get(id)?.entries.size) await writer.write([id]);
       return await writer.read(id, work);
     } catch (error) {

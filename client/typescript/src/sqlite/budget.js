@@ -5,7 +5,7 @@ import { StoredLog } from "./stored-log.js";
 /** @typedef {import("./database.js").Database} Database */
 
 const ROWS_AT_ONCE = 200;
-/** What each user gives up when the disk is full. */
+/** The bytes evicted per user when the disk is full. */
 const ROOM_BYTES = 2_000_000;
 
 /**

@@ -19,7 +19,9 @@ import { Writer } from "./writer.js";
  */
 
 const WRITE_DELAY_MS = 400;
-/** Also the longest wait for a disappearing message, because timers stand still while a device sleeps. */
+/**
+ * The delay before a retry. It also caps the wait for a message's expiry, because timers stop while a device sleeps.
+ */
 const RETRY_MS = 30_000;
 const DUE_AT_ONCE = 400;
 
@@ -67,7 +69,7 @@ export class SqliteCache {
       return { rev, snapshots: logs.map(({ snapshot }) => snapshot) };
     } catch (error) {
       if (asError(error).code !== "corrupt") throw error;
-      // The outbox could be read, and must still be sent.
+      // Open with an empty cache: the outbox was readable, and must still be sent.
       this.#corruption = error;
       return { rev: 0, snapshots: [] };
     } finally {
@@ -153,7 +155,7 @@ export class SqliteCache {
     this.#keptRev = rev;
   }
 
-  /** Empties the messages whose time is over. Resolves with the time of the next. */
+  /** Erases the content of expired messages. Resolves with the time of the next expiry. */
   async #expire() {
     const { database } = this.#parts;
     const { user } = this.#writer;

@@ -1,5 +1,5 @@
-// Keeps stored messages true to the server, in the background and one request at a time. It fills gaps, because they
-// may hold edits and deletions, and asks what has expired, because no event says so.
+// Keeps stored messages in sync with the server, in the background and one request at a time. It fills gaps, because
+// they may hold edits and deletions, and checks for expired history, because no event announces that.
 
 import { patiently, report, sleep } from "../client/patience.js";
 import { StorageError, asError } from "../errors.js";
@@ -12,9 +12,11 @@ import { CHECK_INTERVAL_MS } from "./stored-log.js";
 /** @typedef {import("../protocol.js").HistoryPage} HistoryPage */
 
 const PAGE = 200;
-/** Leaves most of the user's rate limit to the app. */
+/** The pause between requests, which leaves most of the user's rate limit to the app. */
 const PAUSE_MS = 50;
-/** A gap longer than both of these costs more than fetching the events before it again. Those are dropped. */
+/**
+ * A gap that exceeds both limits is not filled. The events before it are dropped, because refetching them is cheaper.
+ */
 const GAP_EVENTS = 1_000;
 const GAP_PER_STORED_EVENT = 10;
 
@@ -55,7 +57,7 @@ export class CatchUp {
     this.#isRunning = false;
   }
 
-  /** Gaps come first. */
+  /** Chooses the next task. Gaps come first. */
   #next() {
     const { core, writer } = this.#parts;
     const nowMs = Date.now();
@@ -105,7 +107,7 @@ export class CatchUp {
   async #refresh(/** @type {Conversation} */ conversation, /** @type {number} */ seq) {
     await this.#fetch(conversation, seq, 1, async (log, { events: [{ id, reactions }], last_seq: asOf }) => {
       const [stored] = await log.where("id = ?", id);
-      // Only the reactions are taken, so they must be as of the same event as the rest.
+      // Only the reactions are copied, so they must be as of the same `seq` as the stored message.
       const isLevel = log.state.runs[0]?.last === asOf && (conversation.log.lastSeq || asOf) === asOf;
       if (stored && !isLevel) return void this.#stuck.add(conversation.id);
       log.state.stale = log.state.stale.filter((it) => it !== seq);
@@ -113,7 +115,7 @@ export class CatchUp {
       conversation.log.change((it) => (it.id === id ? { ...it, reactions } : it));
       conversation.log.change((it) => (it.kind === "reaction" && it.message_id === id ? withoutContent(it) : it));
       await log.add([{ event: { ...stored.event, reactions }, asOf }]);
-      // The erased user's own event is among these.
+      // One of these reaction events is the erased user's.
       await log.emptyReactions(seq);
     });
   }

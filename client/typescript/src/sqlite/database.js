@@ -11,7 +11,7 @@ import { createTables, hasTables } from "./schema.js";
  * @property {(sql: string, ...values: Values) => Promise<unknown>} run
  */
 
-/** The libraries' errors have only SQLite's own text in common. */
+/** Errors are classified by SQLite's message, which is all that the libraries' errors have in common. */
 const CAUSES = /** @type {const} */ ([
   ["full", /disk is full/],
   ["corrupt", /image is malformed|malformed database|not a database/],
@@ -100,7 +100,7 @@ async function atomically(sql, work) {
   }
 }
 
-/** A parameter for each value. */
+/** The SQL placeholders for these values. */
 export const marks = (/** @type {unknown[]} */ values) => values.map(() => "?").join();
 
 /**

@@ -22,7 +22,7 @@ const LOGS = "SELECT log FROM tertulia_log WHERE user = ?";
 const MARK_LENGTH = 64;
 const IDS_AT_ONCE = 400;
 
-/** A column of the text of a row of `tertulia_event`. */
+/** A subquery for a column of the decrypted text that belongs to a row of `tertulia_event`. */
 export const decrypted = (/** @type {string} */ column) =>
   `(SELECT ${column} FROM tertulia_decrypted d WHERE d.log = tertulia_event.log AND d.seq = tertulia_event.seq)`;
 
@@ -48,7 +48,7 @@ export class DecryptedTexts {
   }
 
   /**
-   * Leaves out those whose event is not stored with this ciphertext: not yet, or no longer.
+   * Stores decrypted texts. It skips any whose event is not currently stored with this ciphertext.
    * @param {{ event: Event, text: string, body: string }[]} entries
    */
   async add(entries) {

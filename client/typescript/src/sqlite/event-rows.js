@@ -8,7 +8,7 @@ import { searchedText, wordsOf } from "./words.js";
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {{ event: Event, asOf: number }} Entry an event, with all changes up to the `seq` `asOf` applied */
 
-/** About what the other columns and the indexes take. */
+/** The approximate size of a row's other columns and index entries. */
 const ROW_BYTES = 160;
 /** Keeps a statement below 999 parameters, the limit of older builds. */
 const ROWS_AT_ONCE = 64;
@@ -58,7 +58,7 @@ function columnsOf(/** @type {Entry} */ { event, asOf }) {
   };
 }
 
-/** What it does to its target. An emptied edit or reaction does nothing. */
+/** The event's effect on its target message. An edit or reaction whose content was erased has none. */
 function effectOf(/** @type {Event} */ event) {
   if (!targetOf(event)) return null;
   if (event.kind === "edit") return hasContent(event) ? "edit" : null;

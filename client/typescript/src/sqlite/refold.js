@@ -1,4 +1,4 @@
-// Folds the words of rows that 0.3.0 stored again, before the first search.
+// Rebuilds the search words of the rows that 0.3.0 stored, before the first search.
 //
 // `tertulia_format.refold_after` has the progress as `log:seq`, and is NULL at the end. The format's version stays, so
 // an app that is rolled back still opens the database. A later change of the folding needs a column of its own.
@@ -8,7 +8,7 @@ import { searchedText, wordsOf } from "./words.js";
 
 /** Events that one transaction looks at. Other work, such as a send, gets its turn in between. */
 const BATCH = 500;
-/** Text in ASCII is folded as it was, but 0.3.0 left out link cards. */
+/** The folding of ASCII is unchanged, so only rows with other characters or with a link card need new words. */
 const NEXT = `SELECT log, seq, words,
   CASE WHEN body GLOB '*[^ -~]*' OR instr(body, '"link":') THEN body END AS body
   FROM tertulia_event WHERE (log, seq) > (?, ?) ORDER BY log, seq LIMIT ${BATCH}`;
@@ -16,12 +16,12 @@ const NEXT = `SELECT log, seq, words,
 /** @type {WeakSet<object>} */
 const finished = new WeakSet();
 
-/** If it cannot write, as on a full disk, the search uses the older words, and the next one continues. */
+/** If writing fails, as on a full disk, this search uses the old words and the next one resumes the work. */
 export async function refold(/** @type {import("./database.js").Database} */ database) {
   try {
     while (!finished.has(database)) if (await database.transaction(refoldBatch)) finished.add(database);
   } catch {
-    // A database that cannot be read fails the search itself.
+    // Ignored: if the database is unreadable, the search itself reports that.
   }
 }
 

@@ -23,7 +23,7 @@ import { fromSeq, runAt, withSeqs } from "./runs.js";
 export const CHECK_INTERVAL_MS = 86_400_000;
 const STALE_MAX = 1_000;
 const ROWS_AT_ONCE = 400;
-/** How the `temp_id` of an erasure's events begins. */
+/** The prefix of the `temp_id` of events that a user's erasure creates. */
 const BY_ERASURE = "\u0002";
 
 export class StoredLog {
@@ -124,7 +124,7 @@ export class StoredLog {
     this.state.runs = fromSeq(this.state.runs, seq);
   }
 
-  /** The same where the user may no longer read them: later edits of them lose their text too. */
+  /** Like `cut`, for events that the user may no longer read: later edits of them lose their text too. */
   async forget(/** @type {number} */ seq) {
     await this.cut(seq);
     if (seq > 1) await this.#empty("effect = 'edit' AND target < ?", seq);
@@ -144,7 +144,7 @@ export class StoredLog {
     }
   }
 
-  /** Empties events whose time is over. Resolves with whether it had any of them. */
+  /** Erases the content of expired events. Resolves with whether any of them was stored. */
   async expire(/** @type {number[]} */ seqs) {
     const due = [...(await this.#bySeq(seqs)).values()];
     await this.#write(due.map(({ event, asOf }) => ({ event: emptied(event, event.disappears_at_ms ?? 0), asOf })));

@@ -24,7 +24,7 @@ export async function takeOver(database, previous, userKey) {
   const isCached = (/** @type {string} */ key) => key.startsWith(cachePrefix(userKey));
   const values = new Map();
   for (const key of keys) if (!isCached(key)) values.set(key, await ask(() => previous.get(key)));
-  // The server has all of it.
+  // Copying the cache may fail, because it can be fetched from the server again.
   await copyCache(database, previous, userKey, keys.filter(isCached)).catch(() => {});
   await database.transaction(async (sql) => {
     for (const [key, value] of values) {
@@ -38,7 +38,7 @@ export async function takeOver(database, previous, userKey) {
 
 export async function removeTaken(/** @type {Database} */ database, /** @type {KeyValueStorage} */ previous) {
   const keys = [...(await database.use(takenKeys))];
-  // `rev` goes first: an older app must not find it without its rows.
+  // Remove `rev` first, so that a rolled-back app never finds it without its rows.
   keys.sort((a, b) => Number(b.endsWith(".rev")) - Number(a.endsWith(".rev")));
   for (const some of chunks(keys, 200)) {
     for (const key of some) await ask(() => previous.remove(key));

@@ -47,7 +47,7 @@ export async function loadUser(/** @type {Database} */ database, /** @type {stri
   return { user, rev: isWhole ? rev : 0, logs };
 }
 
-/** In steps, so that it needs little room for the journal and little time for each. It can be repeated. */
+/** Deletes a user's data in batches, to keep the journal small and each transaction short. It is idempotent. */
 export async function removeUser(/** @type {Database} */ database, /** @type {string} */ userKey) {
   const { user } = await database.use((sql) => openUser(sql, userKey));
   const some = "SELECT rowid FROM tertulia_event WHERE user = ? LIMIT ?";

@@ -6,14 +6,14 @@ import { searchKey } from "../text/folding.js";
 /** Scripts without spaces: Thai, Lao, Burmese, Khmer, Japanese and Chinese. Each character but a digit is a word. */
 const SINGLE =
   /(?!\p{Nd})[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3041-\u30ff\u3400-\u9fff\uf900-\ufaff\uff66-\uff9d\u{20000}-\u{3ffff}]/u;
-/** A run of letters and digits with the marks and invisible characters in it, or one symbol. Two letters are apostrophes. */
+/** A run of letters and digits with their marks, or one symbol. U+02BB and U+02BC count as apostrophes, not letters. */
 const RUN =
   /(?:(?![\u02bb\u02bc\u200b])[\p{Alphabetic}\p{N}\p{M}\p{Cf}])+|[\p{Extended_Pictographic}\p{Regional_Indicator}\u2600-\u2bff]/gu;
 const VOICED = /[\u3099-\u309a]|[\uff9e-\uff9f]/;
 
 const QUERY_LENGTH_MAX = 1_000;
 const TERMS_MAX = 16;
-/** In characters. An excerpt is cut between words. */
+/** The characters of context before and after a match. An excerpt is cut between words. */
 const EXCERPT_BEFORE = 24;
 const EXCERPT_AFTER = 100;
 

@@ -18,7 +18,7 @@ import { StoredLog } from "./stored-log.js";
  */
 
 const LOGS_AT_ONCE = 20;
-/** Events of one conversation that wait for the disk. More leave a gap, which is fetched again. */
+/** The most unwritten events per conversation. Further ones are dropped, which leaves a gap that is fetched again. */
 const UNWRITTEN_MAX = 5_000;
 /** A row has a copy of its unread events, from which the list counts mentions. */
 const ROW_EVENTS_MAX = 50;
@@ -64,14 +64,14 @@ export class Writer {
     });
   }
 
-  /** Nothing that is stored of this conversation is read again. */
+  /** Invalidates everything that is stored of this conversation. */
   discard(/** @type {string} */ id) {
     this.unwritten.set(id, { isVoid: true, entries: new Map(), version: 0 });
     this.states.delete(id);
     for (const event of this.#core.conversations.get(id)?.log.events ?? []) this.seen.delete(event);
   }
 
-  /** What fails stays unwritten. */
+  /** Writes the pending changes. Those that fail stay pending. */
   async write(ids = [...this.unwritten.keys()]) {
     const due = ids.filter((id) => this.unwritten.has(id));
     for (const some of chunks(due, LOGS_AT_ONCE)) {
@@ -104,7 +104,7 @@ export class Writer {
     await this.#database.transaction((sql) => this.#with(sql, id, saving));
   }
 
-  /** Whom the timers of a conversation's messages run for. */
+  /** The user's read position and the time, from which the timers of disappearing messages start. */
   readerOf(/** @type {Conversation} */ { readNo }) {
     return { me: this.#core.userId, readNo, nowMs: Date.now() };
   }
@@ -152,7 +152,7 @@ export class Writer {
   async #store(/** @type {Sql} */ sql, /** @type {string} */ id, /** @type {Unwritten} */ { isVoid, entries }) {
     const conversation = this.#core.conversations.get(id);
     if (!conversation?.exists) return void (await StoredLog.remove(sql, this.user, id));
-    // All of one moment: the conversation changes while the statements run.
+    // Capture all state now, because the conversation can change while the statements run.
     const snapshot = JSON.stringify(conversation.snapshot(rowEvents(conversation)));
     const [floor, reader] = [floorOf(conversation), this.readerOf(conversation)];
     const retention = `${conversation.settings.retention_days}/${conversation.settings.retention_messages}`;
@@ -174,7 +174,7 @@ export class Writer {
     if (!(error instanceof SyntaxError)) throw error;
     this.discard(id);
     this.note(id);
-    // The parser's own message would quote the text.
+    // The parser's own error would leak the message's text.
     throw new Error(`a stored event of conversation ${id} is damaged: its history will be fetched again`);
   }
 }

@@ -8,13 +8,13 @@ import { joined } from "./tree.js";
 /** @typedef {import("./tree.js").MarkupNode} MarkupNode */
 /** @typedef {{ block: MarkupNode, end: number } | undefined} Found a block, and the first line after it */
 
-/** Of quotes and lists. Deeper markers stay as typed. */
+/** The deepest nesting of quotes and lists. Deeper markers stay as typed. */
 const DEPTH_MAX = 5;
 const FENCE = /^([ \t]*)(`{3,})([^`]*)$/;
 const LANGUAGE = /^[a-z][a-z\d+#-]{0,19}$/;
 const HEADING = /^(#{1,6}) +(?=\S)/;
 const ITEM = /^[ \t]*([-*•]|\d{1,3}[.)]) +(?=\S)/;
-/** After `-` or `>` it makes these a sign. */
+/** Before an amount, `-` and `>` are mathematical signs, not markers of a list or a quote. */
 const AMOUNT = /^[ *_~`.,]*[\p{N}$£¥\u20a0-\u20bf]/u;
 
 const indentOf = (/** @type {string} */ line) => line.search(/[^ \t]|$/);
@@ -57,7 +57,7 @@ class BlockParser {
     const blocks = [];
     /** @type {MarkupNode | null} */
     let paragraph = null;
-    // After a fence that is never closed none is looked for, which keeps the time linear.
+    // After an unclosed fence, stop looking for fences, to keep the time linear.
     let hasFences = true;
     for (let at = 0; at < lines.length;) {
       /** @type {Found} */

@@ -20,17 +20,17 @@ const LONE_EMOJI_MAX = 3;
 
 export const isSpace = (character = "") => character.trim() === "";
 
-/** Of a script in which a word can end without a space. */
+/** Whether the character is from a script that does not separate words with spaces. */
 export const isUnspaced = (character = "") => character > "\u0dff" && UNSPACED.test(character);
 
 export const isWord = (character = "") => WORD.test(character) || isUnspaced(character);
 
-/** Of a word that ends only at a space or at punctuation. */
+/** Whether the character is part of a word that ends only at a space or at punctuation. */
 export const isSpacedWord = (character = "") => WORD.test(character) && !isUnspaced(character);
 
 export const isOneOf = (/** @type {string} */ set, character = "") => character !== "" && set.includes(character);
 
-/** Without the characters that override the direction of writing, or end an isolation. */
+/** Removes bidirectional overrides, embeddings and isolates. */
 export const withoutControls = (/** @type {string} */ text) => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, "");
 
 /**

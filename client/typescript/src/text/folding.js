@@ -44,7 +44,7 @@ function asciiDigit(/** @type {string} */ digit) {
 export function fold(/** @type {string} */ text) {
   if (!/[^ -~]/.test(text)) return text.toLowerCase();
   const bare = text.replace(/´/g, "'").normalize("NFKD").replace(INVISIBLE, "").replace(OPTIONAL_MARKS, "");
-  // JavaScript has no case folding. By way of capitals, `ß` becomes `ss` and `ı` becomes `i`.
+  // JavaScript has no case folding. Converting to upper case and back turns `ß` into `ss` and `ı` into `i`.
   return bare
     .toLowerCase()
     .toUpperCase()

@@ -31,7 +31,7 @@ export function parseLine(/** @type {string} */ text) {
     if (character === "`") {
       end = endOfRun(line, at, "`");
       const closing = partners.get(at);
-      // People also type it as an apostrophe.
+      // People also type a backtick as an apostrophe.
       if (closing !== undefined && before !== "\\" && !isSpacedWord(before)) {
         const [code, after] = [slice(end, closing), closing + end - at];
         if (code.trim() && !(isSpacedWord(line[closing - 1]) && isSpacedWord(line[after]))) {

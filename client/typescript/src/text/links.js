@@ -14,7 +14,7 @@ const DOMAINS = ["app", "blog", "cloud", "dev", "online", "site", "store", "tech
 const FILE_NAME = /^[^/]*\.(?:cc|md|mk|ml|mm|pm|ps|py|rs|sh|so|tf)$/i;
 /** A sentence that lacks the space before it, as in `He ate.It was good`. */
 const NEXT_SENTENCE = /^[^/]*\.[A-Z][a-z]+$/;
-/** Punctuation that titles have between their letters, and so the paths of encyclopedias. */
+/** Punctuation that occurs inside titles, and therefore in the URLs of encyclopedia articles. */
 const JOINERS = "–‐·’";
 
 const NUMBER = /[+(]?\d(?:(?:[ \u00a0]?\(|\)?[ \u00a0.-]?)\d)*/g;
@@ -83,8 +83,8 @@ function addresses(/** @type {string} */ text) {
 }
 
 /**
- * The library expects spaces around a link. This puts them in place of emoji and of other scripts' punctuation, and of
- * Chinese, Japanese and the like unless they are in a path or a host of their own. Positions stay the same.
+ * The library expects spaces around a link. So this replaces with spaces: emoji, other scripts' punctuation, and
+ * Chinese, Japanese and similar text that is not part of a path or a host. Positions stay the same.
  */
 function masked(/** @type {string} */ text) {
   const characters = Array.from(text);

@@ -128,7 +128,7 @@ export function typedMention(text, cursor) {
 }
 
 /**
- * The best six people for what `typedMention` gave: whole names, then names that begin so, then those with such a word.
+ * The best six matches for the result of `typedMention`: exact names, then prefixes of names, then prefixes of words.
  * @template {{ name: string }} Person
  * @param {Person[]} people
  * @param {string} typed

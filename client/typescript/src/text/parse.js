@@ -8,7 +8,7 @@ import { isContainer, joined, mapProse, textOf, valuesOf } from "./tree.js";
 /** @typedef {import("./tree.js").Markup} Markup */
 /** @typedef {import("./tree.js").MarkupNode} MarkupNode */
 
-/** Each block is a view on a phone. */
+/** Blocks are limited, because a phone renders each as a view. */
 const BLOCKS_MAX = 200;
 
 /**

@@ -26,7 +26,7 @@ export function listView(client, { archived = false, type } = {}) {
   const isListed = (/** @type {Conversation} */ it) => {
     const outgoing = client.outgoing(it);
     if (!it.isHidden) return it.exists || it.notified.length > 0 || it.kept.draft || outgoing.length > 0;
-    // What the user has written since it was hidden brings it back.
+    // A hidden conversation reappears if the user has written in it since.
     return outgoing.some(({ type, afterSeq = Infinity, state }) => {
       return type === "dm:send" && (state !== "failed" || it.awaitsFirstMessage) && afterSeq >= it.kept.hidden_seq;
     });
@@ -153,7 +153,8 @@ function rowOf(client, conversation, expireAt) {
 function infoOf(client, conversation, expireAt) {
   const { exists, isMember, role, memberCount, settings, slowModeS, peerId } = conversation;
   const readOnly = whyReadOnly(client, conversation);
-  // Apart from `readOnly`, because an app that passes `ciphertext` can still write. Optional for apps that build this type themselves.
+  // Encryption is separate from `readOnly`, because an app that passes `ciphertext` can still write. The fields are
+  // optional for apps that build this type themselves.
   /** @type {{ isEncrypted?: boolean, needsEncryption?: boolean, appData?: import("../protocol.js").Custom }} */
   const optional = {
     isEncrypted: client.isEncrypted(conversation),
@@ -181,7 +182,7 @@ function infoOf(client, conversation, expireAt) {
 }
 
 /**
- * The server decides. This only keeps an app from offering what would be refused.
+ * Why the user cannot write. The server enforces this; it is only for hiding actions that would be refused.
  * @param {Client} client
  * @param {Conversation} conversation
  * @returns {"left" | "closed" | "merged" | "blocked" | "not_opened" | "role" | null}

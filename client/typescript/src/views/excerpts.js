@@ -37,7 +37,7 @@ export function threadView(client, id, thread) {
       const { messages, has_more } = await client.threads.page(conversation, thread, { before_seq: beforeSeq });
       const nextSeq = has_more ? messages.find((event) => event.thread)?.seq : undefined;
       if (!has_more || beforeSeq) return { events: messages, nextSeq };
-      // The first message comes only with the oldest page, and is wanted at once.
+      // Fetch the thread's first message now, because otherwise it comes only with the oldest page.
       const oldest = await client.threads
         .page(conversation, thread, { after_seq: 0, limit: 1 })
         .catch(() => ({ messages }));
@@ -60,14 +60,14 @@ export function contextView(client, id, seq) {
   });
 }
 
-/** What was fetched beside one window. It is dropped with that window, as after a `reset` or a deletion. */
+/** The events fetched outside one window. They are dropped with that window, as after a `reset` or a deletion. */
 class Fetched {
   /** @type {Page | null} */
   page = null;
   /** The ends of the window when the page was asked for. */
   firstSeq = 0;
   lastSeq = 0;
-  /** Whether the client has been online ever since. */
+  /** Whether the client has been online since the page was fetched. */
   isLive = false;
   /** @type {"all" | "older" | null} */
   loading = null;
@@ -87,7 +87,7 @@ class Fetched {
     return log.events.some((event) => event.seq > this.lastSeq && outside.has(event.message_seq ?? 0));
   }
 
-  /** With the window's own. Replies and deletions apply at once, without another fetch. */
+  /** Merges the page with the window's events, so that replies and deletions apply without another fetch. */
   events(/** @type {Source["belongs"]} */ belongs) {
     const all = new Map(this.page?.events.map((event) => [event.seq, event]));
     for (const event of this.log?.events ?? []) {
@@ -144,7 +144,7 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     if ((isOnline && !fetched.isLive) || (!fetched.error && fetched.isOutdated)) void load("all");
   });
 
-  /** Fetches one more page, or all that it has again. */
+  /** Fetches one older page, or refetches all loaded pages. */
   async function load(/** @type {"all" | "older"} */ what) {
     const conversation = current();
     const into = fetched;
@@ -171,7 +171,7 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     view.refresh();
   }
 
-  /** Fetches the page before, or what has failed. */
+  /** Fetches the previous page, or retries a failed fetch. */
   async function loadOlder() {
     const { hasOlder, error } = view.getSnapshot();
     if (hasOlder || error) await load(hasOlder ? "older" : "all");

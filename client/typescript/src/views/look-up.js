@@ -1,4 +1,4 @@
-// Whether a conversation exists for the user. One that the client has not heard of is not gone until the server says so.
+// Whether a conversation exists for the user. An unknown one counts as gone only once the server confirms that.
 
 import { asError } from "../errors.js";
 import { select } from "./view.js";

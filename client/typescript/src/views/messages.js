@@ -32,7 +32,7 @@ export function messagesView(client, id, { threads = "folded", dayOf = localDayO
   const unreachable = new CommandError({ code: "lost", message: "the messages could not be fetched", retryable: true });
   /** @type {number | null} */
   let unreadFromNo = null;
-  /** The line goes above what came while the user was away, and then stays. */
+  /** The unread line goes above the messages that arrived while the user was away, and then stays there. */
   let isLineFixed = false;
   /** @type {number | null} the start of the window when the page before it failed */
   let failedAtSeq = null;

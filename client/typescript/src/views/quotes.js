@@ -15,11 +15,11 @@ import { revise } from "../model/revise.js";
  */
 
 const FETCHES_AT_ONCE = 4;
-/** Of one view. */
+/** The most quoted messages that one view fetches. */
 const WANTED_MAX = 200;
 const ENTRIES_MAX = 1_000;
 
-/** @type {WeakMap<Conversation["log"], Quotes>} they go with their window, as after a `reset` or a deletion */
+/** @type {WeakMap<Conversation["log"], Quotes>} dropped with their window, as after a `reset` or a deletion */
 const all = new WeakMap();
 
 export function quotesOf(/** @type {Client} */ client, /** @type {Conversation} */ conversation) {
@@ -59,7 +59,7 @@ class Quotes {
   }
 
   /**
-   * Fetches some of those that are missing, and then calls `loaded`, which should ask again.
+   * Fetches a batch of the missing messages, and then calls `loaded`, which should request the rest.
    * @param {string[]} ids
    * @param {() => void} loaded
    */
@@ -74,14 +74,14 @@ class Quotes {
     for (const id of missing) if (this.#fetching.size < FETCHES_AT_ONCE) void this.load(id);
   }
 
-  /** Resolves with the message, from the disk or the server; with `null` if it cannot be had. */
+  /** Resolves with the message from the disk or the server, or with `null` if it is unavailable. */
   async load(/** @type {string} */ id) {
     if (this.#isMissing(id) && !this.#fetching.has(id)) this.#fetching.set(id, this.#fetch(id));
     await this.#fetching.get(id);
     return this.find(id);
   }
 
-  /** Events that have left the window unseen may have changed it. */
+  /** Returns a cached entry, unless events that could have changed it left the window before they were applied. */
   #entry(/** @type {string} */ id) {
     if (this.#log.firstSeq > (this.#entries.get(id)?.asOf ?? Infinity) + 1) this.#entries.delete(id);
     return this.#entries.get(id);

@@ -1,4 +1,4 @@
-// Timeline items with all that it takes to draw each one alone.
+// Timeline items, extended so that each can be rendered on its own.
 
 import { usualType } from "../files/media-types.js";
 import { mentionsUser } from "../model/mentions.js";

@@ -24,7 +24,7 @@ export function showing(client, id) {
   showTop();
   return () => {
     unsubscribe();
-    // Later, because the next screen is often of the same conversation.
+    // Deferred, because the next screen often shows the same conversation.
     if (stack.delete(screen)) queueMicrotask(showTop);
   };
 }

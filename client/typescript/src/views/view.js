@@ -1,4 +1,4 @@
-// A value that follows the client. Making or reading one starts nothing that would have to be ended.
+// A value derived from the client's state. Creating or reading a view needs no cleanup.
 
 import { Emitter } from "../events.js";
 import { share } from "./share.js";

@@ -50,7 +50,7 @@ export async function stage(t, welcome = { level: 8 }) {
       answers.sync = () => ok({ conversations: [rowOf()], rev: server.mailbox(ME).rev, has_more: false });
       return state;
     },
-    /** Resolves once the client has it. */
+    /** Sends a push, and resolves once the client has received it. */
     push(client, type, data) {
       server.push(ME, type, data);
       return client.request("ping");

@@ -11,7 +11,7 @@ import { claimsOf } from "../rules/decrypt.js";
 const SIGNATURE_LENGTH = 86;
 const PAGE = 64;
 
-/** A stored text belongs only to an event that claims the same. */
+/** The key of a stored text. It matches only an event with the same claimed identity and signature. */
 const keyOf = (/** @type {Event} */ event) =>
   claimsOf({ ...event, ciphertext: String(event.ciphertext).slice(-SIGNATURE_LENGTH) });
 
@@ -48,7 +48,7 @@ export class Texts {
   }
 
   /**
-   * Adds the stored messages that were never shown, as far as their keys are here.
+   * Decrypts and adds the stored messages that were never shown, if this device has their keys.
    * @param {(event: Event) => Promise<Result>} decrypt
    */
   async fill(decrypt) {

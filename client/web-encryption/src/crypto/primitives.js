@@ -35,7 +35,7 @@ export let primitives = {
   decrypt: async (key, context, bytes) => new Uint8Array(await crypto.subtle.decrypt(gcm(context), key, bytes)),
 };
 
-/** For the whole process. Call it before an encryption is opened. */
+/** Replaces the primitives for the whole process. Call it before an encryption is opened. */
 export function setPrimitives(/** @type {Primitives} */ platform) {
   primitives = platform;
 }

@@ -39,7 +39,7 @@ function checkedLink(/** @type {any} */ link) {
 }
 
 /**
- * The valid ones. No server has checked them.
+ * Keeps only the valid details. They were encrypted, so no server has checked them.
  * @param {{ link?: unknown, media?: unknown }} fields
  * @returns {Details}
  */
@@ -49,7 +49,7 @@ export function checkedDetails(fields) {
   return { ...(link && { link }), ...(media.some((it) => Object.keys(it).length > 0) && { media }) };
 }
 
-/** Those of a command in the outbox, where each attachment has its own. */
+/** The details of an outbox command, whose attachments carry their own media fields. */
 export const detailsOf = (/** @type {import("tertulia-client").Content} */ { link, attachments }) =>
   checkedDetails({ link, media: attachments });
 

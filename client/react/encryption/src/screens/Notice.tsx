@@ -14,10 +14,10 @@ import { Recovery } from "./Recovery";
 import { SafetyNumber } from "./SafetyNumber";
 import { useWords } from "./words";
 
-/** A missing key usually arrives by itself, and a quick set-up needs no progress. */
+/** The delay before a notice appears. A missing key usually arrives by itself, and a quick set-up needs no notice. */
 const SETTLE_MS = 1_500;
 
-/** Whether it has been true for a moment. */
+/** Whether `isTrue` has held for `ms`. */
 function useLasting(isTrue: boolean, ms = SETTLE_MS) {
   const [hasLasted, setLasted] = useState(false);
   useEffect(() => {

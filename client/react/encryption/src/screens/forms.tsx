@@ -1,4 +1,4 @@
-// What the sheets share.
+// Components and hooks that the encryption sheets share.
 
 import { useEffect, useRef, useState, type ReactNode } from "react";
 import { ActivityIndicator, View } from "react-native";

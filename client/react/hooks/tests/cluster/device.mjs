@@ -63,7 +63,7 @@ export class Device {
     await this.client.stop();
   }
 
-  /** A key-value storage keeps only what was written before the end, which leaves its cache behind. */
+  /** Restarts the app. A key-value storage keeps only completed writes, so its cache may be stale. */
   async restart() {
     const id = this.chat?.id;
     this.close();
@@ -111,7 +111,7 @@ export class Device {
     return this.lists.flatMap((view) => view.getSnapshot().items);
   }
 
-  /** Whether it is caught up, and the server has all that it will get from here. */
+  /** Whether the device is caught up, and has nothing left to send. */
   get isAtRest() {
     const { client } = this;
     const isWaiting = client.list().some((it) => it.exists && it.keeping);

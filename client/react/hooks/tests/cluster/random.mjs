@@ -103,7 +103,7 @@ function chatOf(device, firstSeq = 0) {
     }));
 }
 
-/** Without the conversations in `except`. */
+/** The device's conversation list, without the conversations in `except`. */
 function listOf(device, { except = [], hasNames = false } = {}) {
   return device.list
     .filter(({ id }) => !except.includes(id))
@@ -128,7 +128,7 @@ async function play(world, devices, peer, log) {
   let [device] = devices;
   for (let count = 0; count < STEPS; count++) {
     if (world.random(6) === 0) {
-      // The server cannot refuse a draft that crosses another on its way. People take longer to change devices.
+      // Wait for the draft to sync: the server cannot detect concurrent drafts, and real users switch devices slowly.
       device.open(device.chat.id);
       await eventually(() =>
         assert.ok(device.isOffline || device.isAtRest, "the device that is put down comes to rest"),
@@ -145,7 +145,7 @@ async function play(world, devices, peer, log) {
     await sleep(world.pick([0, 0, 5, 30]));
     for (const it of devices) checkScreen(it);
   }
-  // One after the other, for the same reason.
+  // Handle one device at a time, so that their drafts are not concurrent.
   for (const it of [device, ...devices, peer]) {
     it.close();
     it.setOffline(false);
@@ -186,7 +186,7 @@ async function checkRest(world, devices, peer, fresh) {
     }
   }
 
-  // After a new message no failure is a preview, and after a new connection the peer's name is current.
+  // A new message replaces any failed one as the preview, and a new connection refreshes the peer's name.
   await peer.client.setBlocked(world.userId, false);
   for (const id of world.ids) await peer.client.send(peer.client.conversation(id), "the end");
   for (const it of devices) {

@@ -14,7 +14,7 @@ function react(world, device) {
   return row && device.client.react(device.conversation, row.event, "👍", change);
 }
 
-/** Each with its weight. */
+/** The user's steps, each with its weight in the random choice. */
 export const USER_STEPS = {
   type: [8, (world, { chat }) => type(world, chat.composer)],
   typeMuch: [

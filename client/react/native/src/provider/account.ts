@@ -1,4 +1,4 @@
-// One user's session from its opening to its end, or the lack of one while the app has a guest. No React.
+// The life cycle of one user's session, or of a guest's state without one. It does not use React.
 
 import { AppState } from "react-native";
 
@@ -30,7 +30,7 @@ export const untilMounted = () =>
 
 const isGuest = (props: AnyProviderProps) => Boolean(props.embedded) && props.userId == null;
 
-/** A change of this needs another client. */
+/** Identifies the props whose change requires a new client. */
 export const identityOf = (props: AnyProviderProps) =>
   JSON.stringify([
     props.url,
@@ -43,19 +43,19 @@ export const identityOf = (props: AnyProviderProps) =>
 
 interface Snapshot {
   status: ChatStatus;
-  /** Only while it is ready. */
+  /** Present only while the status is `ready`. */
   session?: Session;
 }
 
 export class Account {
   readonly identity;
-  /** The latest of this identity: a closing session must not get the next user's token. */
+  /** The latest props with this identity. A closing session must not get the next user's token. */
   #props;
   readonly #report = reporter(() => this.#props);
   readonly #listeners = new Set<() => void>();
   #snapshot: Snapshot;
   #session: Session | undefined;
-  /** Another object for each time that it is mounted. */
+  /** Identifies the current mount. Each mount creates a new object. */
   #mount: object | undefined;
   #isSignedOut;
   #stopListening: Unsubscribe | undefined;

@@ -48,7 +48,7 @@ export class Alerts {
     ];
   }
 
-  /** Takes the events of waiting notifications, for a user who opens the app by its icon. */
+  /** Imports the events of the notifications in the tray, for a user who opens the app by its icon. */
   async foreground() {
     for (const { data, title } of (await this.#notifications.presented?.()) ?? [])
       this.#client.push?.take(data, { title });
@@ -105,7 +105,7 @@ export class Alerts {
     return { conversationId: taken.conversationId, eventId: taken.eventId, threadId: taken.event?.thread };
   }
 
-  /** An offline start leaves the badge alone: the last notification knew better than the stored count. */
+  /** An offline start leaves the badge alone, because the last notification's count is newer than the stored one. */
   #changed() {
     const { badge } = this.#client;
     const hasCaughtUp = this.#client.isCaughtUp && !this.#wasCaughtUp;

@@ -6,10 +6,10 @@ import type { Client } from "tertulia-client";
 import type { NativeModules, Unsubscribe } from "./modules";
 import type { Unsent } from "./unsent";
 
-/** iOS gives an app that asks about 30 seconds. Without asking, no time is promised. */
+/** iOS grants about 30 seconds to an app that requests background time, and guarantees none otherwise. */
 const SEND_AWAKE_MS = 25_000;
 const SEND_MS = 4000;
-/** Android does not report that the user has left a picker for the home screen. */
+/** How long a dialog keeps the client connected. Android does not report leaving a picker for the home screen. */
 const PAUSE_MAX_MS = 60_000;
 
 interface Host {
@@ -25,7 +25,7 @@ export class Background {
   #releaseEarly: Unsubscribe | undefined;
   /** Pickers, share sheets and prompts of the app that are open. */
   #dialogs = 0;
-  /** Since when one of them has paused the app. */
+  /** When a dialog paused the app. */
   #pausedAtMs: number | undefined;
 
   constructor(client: Client, host: Host) {
@@ -42,7 +42,7 @@ export class Background {
       this.#client.on("change", () => {
         if (Date.now() - (this.#pausedAtMs ?? Infinity) > PAUSE_MAX_MS) this.#enter();
       }),
-      // The chat under the dialog would mark the message as read.
+      // Enter the background, or the chat under the dialog would mark the new message as read.
       this.#client.on("message", (_, conversation) => {
         if (this.#pausedAtMs !== undefined && conversation === this.#client.shown) this.#enter();
       }),

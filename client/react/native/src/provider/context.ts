@@ -1,4 +1,4 @@
-// What screens ask of the phone. Every hook here also works without a `TertuliaProvider`.
+// The hooks through which screens use the phone. All of them also work without a `TertuliaProvider`.
 
 import { createContext, useCallback, useContext, useEffect, useRef } from "react";
 import { useClient } from "tertulia-react";
@@ -15,9 +15,9 @@ export interface PickedFile {
   height?: number;
   placeholder?: string;
   duration_ms?: number;
-  /** Of a voice message: base64 of up to 64 levels. */
+  /** For a voice message: base64 of up to 64 levels. */
   waveform?: string;
-  /** Of a video: its first frame. */
+  /** For a video: its first frame. */
   thumbnail?: PickedFile;
 }
 

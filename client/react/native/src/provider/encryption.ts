@@ -5,7 +5,7 @@ import type { ClientOptions, Event, ReportReason } from "tertulia-client";
 
 import type { Database } from "./modules";
 
-/** One user's device. */
+/** The encryption of one user on this device. */
 export type OpenEncryption = NonNullable<ClientOptions["encryption"]> & {
   report(event: Event, reason: ReportReason, options?: { comment?: string; temp_id?: string }): Promise<string>;
   close(): void;

@@ -53,7 +53,7 @@ export interface Notifications {
   createChannel?: (id: string, name: string) => Promise<unknown>;
   presented?: () => Promise<PresentedNotification[]>;
   dismiss?: (id: string) => Promise<unknown>;
-  /** Has the system show it later, also if the app has ended by then. */
+  /** Schedules a notification, which the system shows even if the app has ended by then. */
   schedule?: (notification: LocalNotification) => Promise<unknown>;
   /** Removes a local notification, whether it is still scheduled or shown. */
   cancel?: (id: string) => Promise<unknown>;

@@ -1,4 +1,4 @@
-// The provider's own page. It uses nothing of the screens, whose libraries an app may lack.
+// The provider's own status page. It imports nothing from the screens, whose libraries an app may lack.
 
 import type { ReactNode } from "react";
 import { Pressable, StyleSheet, Text, useColorScheme, View } from "react-native";

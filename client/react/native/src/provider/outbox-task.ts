@@ -31,7 +31,7 @@ export async function sendOutbox(): Promise<boolean> {
   return Boolean(account ?? mountedAccount());
 }
 
-/** Gives way to a provider, which needs the same storage. */
+/** Sends with a temporary session. It yields to a provider that mounts, because both need the same storage. */
 async function sendWithoutProvider(account: BackgroundAccount) {
   if (mountedAccount()) return;
   const session = await Session.open(() => account);

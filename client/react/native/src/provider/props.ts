@@ -28,7 +28,7 @@ export interface PushOptions {
 }
 
 export interface StorageOptions extends SqliteOptions {
-  /** Of the database and the folder; `tertulia` by default. Use one for each cluster. */
+  /** The name of the database and the folder; `tertulia` by default. Use a different one for each cluster. */
   name?: string;
   maxFileBytes?: number;
 }
@@ -49,7 +49,7 @@ export interface TertuliaProviderProps {
   locale?: string;
   texts?: Partial<ProviderTexts>;
   modules?: ModuleOverrides;
-  /** Passed to `Client.open`, over what the provider chooses. */
+  /** Passed to `Client.open`, overriding the provider's own options. */
   options?: Partial<Omit<ClientOptions, "url" | "userId" | "token">>;
   /** Shown while the storage opens, and after a sign-out, unless the provider is `embedded`. */
   fallback?: ReactNode;

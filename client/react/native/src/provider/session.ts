@@ -184,7 +184,7 @@ export class Session {
 
   /** Sends the outbox from a background task. The session need not be started. */
   async flush() {
-    // This notes what waits, so that its notification is removed once it is sent.
+    // Record the unsent messages first, so that their notification is removed once they are sent.
     await this.#unsent.update();
     await this.client.flush({ timeoutMs: FLUSH_TIMEOUT_MS });
     await this.#unsent.update();
@@ -225,7 +225,7 @@ export class Session {
     this.#props().onSignedOut?.();
   }
 
-  /** The cluster still has the device. Android needs the network to invalidate a token, so this waits for it. */
+  /** Invalidates the push token, because the cluster still has it. On Android that must wait for a network. */
   #invalidateToken() {
     const stop = () => {
       if (stopInvalidating !== stop) return;

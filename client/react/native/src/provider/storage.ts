@@ -47,7 +47,7 @@ export async function withStorage<T>(
   return work(await open());
 }
 
-/** Has the database replaced at the first start at which nothing is left to send. */
+/** Marks the database for replacement at the next start with an empty outbox. */
 export async function markDamaged(name = DEFAULT_NAME) {
   await (await opened.get(name))?.storage.set(DAMAGED, "1");
 }

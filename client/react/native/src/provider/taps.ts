@@ -6,7 +6,7 @@ import type { Notifications } from "./modules";
 import type { PushOptions } from "./props";
 import { parseUnsent } from "./unsent";
 
-/** Long enough for a sign-in. Later, the user no longer expects the chat to open. */
+/** How long a tap waits for the sign-in. After that, the user no longer expects the chat to open. */
 const KEPT_MS = 30 * 60_000;
 
 let kept: { data: unknown; title?: string; atMs: number } | undefined;

@@ -4,7 +4,7 @@ import { parseNotification, withdraws, type PushData } from "tertulia-client/pus
 
 import type { Notifications } from "./modules";
 
-/** Of a notification that Android drew itself, `matches` learns only the conversation. */
+/** Dismisses the matching notifications. For one that Android drew itself, `matches` gets only the conversation. */
 export async function dismissWhere(notifications: Notifications, matches: (shown: PushData) => boolean) {
   for (const { id, data, tag } of (await notifications.presented?.()) ?? []) {
     const shown: PushData | null = parseNotification(data) ?? (tag ? { type: "message", conversationId: tag } : null);

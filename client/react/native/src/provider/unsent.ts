@@ -1,5 +1,5 @@
-// Has the system act on an outbox that the app leaves behind: by a background task, and by a notification.
-// Both are scheduled ahead and cancelled on success, because the app can be suspended or ended at any moment.
+// Schedules a background task and a notification for messages that are unsent when the user leaves the app. Both are
+// scheduled ahead and cancelled on success, because the app can be suspended or ended at any moment.
 
 import { AppState } from "react-native";
 import type { Client, Outgoing } from "tertulia-client";
@@ -107,7 +107,7 @@ export class Unsent {
     this.#call(() => this.#modules.scheduleOutboxTask?.(isNeeded));
   }
 
-  /** In order, so that a cancellation cannot overtake what it cancels. */
+  /** Runs native calls in order, so that a cancellation cannot overtake what it cancels. */
   #call(work: () => unknown) {
     this.#calls = this.#calls.then(work).catch(this.#host.report);
   }

@@ -20,11 +20,11 @@ import type { Translation } from "./words/texts";
 export interface AppearanceOptions extends ContentRules {
   /** Colours for `light` and `dark`, fonts, `bubbleRadius` and `textScale`. */
   theme?: ThemeOptions;
-  /** The system's by default. */
+  /** Light or dark. The default is the system's setting. */
   scheme?: Scheme;
   /** Formats times, and chooses English or Spanish. The provider's by default. */
   locale?: string;
-  /** Of the chat's screens only. The app's by default. */
+  /** The layout direction of the chat's screens. The default is the app's. */
   direction?: "ltr" | "rtl";
   /** Replaces some or all texts. */
   texts?: Translation;

@@ -4,7 +4,7 @@ import type { Conversation, MessageItem, NewFile, Profile } from "tertulia-clien
 import type { IconName } from "./ui/Icon";
 
 export interface MenuEntry {
-  /** Of a built-in entry: the key of its text. */
+  /** For a built-in entry, the key of its text. */
   id: string;
   label: string;
   icon?: IconName;
@@ -33,11 +33,11 @@ export interface Behavior {
   menu?: (entries: MenuEntry[], subject: MenuSubject) => MenuEntry[];
   /** The app's own directory, in place of the cluster's search. `text` is empty at first. */
   findPeople?: (text: string) => Promise<Profile[]>;
-  /** In place of `Linking.openURL`. */
+  /** Opens a link, instead of `Linking.openURL`. */
   openLink?: (url: string) => unknown;
   /** Describes the first link of a draft, usually by asking your back end. Without it, users send no cards. */
   linkPreview?: (url: string) => Promise<LinkPreview | null | undefined>;
-  /** The only emoji that are offered as reactions; the first six at once. By default all can be chosen. */
+  /** The only emoji offered as reactions. The first six are shown directly. By default, any emoji can be chosen. */
   reactions?: string[];
   /** Leads to the app's sign-in. With it, guests get a button, and the settings offer to sign out. */
   onSignIn?: () => void;

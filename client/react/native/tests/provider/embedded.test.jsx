@@ -15,7 +15,7 @@ beforeEach(() => {
 
 const reaches = (app, state) => becomes(() => app.status.state, state);
 
-/** A database whose opening the test decides. */
+/** A database that opens only when the test allows it. */
 async function slowDatabase() {
   const database = await jest.requireMock("expo-sqlite").openDatabaseAsync(`${ana.storage.name}.db`);
   const calls = [];
@@ -101,7 +101,7 @@ test("a guest's tap waits for the sign-in, and the app's own notifications are s
   const app = await mount({ ...guest, push: { shouldShow: (data) => data.offer === 1 } });
   await act(async () => {});
   phone.tap(notification);
-  // As an app does that handles taps of its own.
+  // Clear the last response, as an app does that handles its own taps.
   phone.lastResponse = null;
   for (const offer of [1, 2]) await phone.notify({ offer }, `offer ${offer}`);
   expect([app.taps, tray()]).toEqual([[], ["offer 1"]]);

@@ -30,7 +30,7 @@ phone.modules.TertuliaEncryption = {
     return path.join(usual, "private");
   },
 };
-// It looks for its native module when it is loaded.
+// Required late, because the package looks for its native module when it is loaded.
 const { encryption } = require("tertulia-react-native-encryption/core");
 
 async function terminal(prefix) {
@@ -81,7 +81,7 @@ test("a group lasts through an offline restart, a new phone and a removed member
   expect(textsOf(app.client, await opened(app, id))).toEqual([secret("first")]);
   phone.setOnline(true);
   await becomes(() => app.push.status, "registered");
-  // Those of registering offline.
+  // Ignore the errors from registering while offline.
   app.errors.length = 0;
   await becomes(() => bruno.texts(id), [secret("first")]);
   await becomes(() => carla.texts(id), [secret("first")]);

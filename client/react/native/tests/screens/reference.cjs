@@ -26,7 +26,7 @@ const cell = (text = "") => text.replace(/\s+/g, " ").replaceAll("|", "\\|").tri
 const typeText = (node) => node.getText().replace(/import\("[^"]*"\)\./g, "");
 const basesOf = (node) => (node.heritageClauses?.[0].types ?? []).map((it) => it.getText());
 
-/** Its own members and those that it inherits here, but for `ScreensOptions`, which has a table of its own. */
+/** A type's own and inherited members, except those of `ScreensOptions`, which has its own table. */
 function membersOf(node) {
   const bases = basesOf(node).filter((it) => it !== "ScreensOptions" && declarations.has(it));
   return [...bases.flatMap((it) => membersOf(declarations.get(it))), ...(node.members ?? node.type?.members ?? [])];

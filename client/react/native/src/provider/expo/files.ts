@@ -14,11 +14,11 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
   // Not the cache, which the system may purge while a file waits in the outbox.
   const folder = new fs.Directory(fs.Paths.document, folderName);
   const createFolder = () => folder.create({ intermediates: true, idempotent: true });
-  // Backups leave the cache out.
+  // Decrypted files go in the cache folder, which backups exclude.
   const privateFolder = new fs.Directory(fs.Paths.cache, folderName);
   const placesOf = (name: string) => [new fs.File(folder, name), new fs.File(privateFolder, name)];
   const fileOf = (name: string) => placesOf(name).find((file) => file.exists) ?? new fs.File(folder, name);
-  /** A picker's copy goes with its message. After a refused `send`, which uploads nothing, the composer still needs it. */
+  /** A picker's copy is deleted with its message. After a refused `send`, the composer still needs it. */
   const sources = new Map<string, { uri: string; wasQueued: boolean }>();
 
   function write(to: typeof folder, name: string, bytes: Uint8Array) {

@@ -1,6 +1,6 @@
 // Chooses how a picture is sent, so that a sticker keeps its animation and its transparency.
 
-/** The chunks and boxes that are looked for come before the pixels. */
+/** The bytes to read from the start of a file. The chunks and boxes that identify its format precede the pixels. */
 export const HEAD_BYTES = 4096;
 
 const WEBP_ANIMATION = 0x02;
@@ -9,7 +9,7 @@ const HEIF_ALPHA = /urn:mpeg:(mpegB:cicp:systems:auxiliary:alpha|hevc:2015:auxid
 
 export interface ImageFormat {
   format: "gif" | "jpeg" | "png" | "webp";
-  /** Encoding it anew would keep only the first frame. */
+  /** Re-encoding an animation would keep only its first frame. */
   isAnimated?: boolean;
 }
 

@@ -14,7 +14,7 @@ export const nativeModule = installed.expo?.requireOptionalNativeModule?.<Tertul
 export const keepAwake =
   nativeModule &&
   (() => {
-    // Not a counter: the native side outlives a reload.
+    // The id is random, because a counter would restart after a reload while the native side keeps its ids.
     const id = Math.random().toString(36).slice(2);
     nativeModule.beginBackgroundTime(id).catch(console.warn);
     return () => void nativeModule.endBackgroundTime(id).catch(console.warn);

@@ -25,7 +25,7 @@ export function expoNotifications(
 ): Notifications {
   const isIos = Platform.OS === "ios";
   let deviceToken: DevicePushToken | undefined;
-  /** Asking Expo again at each return to the app would fail offline. */
+  /** The token is cached, because asking Expo at each return to the app would fail offline. */
   let expoToken: { device: string; token: string } | undefined;
 
   return {
@@ -52,7 +52,7 @@ export function expoNotifications(
         return { provider, token: expoToken.token };
       }
       if (provider !== "apns") return { provider, token: deviceToken.data };
-      // Builds from the App Store and for the simulator have no provisioning profile to tell.
+      // App Store and simulator builds have no provisioning profile that names the environment.
       const environment = await application?.getIosPushNotificationServiceEnvironmentAsync();
       return { provider, token: deviceToken.data, sandbox: environment ? environment === "development" : __DEV__ };
     },
@@ -66,7 +66,7 @@ export function expoNotifications(
       });
       const responded = (response: NotificationResponse | null) => {
         if (response?.actionIdentifier !== library.DEFAULT_ACTION_IDENTIFIER) return;
-        // A cold start can report its tap in both ways.
+        // A cold start can report the same tap twice: to the listener, and as the last response.
         const tap = `${response.notification.request.identifier} ${response.notification.date}`;
         if (tap === lastTap) return library.clearLastNotificationResponse();
         if (!tapped(dataOf(response.notification), titleOf(response.notification))) return;

@@ -5,7 +5,7 @@ import { Platform } from "react-native";
 import type { Libraries } from "./installed";
 
 const TASK = "tertulia-outbox";
-/** The least that Expo documents. Both systems also wait for a network. */
+/** The shortest interval that Expo documents. Both systems also wait for a network. */
 const INTERVAL_MINUTES = 15;
 
 export function expoOutboxTask(library: Libraries["backgroundTask"], taskManager: Libraries["taskManager"]) {
@@ -35,7 +35,7 @@ export function expoOutboxTask(library: Libraries["backgroundTask"], taskManager
         } finally {
           isRunning = false;
         }
-        // Android stops timers with the task.
+        // Android stops timers when the task ends.
         if (Platform.OS === "android") await apply();
         else setTimeout(() => apply().catch(console.warn));
         return library.BackgroundTaskResult.Success;

@@ -1,4 +1,4 @@
-// Prepares a photo for sending. Encoding its pixels anew drops all metadata, the location included.
+// Prepares a photo for sending. Re-encoding it drops all metadata, including the location.
 
 import { Platform } from "react-native";
 
@@ -10,7 +10,7 @@ import type { Libraries } from "./installed";
 import type { TemporaryFiles } from "./temporary";
 
 const BROWSER_PLACEHOLDER_SIDE = 64;
-/** expo-image keeps on disk whatever it loads, so it gets little more than the placeholder shows. */
+/** expo-image caches on disk whatever it loads, so it is given only a tiny copy of the photo. */
 const PLACEHOLDER_SIDE = 16;
 
 interface Size {
@@ -40,7 +40,7 @@ type Source = Parameters<Libraries["imageManipulator"]["ImageManipulator"]["mani
 export async function preparePhoto(photo: Photo, tools: PhotoTools): Promise<PickedFile> {
   const head = await headOf(photo.uri, tools).catch(() => undefined);
   const details = { ...formatOf(photo.mimeType, head ?? new Uint8Array()), fileName: photo.fileName };
-  // Cameras make no animations, so these have no location to lose.
+  // Animations are sent unchanged. Cameras make none, so they have no location to remove.
   if (details.isAnimated) return { ...(await described(photo, details, tools)), size: photo.fileSize };
   try {
     return await encodePhoto(photo.uri, details, tools);

@@ -33,12 +33,15 @@ export class TemporaryFiles {
     return uri.startsWith(this.#folder.uri);
   }
 
-  /** Moves a picker's copy into the folder. The user's own file stays, and is copied if Android only lends it. */
+  /**
+   * Moves a picker's copy into the folder. The user's own file stays in place, and is copied if it has a `content:`
+   * URI.
+   */
   async adopt(uri: string) {
     return uri.startsWith("content://") || this.#isCached(uri) ? this.own(uri) : uri;
   }
 
-  /** The same, but the user's own file is always copied. */
+  /** Like `adopt`, but always copies the user's own file. */
   async own(uri: string) {
     this.#folder.create({ intermediates: true, idempotent: true });
     const file = new this.#fs.File(uri);

@@ -13,7 +13,7 @@ const LONG_HEADER_BYTES = 16;
 const PADDING = [..."free"].map((it) => it.charCodeAt(0));
 const FIRST_BOXES = ["ftyp", "moov", "mdat", "wide", "free", "skip"];
 
-/** By the box that contains them. `uuid` at the top holds XMP, and in a track says how to play it. */
+/** The metadata boxes, by parent box. A top-level `uuid` holds XMP, while one in a track is needed for playback. */
 const METADATA: Record<string, string[]> = {
   file: ["meta", "udta", "uuid"],
   moov: ["meta", "udta"],

@@ -31,7 +31,7 @@ const UNREAD_ROWS_MAX = 300;
 
 export interface MessagePlace {
   messageId: string;
-  /** With it, a message is found however old it is. */
+  /** With the `seq`, a message is found however old it is. */
   seq?: number;
 }
 
@@ -62,11 +62,11 @@ export function Chat(props: ChatProps) {
   return chat ? <OpenChat key={chat.id} chat={chat} {...props} /> : <Missing {...props} />;
 }
 
-/** Where the list opens. Each `turn` mounts it anew, which is exact where scrolling over unmeasured rows is not. */
+/** Where the list opens. Each `turn` remounts the list, because scrolling over unmeasured rows is inexact. */
 interface Start {
   turn: number;
   key?: string;
-  /** Of a message that has no row in the list. */
+  /** The `seq` of a message that has no row in the list. */
   seq?: number;
 }
 

@@ -14,7 +14,7 @@ import { joined, subtitleOf, titleOf, typingText } from "../words/sentences";
 
 export interface ChatHeaderProps {
   chat: ConversationInfo;
-  /** The buttons at its end. */
+  /** The buttons at the end of the header. */
   actions?: ReactNode;
   onBack?: () => void;
   onDetails?: () => void;

@@ -39,7 +39,7 @@ export interface ComposerProps {
   chat: ConversationInfo;
   /** The id of the thread's first message. */
   thread?: string;
-  /** Scrolls to the end. */
+  /** Called on sending, to scroll the list to its end. */
   onSend: () => void;
 }
 

@@ -24,7 +24,7 @@ interface Props {
 export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread, children }: Props) {
   const [client, overlay, behavior] = [useClient(), useOverlay(), useBehavior()];
   const composer = useComposerActions(chat.id, { thread });
-  /** What is open: its subject, and the keys of the messages that it shows. */
+  /** The open overlay's subject, and the keys of the messages that it shows. */
   const shown = useRef({ subject: "none", keys: [] as string[] });
   const show = useStable((content: ReactNode, subject: string, keys: string[] = [subject]) => {
     shown.current = { subject, keys };

@@ -36,7 +36,9 @@ interface MessageListProps {
   onSeen?: (event: Event) => void;
 }
 
-/** After a page, the list takes 100 ms to find its place. A page that came meanwhile would make it jump. */
+/**
+ * After loading a page, the list takes 100 ms to restore its position. Another page in that time would make it jump.
+ */
 const SETTLE_MS = 150;
 
 const RowView = memo(
@@ -65,7 +67,9 @@ export function MessageList(props: MessageListProps) {
   return isLoading || hasOlder || error ? <Waiting /> : <EmptyState icon="bubble" title={t.noMessages} />;
 }
 
-/** Not a header of the list: an unmeasured row would take its place on screen, and then push the others. */
+/**
+ * The status of loading older messages. As a list header, it would be replaced by an unmeasured row and cause a jump.
+ */
 function Older({ isLoadingOlder, error, loadOlder }: PagedMessages) {
   const [t, styles, isOffline] = [useTexts(), useStyles(), useIsOffline()];
   if (!error)
@@ -89,13 +93,13 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
   const { hasOlder, isLoadingOlder, error, loadOlder } = messages;
   const rows = useAnchoredRows(messages.items, hasOlder);
   const found = rows.findIndex(({ key }) => key === startKey);
-  // The row before it gives some context.
+  // Start one row earlier if that row is short, to give some context.
   const startIndex = found < 0 ? undefined : Math.max(0, found - Number(isShort(rows[found - 1])));
   const { listProps, isAtEnd, toEnd } = useFollowing(startIndex);
   useImperativeHandle(ref, () => ({ toEnd }));
   useEffect(() => onAtEnd?.(isAtEnd), [onAtEnd, isAtEnd]);
 
-  // The list reports its start once. A short page may leave the start in sight, so it is checked after each one.
+  // The list reports reaching its start only once. The start may still be visible after a short page, so check again.
   const [startsReached, setStartsReached] = useState(0);
   const mayLoad = !useBriefly(VIEWABLE.minimumViewTime) && hasOlder && !isLoadingOlder && !error;
   const list = listProps.ref;

@@ -30,7 +30,7 @@ export function MessageMenu({ chat: { conversation, may, isMember }, message, ac
   const [t, client, { copyText }, safety] = [useTexts(), useClient(), useNative(), useSafety()];
   const { entry, danger, offered, open, close, toast } = useDialogs();
   const { event, mine, isPinned, key } = message;
-  // An app's own kind of message does not show its text, and its data means nothing in another chat.
+  // A custom message type does not show its text, and its data means nothing in another chat.
   const isTyped = !!typeOf(t.content, message);
   const text = isTyped ? undefined : message.text;
   const { reply, openThread, toggleReaction } = actions;

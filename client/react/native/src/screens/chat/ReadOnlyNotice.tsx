@@ -16,7 +16,7 @@ export interface ReadOnlyNoticeProps {
   reason: NonNullable<ConversationInfo["readOnly"]>;
 }
 
-/** In place of the composer. */
+/** Replaces the composer if the user cannot write. */
 export const ReadOnlyNotice = part("ReadOnlyNotice", function ReadOnlyNotice({ chat: { peerId, settings }, reason }) {
   const [t, client, { attempt }] = [useTexts(), useClient(), useOverlay()];
   const text = (reason === "closed" && settings.closed_reason) || t.readOnly[reason];

@@ -5,7 +5,7 @@ import { useClient, useClientEvent, type PagedMessages, type Row } from "tertuli
 import { useTexts } from "../words/context";
 import { nameOf, summaryOfEvent } from "../words/sentences";
 
-/** A shorter list is at its end, and is held there. */
+/** A list with fewer rows than this fits on screen, so it stays at its end. */
 const SCREENFUL = 15;
 
 export const eventOf = (row: Row) => (row.type === "replies" ? row.last.event : "event" in row ? row.event : null);
@@ -38,7 +38,7 @@ export function useAnchoredRows(items: Row[], hasOlder: boolean) {
   );
 }
 
-/** `endsGroup` changes with each following message, and is not drawn. */
+/** Compares rows, ignoring `endsGroup`, which changes with each following message but is not drawn. */
 export function looksTheSame(one: Row, other: Row) {
   return (
     one === other ||
@@ -48,7 +48,7 @@ export function looksTheSame(one: Row, other: Row) {
   );
 }
 
-/** Has a screen reader say the messages that arrive on this screen. */
+/** Announces incoming messages to screen readers. */
 export function useAnnouncements(conversationId: string | null, thread?: string) {
   const [t, client] = [useTexts(), useClient()];
   useClientEvent("message", (event) => {

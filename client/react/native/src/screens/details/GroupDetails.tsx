@@ -29,9 +29,9 @@ import { useSafety } from "./safety";
 import { NAME_MAX, checkedName } from "./names";
 
 const TIMER_SECONDS = [0, 300, 3_600, 86_400, 604_800, 7_776_000];
-/** At most 2,048 bytes. */
+/** In UTF-16 units of up to three bytes each. The server's limit is 2,048 bytes. */
 const DESCRIPTION_MAX = 680;
-/** More members would push "Leave" and "Report" out of reach. */
+/** The members shown at first. More would push "Leave" and "Report" out of reach. */
 const MEMBERS_AT_FIRST = 12;
 const SHORTCUT = /^(search|(un)?(mute|pin|archive))$/;
 
@@ -39,9 +39,9 @@ export interface GroupDetailsProps {
   conversationId: string;
   onBack?: () => void;
   onSearch?: () => void;
-  /** For the screen `Media`. */
+  /** Opens the `Media` screen. */
   onMedia?: () => void;
-  /** For the chat with a member. */
+  /** Opens the chat with a member. */
   onOpen?: (conversationId: string) => void;
 }
 

@@ -19,7 +19,7 @@ import { titleOf } from "../words/sentences";
 const COLUMNS = 3;
 const GAP = 2;
 const SCREENFUL = 21;
-/** Files are found by reading the history. After so many rows without enough of them, the user has to ask for more. */
+/** Files are found by scanning the history. After this many rows without enough files, the user must ask for more. */
 const ROWS_AT_ONCE = 1_000;
 
 export interface MediaProps {

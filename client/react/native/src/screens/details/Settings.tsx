@@ -17,7 +17,9 @@ export interface SettingsProps {
   onSignedOut?: () => void;
 }
 
-/** Absent until the server has said how it is set, which an older one never does. */
+/**
+ * The switch for notification previews. It is hidden until the server reports the setting, which older ones never do.
+ */
 function Previews() {
   const [t, { push }, { attempt }, { state }] = [useTexts(), useClient(), useDialogs(), useConnection()];
   const [isOn, setOn] = useState<boolean>();

@@ -1,9 +1,9 @@
 import { CommandError } from "tertulia-client";
 
-/** The bytes of a group's name. */
+/** The most bytes in a group's name. */
 export const NAME_MAX = 128;
 
-/** Refuses at once what the server would refuse after the outbox. */
+/** Validates a group's name now, so that the command does not fail later in the outbox. */
 export function checkedName(typed: string) {
   const name = typed.replace(/\s+/g, " ");
   if (new TextEncoder().encode(name).length <= NAME_MAX) return name;

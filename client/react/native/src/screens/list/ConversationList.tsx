@@ -20,7 +20,7 @@ import { useToday } from "../words/formats";
 import { titleOf } from "../words/sentences";
 import { ConversationItem } from "./ConversationItem";
 
-/** A button is left out where its callback is. */
+/** A button is shown only if its callback is given. */
 export interface ConversationListProps {
   /** Shows the archive. */
   archived?: boolean;

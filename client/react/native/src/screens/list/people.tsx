@@ -50,7 +50,7 @@ function usePeople(text: string): { people: Profile[]; isLoading: boolean; error
 
 interface PeopleProps {
   excluded?: string[];
-  /** With it, people are checkboxes. */
+  /** The selected users. If given, each person has a checkbox. */
   chosen?: string[];
   onPress: (person: Profile) => void;
   children?: ReactNode;

@@ -26,7 +26,7 @@ export const Attachment = part("Attachment", function Attachment(props) {
   return isPlayable ? <Voice {...props} /> : <FileRow {...props} />;
 });
 
-/** It is downloaded when it is pressed. */
+/** A file that is downloaded when the user presses it. */
 function FileRow({ message, file }: AttachmentProps) {
   const [t, styles, actions] = [useTexts(), useStyles(), useMessageActions()];
   const { progress } = useFile(message, file.index, { enabled: false });

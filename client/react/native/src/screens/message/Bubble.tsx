@@ -23,7 +23,7 @@ import { typeOf, typedPreview } from "./types";
 
 const SPOKEN_LINKS_MAX = 10;
 
-/** A screen reader reads a message as one sentence, and offers as actions what others do by gestures. */
+/** Accessibility props: a screen reader reads the message as one sentence, and offers its gestures as actions. */
 function useSpoken({ message }: MessageProps, time: string): ViewProps {
   const [t, actions] = [useTexts(), useMessageActions()];
   const text = placeholderOf(t, message) || typedPreview(t.content, message) || message.text || summaryOf(t, message);

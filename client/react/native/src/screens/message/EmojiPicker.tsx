@@ -10,7 +10,7 @@ import EMOJI from "../vendor/emoji";
 import { useTexts } from "../words/context";
 
 const FOUND_MAX = 70;
-/** In the order of the data. */
+/** In the same order as the groups in `EMOJI`. */
 const GROUPS = ["smileys", "people", "nature", "food", "travel", "activities", "objects", "symbols", "flags"] as const;
 
 type Group = "frequent" | (typeof GROUPS)[number];

@@ -41,7 +41,7 @@ export const MessageText = part("MessageText", function MessageText({ message, m
       onPress: () => actions.openLink(node.value ?? ""),
       onLongPress: () => actions.openMenu(message),
     };
-    // The groups of a phone number would otherwise be drawn in the order of the words around them.
+    // Isolate a link in right-to-left text, or the digit groups of a phone number would be drawn in reverse order.
     const isIsolated = link && hasRightToLeft(text) && !hasRightToLeft(textOf(node));
     return (
       <Span key={key} style={styles[node.tag]} {...link}>

@@ -61,7 +61,7 @@ export const Photo = part("Photo", function Photo({ message, file, width, height
 export const Visual = (props: PhotoProps) =>
   kindOf(props.file) === "video" ? <Video {...props} /> : <Photo {...props} />;
 
-/** Two in a row; of an odd number the first is wide. Sizes are known before anything loads. */
+/** A grid with two photos per row. With an odd number, the first is full width. Sizes are known before loading. */
 export function Photos({ message, files }: MessageProps & { files: ShownFile[] }) {
   const full = usePhotosWidth();
   const half = Math.floor((full - PHOTO_GAP) / 2);

@@ -26,7 +26,7 @@ export interface MediaItem extends MessageProps {
 }
 
 export interface PhotoViewerProps extends MessageProps {
-  /** The photo or video to open at, by its place among the message's files. */
+  /** The photo or video to open at, by its index among the message's files. */
   index: number;
   /** All that the user can swipe through; by default those of the message. */
   items?: MediaItem[];

@@ -9,11 +9,11 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { errorText } from "../words/sentences";
 
-/** Sending the same again would fail in the same way. */
+/** Errors for which a retry would fail in the same way. */
 const PERMANENT = ["encrypted", "bad_request", "too_large", "empty_file", "file_missing"];
 
 export interface SendFailureProps {
-  /** It has failed, or slow mode or a moderator holds it back. */
+  /** A message that has failed, or that slow mode or a moderator holds back. */
   outgoing: Outgoing;
 }
 

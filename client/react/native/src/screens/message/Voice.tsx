@@ -50,7 +50,7 @@ export const Voice = part("Voice", function Voice({ message, file }) {
   const [positionMs, durationMs] = [playback?.positionMs ?? 0, playback?.durationMs || file.duration_ms || 0];
   const seekTo = (ms: number) => seek(track, Math.min(durationMs, Math.max(0, ms)));
   const seekToFinger = ({ nativeEvent }: GestureResponderEvent) => {
-    // In a browser it is a click.
+    // In a browser the event is a click, which has `offsetX` instead.
     const share = (nativeEvent.locationX ?? (nativeEvent as unknown as MouseEvent).offsetX ?? 0) / width;
     seekTo((isRtl ? 1 - share : share) * durationMs);
   };

@@ -6,17 +6,17 @@ export interface MessageProps {
   message: MessageRow;
 }
 
-/** What rows can do. It keeps its identity while messages come and go. */
+/** The actions available to message rows. The object keeps its identity while messages change. */
 export interface MessageActions {
   conversation?: Conversation;
   isGroup: boolean;
   openMenu: (message: MessageRow) => void;
-  /** Opens a photo or a video, by its place among the message's files. */
+  /** Opens a photo or a video, by its index among the message's files. */
   openPhoto: (message: MessageRow, index: number) => void;
   openLink: (url: string) => void;
   /** Scrolls to a message. */
   reveal: (messageId: string) => void;
-  /** Absent where it is not possible, as are the next two. */
+  /** `reply`, `toggleReaction` and `openThread` are absent where the action is not available. */
   reply?: (message: MessageRow) => void;
   toggleReaction?: (message: MessageRow, emoji: string) => void;
   openThread?: (messageId: string) => void;

@@ -1,7 +1,7 @@
 import type { Attachment, MessageItem } from "tertulia-client";
 import { withoutControls } from "tertulia-client/text";
 
-/** An attachment, or a file that is being uploaded. `index` is its place among the message's. */
+/** An attachment, or a file that is being uploaded, with its index among the message's files. */
 export type ShownFile = Omit<Attachment, "key"> & { index: number; thumbnail?: ShownFile };
 
 /** A larger picture is a file: it is downloaded only when the user asks. */
@@ -31,7 +31,7 @@ export function cardPictureOf(message: Partial<MessageItem>) {
   return allFilesOf(message).find((file) => file.index === message.link?.picture && isPhoto(file));
 }
 
-/** The files that have a place of their own: not a video's thumbnail, or a card's picture. */
+/** The files that are shown on their own, which excludes video thumbnails and a link card's picture. */
 export function filesOf(message: Partial<MessageItem>): ShownFile[] {
   const all = allFilesOf(message).map((file, _, files) => {
     const thumbnail = kindOf(file) === "video" && files.find((it) => it.thumbnail_of === file.index && isPhoto(it));

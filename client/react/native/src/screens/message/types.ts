@@ -20,7 +20,7 @@ export interface MessageType<Data = Record<string, unknown>> {
   fromUsers?: boolean;
 }
 
-/** How messages are read. */
+/** How the content of messages is interpreted. */
 export interface ContentRules {
   /** With `false`, stars and other marks are shown as typed. Links and mentions stay. */
   markup?: boolean;

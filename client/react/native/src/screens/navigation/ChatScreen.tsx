@@ -18,7 +18,7 @@ export interface ChatScreenProps {
   /** Without it, the screen has no back button. */
   onBack?: () => void;
   onPush: (place: ChatPlace) => void;
-  /** For a screen that the user should not come back to. */
+  /** Navigates without keeping the current screen in the history. */
   onReplace: (place: ChatPlace) => void;
 }
 

@@ -17,7 +17,7 @@ import { isolated } from "../words/direction";
 import { joined, summaryOfEvent, titleOf, useSender } from "../words/sentences";
 
 const SHOWN_MS = 5_000;
-/** Older messages were fetched after a break, and have had their notification. */
+/** Only messages this recent get a banner. Older ones arrived while offline, and have had a push notification. */
 const RECENT_MS = 60_000;
 
 export type OpenChat = (conversationId: string, threadId?: string) => void;

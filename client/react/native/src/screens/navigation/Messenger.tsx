@@ -55,7 +55,7 @@ function useLinks(open: OpenChat) {
 function Stack({ ref, focused = true, onSignIn, banners = true }: MessengerProps) {
   const [{ scheme }, overlay, client] = [useTheme(), useOverlay(), useClient()];
   const [routes, setRoutes] = useState([LIST]);
-  // A link outlasts a sign-in, but the next user does not begin where the last one left.
+  // A guest's link survives the sign-in, but the next user must not start on the last user's screen.
   const [owner, setOwner] = useState(client);
   if (owner !== client) {
     setOwner(client);
@@ -85,7 +85,7 @@ function Stack({ ref, focused = true, onSignIn, banners = true }: MessengerProps
           focused={focused && isTop}
           onBack={onBack}
           onPush={(next) => go([...routes.slice(0, index + 1), next])}
-          // Only the list stays below it, which bounds the stack.
+          // Only the list stays below the new screen, which bounds the stack.
           onReplace={(next) => go([LIST, next])}
         />
       </Layer>
@@ -100,7 +100,7 @@ function Stack({ ref, focused = true, onSignIn, banners = true }: MessengerProps
   );
 }
 
-/** A covered screen stays mounted, and so keeps its place. */
+/** A covered screen stays mounted, and so keeps its scroll position. */
 function Layer({ isTop, onBack, children }: { isTop: boolean; onBack?: () => void; children: ReactNode }) {
   const { isRtl, colors } = useTheme();
   const entrance = useEntrance(isRtl ? -48 : 48);

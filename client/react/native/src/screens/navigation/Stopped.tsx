@@ -13,7 +13,7 @@ export interface StoppedProps {
   onSignIn?: () => void;
 }
 
-/** For a client that does not connect again by itself. */
+/** Shown when the client has stopped reconnecting. */
 export const Stopped = part("Stopped", function Stopped({ code, ban, onSignIn }) {
   const [t, client] = [useTexts(), useClient()];
   const retry = code === "signed_out" ? undefined : { label: t.retry, onPress: () => client.start() };

@@ -7,7 +7,7 @@ import { chatPath, chatPlace, type ChatPlace } from "./places";
 
 const push = (place: ChatPlace) => router.push(chatPath(place) as Href);
 const replace = (place: ChatPlace) => router.replace(chatPath(place) as Href);
-/** A link can start the app at a chat, with nothing below it. */
+/** A link can start the app at a chat, with no screen to go back to. */
 const back = () => (router.canGoBack() ? router.back() : router.replace("/" as Href));
 
 /** Navigates to a conversation. Pass it to `ScreensProvider` as `onOpenChat`. */

@@ -18,7 +18,7 @@ export function chatPath({ id, view, messageId, seq }: ChatPlace): `/chat${strin
   return `/chat${[id, view, messageId, seq].map((it) => (it ? `/${encodeURIComponent(it)}` : "")).join("")}`;
 }
 
-/** Of a link such as `tertulia://chat/ID`, which notifications carry. */
+/** Parses a link such as `tertulia://chat/ID`, which notifications carry. */
 export function placeOfLink(url: string): ChatPlace | null {
   const [, id, threadId] =
     /^[\w+.-]+:\/\/(?:[^?#]*\/)?chat\/([\dA-Z]{26})(?:\/thread\/([\dA-Z]{26}))?\/?(?:[?#]|$)/.exec(url) ?? [];

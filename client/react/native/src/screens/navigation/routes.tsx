@@ -11,7 +11,7 @@ export { chatPath, chatPlace, type ChatPlace } from "./places";
 /** The path of `ChatRoute`, for React Navigation's `linking`. */
 export const chatLinking = "chat/:id?/:view?/:messageId?/:seq?";
 
-/** What is used of the props that React Navigation gives a screen of a stack. */
+/** The props of a React Navigation stack screen that `ChatRoute` uses. */
 export interface ChatRouteProps {
   route: { name: string; params?: object };
   navigation: {
@@ -35,7 +35,7 @@ export function ChatRoute({ route: { name, params = {} }, navigation }: ChatRout
   const focused = useSyncExternalStore(subscribe, () => navigation.isFocused());
   const go = (type: string) => (place: ChatPlace) => navigation.dispatch({ type, payload: { name, params: place } });
   const place: ChatPlace = params;
-  // A link can start the app at a chat, with nothing below it.
+  // A link can start the app at a chat, with no screen to go back to.
   const onBack = navigation.canGoBack() ? () => navigation.goBack() : place.id ? () => go("REPLACE")({}) : undefined;
   return <ChatScreen place={place} focused={focused} onBack={onBack} onPush={go("PUSH")} onReplace={go("REPLACE")} />;
 }

@@ -11,7 +11,7 @@ import { Text } from "./Text";
 export interface AvatarProps {
   /** Chooses the colour. */
   id: string;
-  /** Its initials are shown without a picture. */
+  /** The name whose initials are shown if there is no picture. */
   name: string;
   url?: string;
   size?: number;

@@ -10,7 +10,7 @@ export interface FieldProps extends TextInputProps {
   isSearch?: boolean;
 }
 
-/** What every text input has. */
+/** The props that all text inputs share. */
 export function useInputProps(label: string) {
   const { colors, scheme } = useTheme();
   return {

@@ -16,7 +16,7 @@ const ALL = {
   offline: { path: "M3 9.5a13 13 0 0 1 18 0M6 13a8.5 8.5 0 0 1 12 0M9 16.3a4.3 4.3 0 0 1 6 0M12 19.5v.1M4 3.5l16 17" },
 };
 
-// Apps map every `IconName` to an icon of their own, so that set cannot grow.
+// These icons are separate from `IconName`. Apps map every name in that type, so adding one would break them.
 const MEDIA = {
   video: { path: "M3.5 6.5h12v11h-12zM15.5 10.5l5-3v9l-5-3" },
   microphone: { path: "M9 6a3 3 0 0 1 6 0v5.5a3 3 0 0 1-6 0zM5.5 11.5a6.5 6.5 0 0 0 13 0M12 18v3" },

@@ -19,7 +19,7 @@ export interface HeaderProps {
   subtitle?: string;
   isLarge?: boolean;
   onBack?: () => void;
-  /** The buttons at its end. */
+  /** The buttons at the end of the header. */
   actions?: ReactNode;
   /** In place of the title. */
   children?: ReactNode;

@@ -18,7 +18,7 @@ export function alignment({ isRtl }: Theme, toRight = isRtl) {
   return toRight !== (isRtl && Platform.OS !== "web") ? "right" : "left";
 }
 
-/** How many times larger than usual text is. */
+/** The factor by which the system and the theme scale text. */
 export const useTextScale = () => useWindowDimensions().fontScale * useTheme().textScale;
 export const useHasLargeText = () => useTextScale() > 1.3;
 

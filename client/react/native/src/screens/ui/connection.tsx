@@ -9,7 +9,7 @@ import { Icon } from "./Icon";
 import { EmptyState, Loading } from "./states";
 import { Text } from "./Text";
 
-/** A connection that comes as quickly as this needs no word. */
+/** The app is shown as offline only after this long without a connection. */
 const GRACE_MS = 2_000;
 
 const OfflineContext = createContext(false);
@@ -47,7 +47,7 @@ export const ConnectionBanner = part("ConnectionBanner", function ConnectionBann
   );
 });
 
-/** For content that has to come from the server. */
+/** The placeholder for content that must come from the server. */
 export function Waiting() {
   const t = useTexts();
   return useIsOffline() ? <EmptyState icon="offline" title={t.offline} hint={t.offlineHint} /> : <Loading />;

@@ -32,7 +32,7 @@ interface Question {
   title: string;
   hint?: string;
   action: string;
-  /** Without one, it only asks for confirmation. */
+  /** A text field. Without one, the dialog only asks for confirmation. */
   field?: { label: string; value?: string; maxLength: number; isOptional?: boolean; isNumber?: boolean };
   /** A checkbox below the field. */
   option?: { label: string; detail: string };
@@ -99,12 +99,12 @@ export function useDialogs() {
     ...overlay,
     ask,
     entry,
-    /** An entry that asks first. */
+    /** A destructive entry, which asks for confirmation. */
     danger: (id: Label, icon: IconName, title: string, hint: string | undefined, run: () => unknown): MenuEntry => ({
       ...entry(id, icon, () => ask({ title, hint, action: t[id], run })),
       isDanger: true,
     }),
-    /** The entries that apply, as the app wants them. */
+    /** The entries that apply, after the app's `menu` callback has changed them. */
     offered(subject: MenuSubject, candidates: (MenuEntry | false | "" | null | undefined)[]) {
       const entries = candidates.filter((it) => !!it);
       const firstDanger = entries.findIndex(({ isDanger }) => isDanger);

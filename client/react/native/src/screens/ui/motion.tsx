@@ -17,7 +17,7 @@ const glide = (value: Animated.Value, toValue: number) =>
     useNativeDriver: Platform.OS !== "web",
   });
 
-/** A style that fades a view in, from this far away. */
+/** A style that fades a view in, sliding from the offset `x`, `y`. */
 export function useEntrance(x = 0, y = 0) {
   const isReduced = useReducedMotion();
   const [opacity] = useState(() => new Animated.Value(0));

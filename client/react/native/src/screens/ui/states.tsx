@@ -59,7 +59,7 @@ export function ErrorState({ error, onRetry }: { error: unknown; onRetry?: () =>
 interface BoundaryProps {
   children: ReactNode;
   fallback?: ReactNode;
-  /** What the children draw. They are tried again when it changes. */
+  /** The data that the children draw. After an error, they are rendered again when it changes. */
   data?: unknown;
 }
 

@@ -13,7 +13,7 @@ import { useTexts } from "../words/context";
 import { Bars } from "./Bars";
 import { useRecording, type Progress } from "./recording";
 
-/** A shorter press is a tap: the recording goes on without the finger. */
+/** A shorter press is a tap, after which the recording continues hands-free. */
 const HOLD_MS = 600;
 const CANCEL_DISTANCE = 100;
 const BARS = 30;
@@ -35,7 +35,7 @@ export function Recorder({ audio, onActive, onRecorded, onInterrupted }: Recorde
   const isActive = progress !== null;
   useEffect(() => onActive(isActive), [onActive, isActive]);
   const [isHeld, setHeld] = useState(false);
-  /** Of the finger that began the recording. */
+  /** Where the touch that started the recording began. */
   const startX = useRef<number | null>(null);
   const discard = () => attempt(stop);
   const send = () => attempt(() => stop().then((file) => file?.duration_ms && onRecorded(file)));
@@ -62,7 +62,7 @@ export function Recorder({ audio, onActive, onRecorded, onInterrupted }: Recorde
       if (startX.current !== null && progress && progress.durationMs >= HOLD_MS) void send();
       lift();
     },
-    // The prompt for the permission takes the finger away.
+    // The permission prompt interrupts the touch.
     onResponderTerminate: lift,
   };
   const keys = Platform.OS === "web" && {

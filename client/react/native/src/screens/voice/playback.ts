@@ -124,7 +124,7 @@ export function seek(track: Track, positionMs: number) {
   update({ positionMs });
 }
 
-/** The speed stays for the next messages. */
+/** Switches to the next playback speed, which also applies to later messages. */
 export function nextRate() {
   rate = RATES[(RATES.indexOf(rate) + 1) % RATES.length];
   current?.player?.setPlaybackRate(rate, "high");

@@ -49,12 +49,12 @@ async function begin(audio: Libraries["audio"], recorder: AudioRecorder, permiss
 
 async function end(audio: Libraries["audio"], recorder: AudioRecorder) {
   try {
-    // Phones know it from the start, and may release the recorder before it has stopped.
+    // Read the URI first: phones know it from the start, and may release the recorder before it has stopped.
     const uri = Platform.OS !== "web" && recorder.uri;
     await recorder.stop();
     return uri || recorder.uri;
   } finally {
-    // Or iOS plays everything through the earpiece.
+    // Leave recording mode, or iOS plays everything through the earpiece.
     await audio.setAudioModeAsync({ allowsRecording: false, playsInSilentMode: true });
   }
 }
@@ -63,7 +63,7 @@ async function end(audio: Libraries["audio"], recorder: AudioRecorder) {
 export function useRecording(audio: Libraries["audio"], onInterrupted: (file: NewFile) => void) {
   const { adoptFile, keepConnected = (work) => work() } = useNative();
   const recorder = audio.useAudioRecorder(optionsOf(audio));
-  /** `null` unless it records. */
+  /** `null` unless a recording is in progress. */
   const [progress, setProgress] = useState<Progress | null>(null);
   const running = useRef<Run>(null);
 
@@ -82,7 +82,7 @@ export function useRecording(audio: Libraries["audio"], onInterrupted: (file: Ne
     }
     if (running.current !== run) return;
     run.timer = setInterval(() => {
-      // A call or leaving the app pauses it.
+      // A phone call or leaving the app pauses the recorder.
       const { isRecording, durationMillis, metering } = recorder.getStatus();
       if (!isRecording) return;
       if (durationMillis >= LENGTH_MAX_MS) recorder.pause();
@@ -90,7 +90,7 @@ export function useRecording(audio: Libraries["audio"], onInterrupted: (file: Ne
     }, SAMPLE_MS);
   }
 
-  /** Resolves with the recording, unless there is none. Its file goes with the other temporary ones. */
+  /** Resolves with the recording, if there is one. Its file is moved to the temporary folder. */
   const stop = useStable(async (): Promise<NewFile | null> => {
     const run = running.current;
     if (!run) return null;
@@ -112,7 +112,7 @@ export function useRecording(audio: Libraries["audio"], onInterrupted: (file: Ne
   const interrupt = useStable(() => void stop().then((file) => file?.duration_ms && onInterrupted(file), console.warn));
   const isFocused = useContext(FocusContext);
   useEffect(() => beforeAudio(interrupt), [interrupt]);
-  // A layout effect ends before the library releases the recorder.
+  // A layout effect is cleaned up before the library releases the recorder.
   useLayoutEffect(() => (isFocused ? interrupt : undefined), [isFocused, interrupt]);
   return { progress, start, stop };
 }

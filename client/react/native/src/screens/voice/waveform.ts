@@ -3,10 +3,10 @@
 const BARS_SENT = 48;
 const SILENCE_DB = -55;
 
-/** From 0 to 1. */
+/** Converts decibels to a level from 0 to 1. */
 export const levelOf = (decibels = SILENCE_DB) => Math.min(1, Math.max(0, 1 - decibels / SILENCE_DB)) || 0;
 
-/** The peaks of so many equal parts. */
+/** Splits the levels into `count` equal parts, and returns the peak of each. */
 export function resampled(levels: number[], count: number) {
   return Array.from({ length: count }, (_, bar) => {
     const start = Math.floor((bar * levels.length) / count);
@@ -19,7 +19,7 @@ export function encodeWaveform(levels: number[]) {
   return btoa(String.fromCharCode(...resampled(levels, BARS_SENT).map((level) => Math.round(level * 255))));
 }
 
-/** A malformed one is silence. */
+/** A malformed waveform is treated as silence. */
 export function decodeWaveform(waveform = "") {
   try {
     return Array.from(atob(waveform), (byte) => byte.charCodeAt(0) / 255);

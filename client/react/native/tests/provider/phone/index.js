@@ -60,7 +60,7 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 AppState.addEventListener = (_, listener) => subscribe(appStates, listener);
 Object.defineProperty(Platform, "Version", { value: 35 });
 
-/** For everybody but the phone. */
+/** The real network, for all clients except the phone. */
 export const network = { fetch: globalThis.fetch, WebSocket: globalThis.WebSocket };
 globalThis.fetch = (...request) =>
   phone.isOnline ? network.fetch(...request) : Promise.reject(new TypeError("Network request failed"));

@@ -75,7 +75,7 @@ export function notifications(phone, tasks) {
         phone.tray = [...phone.tray, notification];
       return notification;
     },
-    /** Lets the time of the scheduled notifications come. */
+    /** Shows the scheduled notifications, as if they were due. */
     async showScheduled() {
       const due = [...phone.scheduled.values()];
       phone.scheduled.clear();
