@@ -24,7 +24,7 @@ export function checksPane() {
 
 /** @param {Check} check */
 function checkRow({ severity, subject, text, fix }) {
-  const mend = fix === null ? null : h("span", { class: "about" }, `Fix: ${fix}`);
-  const what = h("div", {}, h("strong", {}, `${subject}:`), " ", text, " ", mend);
+  const advice = fix === null ? null : h("span", { class: "about" }, `Fix: ${fix}`);
+  const what = h("div", {}, h("strong", {}, `${subject}:`), " ", text, " ", advice);
   return { element: h("li", {}, h("span", { class: `kind ${severity}` }, LABELS[severity]), what), update: () => {} };
 }

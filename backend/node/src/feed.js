@@ -82,8 +82,8 @@ async function* pages(get, { parts, since_ms }, { follow, signal }) {
   const settled = on(requests, "settled", { signal: /** @type {AbortSignal | undefined} */ (signal) });
   const ask = (/** @type {Query} */ query) => {
     const request = get(query);
-    const tell = () => requests.emit("settled", request);
-    request.then(tell, tell);
+    const notify = () => requests.emit("settled", request);
+    request.then(notify, notify);
   };
   for (const [part, cursor] of Object.entries(parts)) {
     ask(cursor ? { cursor } : { part, since_ms: since_ms ?? undefined });

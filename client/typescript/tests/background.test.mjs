@@ -7,7 +7,7 @@ import { ANA, ME } from "./support/events.mjs";
 import { isOnline, until } from "./support/server.mjs";
 
 /** No timeout, so that a call that wrongly waits for its deadline hangs the test. */
-const PATIENT = { timeoutMs: Infinity };
+const NO_TIMEOUT = { timeoutMs: Infinity };
 const committed = (server) => server.conversations.get(DIRECT)?.events.map((event) => event.content) ?? [];
 
 for (const count of [1, 3, 5]) {
@@ -16,7 +16,7 @@ for (const count of [1, 3, 5]) {
     const client = await connect(await open());
     const texts = Array.from({ length: count }, (_, n) => `text ${n}`);
     for (const text of texts) client.send(client.direct(ANA), text);
-    assert.deepEqual(await client.background(count > 1 ? PATIENT : undefined), []);
+    assert.deepEqual(await client.background(count > 1 ? NO_TIMEOUT : undefined), []);
     assert.deepEqual(committed(server), texts);
     assert.equal(client.state, "offline");
   });
@@ -46,7 +46,7 @@ test("at the deadline it reports what is unsent, and a later call connects for t
   assert.equal(client.state, "offline");
   assert.match(stored(), /stuck/);
   delete answers["dm:send"];
-  assert.deepEqual(await client.background(PATIENT), []);
+  assert.deepEqual(await client.background(NO_TIMEOUT), []);
   assert.deepEqual([committed(server), client.state], [["stuck"], "offline"]);
 });
 
@@ -59,7 +59,7 @@ test("read marks and drafts go out, and no delivery is confirmed that would canc
   await new Promise((resolve) =>
     client.on("message", () => {
       client.keep(conversation, { draft: "half" });
-      resolve(client.background(PATIENT));
+      resolve(client.background(NO_TIMEOUT));
     }),
   );
   const seqs = (type) => server.heardOf(type).map(({ data }) => data.seq);
@@ -75,15 +75,15 @@ test("coming back while it sends keeps the connection, and a stopped client stay
   const client = await connect(await open());
   answers["dm:send"] = () => null;
   await client.send(client.direct(ANA), "slow");
-  const first = client.background(PATIENT);
+  const first = client.background(NO_TIMEOUT);
   client.foreground();
   assert.equal((await first).length, 1);
   assert.deepEqual([client.state, server.handshakes.length], ["online", 1]);
 
-  const second = client.background(PATIENT);
+  const second = client.background(NO_TIMEOUT);
   server.close(ME, 4426);
   await second;
-  await client.background(PATIENT);
+  await client.background(NO_TIMEOUT);
   client.foreground();
   assert.deepEqual([client.state, client.stoppedBy], ["offline", "client_outdated"]);
 });
@@ -128,7 +128,7 @@ test("a flush connects a client that was only opened, confirms no delivery, and 
   // Longer than the pause before a delivery is confirmed.
   answers["dm:send"] = () => (delete answers["dm:send"], { error: { code: "overloaded", retry_after_ms: 600 } });
   await client.send(client.direct(ANA), "queued");
-  assert.deepEqual(await client.flush(PATIENT), []);
+  assert.deepEqual(await client.flush(NO_TIMEOUT), []);
   client.foreground();
   assert.deepEqual([committed(server), client.state, client.retryInMs], [["unseen", "queued"], "offline", null]);
   assert.deepEqual(server.heardOf("dm:delivered"), []);
@@ -139,7 +139,7 @@ test("a flush returns to the background, and leaves a client that is in front, o
   const client = await open();
   const flushed = async (text, meanwhile) => {
     await client.send(client.direct(ANA), text);
-    const unsent = client.flush(PATIENT);
+    const unsent = client.flush(NO_TIMEOUT);
     meanwhile?.();
     return [(await unsent).length, client.state, client.isInBackground];
   };

@@ -17,11 +17,11 @@ import { until } from "./support/server.mjs";
 const rows = (view) => view.getSnapshot().items.filter((row) => row.type === "message");
 const texts = (view) => rows(view).map((row) => row.text);
 
-/** Subscribes to a view. `told` collects the snapshot of each notification. */
+/** Subscribes to a view. `notified` collects the snapshot of each notification. */
 function watched(t, view) {
-  const told = [];
-  t.after(view.subscribe(() => told.push(view.getSnapshot())));
-  return { ...view, told };
+  const notified = [];
+  t.after(view.subscribe(() => notified.push(view.getSnapshot())));
+  return { ...view, notified };
 }
 
 /** A thread of 60 replies that lies before the window. */
@@ -50,13 +50,13 @@ test("an edit replaces its row and the one that quotes it, and typing replaces n
   const [view, head] = [watched(t, messagesView(client, DIRECT)), watched(t, conversationView(client, DIRECT))];
   const before = rows(view);
   await push(client, "dm:typing", { conversation_id: DIRECT, user_id: ANA, typing: true, expires_in_ms: 100 });
-  assert.equal(view.told.length, 0);
+  assert.equal(view.notified.length, 0);
   await client.edit(conversation, first, "uno");
   assert.deepEqual(
     rows(view).map((row, index) => row === before[index]),
     [false, true, false],
   );
-  assert.deepEqual([before[2].quoted.text, rows(view)[2].quoted.text, head.told.length], ["one", "uno", 0]);
+  assert.deepEqual([before[2].quoted.text, rows(view)[2].quoted.text, head.notified.length], ["one", "uno", 0]);
 });
 
 test("the unread line goes above what came in the background, and not above what comes in sight", async (t) => {
@@ -108,7 +108,7 @@ test("list rows keep their identity when they move, and a mute ends by the clock
   await client.keep(conversation, { archived: true, muted_until_ms: Date.now() + 5000 });
   assert.deepEqual([list.getSnapshot().items.length, list.getSnapshot().archivedCount], [1, 1]);
   t.mock.timers.tick(5000);
-  assert.deepEqual(badge.told, [1, 2]);
+  assert.deepEqual(badge.notified, [1, 2]);
 });
 
 test("an older page that fails offline comes with the connection, and replies are folded", async (t) => {

@@ -59,7 +59,7 @@ function Likes() {
   const colors = useColorScheme() === "dark" ? styles.dark : styles.light;
   const person = encodeURIComponent(name.trim());
 
-  async function tell(method: "PUT" | "DELETE") {
+  async function updateLike(method: "PUT" | "DELETE") {
     try {
       await backEnd(method, `/likes/${person}`);
       setName("");
@@ -81,8 +81,8 @@ function Likes() {
         onChangeText={setName}
         style={[styles.field, colors]}
       />
-      <Button title="Like" disabled={!person} onPress={() => tell("PUT")} />
-      <Button title="Unmatch" disabled={!person} onPress={() => tell("DELETE")} />
+      <Button title="Like" disabled={!person} onPress={() => updateLike("PUT")} />
+      <Button title="Unmatch" disabled={!person} onPress={() => updateLike("DELETE")} />
     </SafeAreaView>
   );
 }

@@ -38,7 +38,7 @@ export class ComposerModel {
       (isWatched) => {
         this.isWatched = isWatched;
         if (this.#timer && (!isWatched || client.isInBackground)) this.#save();
-        if (!isWatched) this.#tellTyping(false);
+        if (!isWatched) this.#sendTyping(false);
       },
     );
   }
@@ -48,7 +48,7 @@ export class ComposerModel {
       // Phones report the new cursor before or after the new text. Either way, a cursor at the end stays at the end.
       if (this.#cursor >= this.#input.text.length) this.#cursor = Infinity;
       this.#input.text = text;
-      this.#tellTyping(!this.#edit && text.trim() !== "");
+      this.#sendTyping(!this.#edit && text.trim() !== "");
       this.#changed();
     },
     setCursor: (index) => {
@@ -139,7 +139,7 @@ export class ComposerModel {
     }
   }
 
-  #tellTyping(isTyping: boolean) {
+  #sendTyping(isTyping: boolean) {
     if (this.#conversation) this.#client.typing.tell(this.#conversation, isTyping);
   }
 

@@ -95,9 +95,10 @@ export class Streams {
     if (!conversation?.exists || !conversation.isMember || conversation !== shown) return;
     if (!features.hasAppRules || this.#loading.has(conversation)) return;
     this.#loading.add(conversation);
-    const heard = (/** @type {{ streams?: StreamDelta[] }} */ { streams }) => streams?.forEach((it) => this.apply(it));
+    const onReply = (/** @type {{ streams?: StreamDelta[] }} */ { streams }) =>
+      streams?.forEach((it) => this.apply(it));
     try {
-      await patiently(() => connection.request("stream:list", { conversation_id: conversation.id }, heard));
+      await patiently(() => connection.request("stream:list", { conversation_id: conversation.id }, onReply));
       this.#core.changed();
     } catch (error) {
       if (asError(error).code !== "not_found") report("stream:list", error);

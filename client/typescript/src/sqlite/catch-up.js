@@ -108,8 +108,8 @@ export class CatchUp {
     await this.#fetch(conversation, seq, 1, async (log, { events: [{ id, reactions }], last_seq: asOf }) => {
       const [stored] = await log.where("id = ?", id);
       // Only the reactions are copied, so they must be as of the same `seq` as the stored message.
-      const isLevel = log.state.runs[0]?.last === asOf && (conversation.log.lastSeq || asOf) === asOf;
-      if (stored && !isLevel) return void this.#stuck.add(conversation.id);
+      const isSameVersion = log.state.runs[0]?.last === asOf && (conversation.log.lastSeq || asOf) === asOf;
+      if (stored && !isSameVersion) return void this.#stuck.add(conversation.id);
       log.state.stale = log.state.stale.filter((it) => it !== seq);
       if (!stored) return;
       conversation.log.change((it) => (it.id === id ? { ...it, reactions } : it));

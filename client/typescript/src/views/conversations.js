@@ -97,9 +97,9 @@ function titlesOf(client, conversation) {
   const subject = (!isGroup && settings.title) || undefined;
   const title = name ?? subject ?? peerName ?? client.push?.titleOf(id);
   // Until its row comes, a conversation that is known from one event has neither a peer nor a name.
-  const isOnItsWay =
+  const isPending =
     peerId === null ? isMember && client.state !== "offline" && !client.isCaughtUp : client.isNameLoading(peerId);
-  return { title, subtitle: subject && peerName, isTitleLoading: title === undefined && isOnItsWay };
+  return { title, subtitle: subject && peerName, isTitleLoading: title === undefined && isPending };
 }
 
 /**
