@@ -5,7 +5,7 @@ import { useClient, useClientEvent, type PagedMessages, type Row } from "tertuli
 import { useTexts } from "../words/context";
 import { nameOf, summaryOfEvent } from "../words/sentences";
 
-/** A list with fewer rows than this fits on screen, so it stays at its end. */
+/** A list of up to this many rows is kept scrolled to its end, so its top row needs no anchoring. */
 const SCREENFUL = 15;
 
 export const eventOf = (row: Row) => (row.type === "replies" ? row.last.event : "event" in row ? row.event : null);
