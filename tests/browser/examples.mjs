@@ -69,7 +69,7 @@ async function stream(writer, reader) {
     yield "Be";
     yield await new Promise((resolve) => (window.goOn = resolve));
   })();`;
-  const code = example("client/typescript/README.md", "streams.write");
+  const code = example("docs/build/typescript.md", "streams.write");
   const [last] = await Promise.all([
     run(writer, chunks, code, "return JSON.stringify(items.at(-1))"),
     until(reader, "client.streams.in(conversation).length === 1").then(() => run(writer, "goOn('cause')")),

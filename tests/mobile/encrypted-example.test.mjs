@@ -1,4 +1,4 @@
-// Gives examples/expo encryption as docs/build/encryption-mobile.md says, and has it talk to the chat page and the terminal.
+// Gives examples/expo encryption as docs/build/encryption.md says, and has it talk to the chat page and the terminal.
 // tests/cluster/tests/encryption/phones.rs then searches the cluster for TERTULIA_CANARY.
 // With TERTULIA_KEEP_EXPORT, the app in target/mobile/encrypted is used as it is.
 
@@ -30,7 +30,7 @@ const read = (...path) => readFileSync(join(...path), "utf8");
 const secret = (what) => `${TERTULIA_CANARY} ${what}`;
 
 test("the packages install, are linked, and bundle", { skip: Boolean(TERTULIA_KEEP_EXPORT) }, async () => {
-  const guide = read(ROOT, "docs/build/encryption-mobile.md");
+  const guide = read(ROOT, "docs/build/encryption.md");
   const [commands, app] = [...guide.matchAll(/encrypted-example.test.mjs -->\n```\w+\n(.*?)```/gs)].map((it) => it[1]);
   rmSync(APP, { recursive: true, force: true });
   cpSync(join(ROOT, "examples/expo"), APP, { recursive: true });

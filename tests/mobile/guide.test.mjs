@@ -86,7 +86,7 @@ stage(
   "the examples fit the packages' declarations, and Expo finds the plugin and the native module",
   async () => {
     const folder = emptied(join(APP, "examples"));
-    const examples = [GUIDE, "docs/build/react-native.md", "README.md"].flatMap((page) => blocks(page, "tsx"));
+    const examples = [GUIDE, "docs/build/react.md", "README.md"].flatMap((page) => blocks(page, "tsx"));
     examples.push(read(ROOT, "examples/matching/phone/App.tsx"));
     examples.forEach((code, index) => writeFileSync(join(folder, `${index}.tsx`), code));
     await run("npx tsc --noEmit; npx expo config --type introspect --json >examples/config.json", APP);

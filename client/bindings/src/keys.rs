@@ -1,4 +1,4 @@
-//! The exported API for end-to-end encryption. `docs/build/encryption.md` explains it.
+//! The exported API for end-to-end encryption. `docs/reference/encryption.md` explains it.
 
 use std::path::Path;
 

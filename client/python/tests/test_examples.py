@@ -1,4 +1,4 @@
-"""The examples of docs/build/client-rules.md, against a real cluster."""
+"""The examples of docs/build/client.md, against a real cluster."""
 
 import json
 import re
@@ -9,11 +9,11 @@ import tertulia
 from conftest import PATIENCE_S, eventually
 from test_app_rules import Phone, online, reads
 
-PAGE = Path(__file__).parents[3] / "docs/build/client-rules.md"
+PAGE = Path(__file__).parents[3] / "docs/build/client.md"
 
 
 def test_the_examples_signal_and_stream(phone: Phone) -> None:
-    signalling, streaming = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
+    signalling, streaming = re.findall(r"test_examples.py -->\n```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
     user, bot = online(phone, "py-example-user", "py-example-bot")
     chat, signals = user.direct(bot.user_id()), user.signals()
     user.send(chat, "why?")

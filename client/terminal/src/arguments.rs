@@ -241,7 +241,7 @@ pub struct WaitArgs {
 
 #[derive(Debug, Clone, Copy, Args)]
 pub struct OutputArgs {
-    /// Print one JSON object per line, with the field names of docs/reference/protocol.md
+    /// Print one JSON object per line, with the field names of docs/reference/terminal.md
     #[arg(long)]
     pub json: bool,
 }

@@ -1,4 +1,4 @@
-//! Output for programs: one JSON object per line, with the field names of `docs/reference/protocol.md` and a few local ones
+//! Output for programs: one JSON object per line, with the field names of `docs/reference/commands.md` and a few local ones
 //! (`status`, `sender_name`, `excerpt`, …).
 
 use serde::Serialize;

@@ -1,4 +1,4 @@
-// What an app asks of the encryption. docs/build/encryption-web.md explains it.
+// What an app asks of the encryption. docs/build/encryption.md explains it.
 
 import { internalUserId } from "tertulia-client";
 

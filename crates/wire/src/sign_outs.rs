@@ -1,7 +1,7 @@
 //! Which of a user's tokens are refused. It is an open field of the profile, so it travels wherever `disabled` does.
 //!
 //! Invariants: the cutoff never falls, and a sign-in leaves the list only if its token has expired or the cutoff covers
-//! it. So a token that was once refused is never accepted. `docs/build/sessions.md` has the rules as users see them.
+//! it. So a token that was once refused is never accepted. `docs/reference/authentication.md` has the rules as users see them.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::SignInId;

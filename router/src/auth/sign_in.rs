@@ -1,4 +1,4 @@
-//! Finds out which sign-in a token belongs to. `docs/build/sessions.md` has the rules.
+//! Finds out which sign-in a token belongs to. `docs/reference/authentication.md` has the rules.
 
 use serde_json::Value;
 use sha2::{Digest, Sha256};

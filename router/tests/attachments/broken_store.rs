@@ -12,7 +12,7 @@ use crate::fake::{
     rest::Asker,
 };
 
-/// Longer than the limit that `docs/build/uploads.md` states.
+/// Longer than the limit that `docs/reference/files.md` states.
 const BOUNDED: Duration = Duration::from_secs(10);
 
 const NONE: &str = "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";

@@ -12,7 +12,7 @@ from .files import Downloads, public_url
 from .markup import Markup, cut, emoji, one_line, without_tokens
 from .report import Report
 
-# The limits of docs/reference/protocol.md.
+# The limits of docs/reference/limits.md.
 CONTENT_BYTES = 16 * 1024
 NAME_BYTES = 128
 USER_ID_BYTES = 128

@@ -1,20 +1,19 @@
 // Writes the generated files, or with --check lists those that are out of date. scripts/generate runs it in the repository's root.
 
-import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { contentChecks, fields } from "./client.mjs";
 import { reference, resolve } from "./document.mjs";
+import { output } from "./output.mjs";
 import { python } from "./python.mjs";
 import { shapesFor } from "./shapes.mjs";
-import { withTables } from "./tables.mjs";
 import { typeScript } from "./typescript.mjs";
 
 const CLIENT = "client/typescript/src";
 const NODE = "backend/node/src";
 const DESK = "web/desk";
 const PYTHON = "backend/python/src/tertulia_backend";
-const PAGE = "docs/reference/protocol.md";
 
 // Later servers add error codes and kinds of event. A client gives a kind that it cannot show the name `unknown`.
 const TEXT = { type: "string" };
@@ -50,16 +49,6 @@ const files = {
   [`${NODE}/schemas.generated.ts`]: await typeScript(shapesFor(sourceIn(NODE), FOR_BACK_ENDS)),
   [`${DESK}/schemas.generated.ts`]: await typeScript(shapesFor(sourceIn(DESK), FOR_CLIENTS)),
   [`${PYTHON}/_generated.py`]: python(shapesFor(sourceIn(PYTHON), FOR_BACK_ENDS)),
-  [PAGE]: withTables(readFileSync(PAGE, "utf8")),
 };
 
-for (const [path, text] of Object.entries(files)) {
-  if (existsSync(path) && readFileSync(path, "utf8") === text) continue;
-  if (process.argv.includes("--check")) {
-    console.error(`${path} is out of date: run scripts/generate`);
-    process.exitCode = 1;
-  } else {
-    writeFileSync(path, text);
-    console.log(`wrote ${path}`);
-  }
-}
+for (const [path, text] of Object.entries(files)) output(path, text);

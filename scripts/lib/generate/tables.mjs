@@ -1,4 +1,4 @@
-// Rewrites the field tables of docs/reference/protocol.md. Each follows a marker:
+// Makes the tables of the protocol's fields. Each follows a marker:
 //
 //   <!-- generated: command dm:send -->          the `data` of a command; likewise `reply sync:page`
 //   <!-- generated: schema ConversationRow -->   a schema
@@ -8,21 +8,22 @@
 // `without Name` choose by the fields of another schema.
 
 import { fieldsOf, nameOf, reference, resolve, socket, withoutNull } from "./document.mjs";
+import { table } from "./markdown.mjs";
 
 /** @import { Field, Schema } from "./document.mjs" */
-/** @typedef {{ label: string, link: string }} Place where a type is described */
+/** @typedef {{ label: string, link: string }} TypeLink where a type is described */
 
-const PARTS = /^#+ (.*)$|^<!-- generated: (.*) -->\n((?:\|.*\n)*)/gm;
+const PARTS = /^#+ (.*)$|^<!-- generated: (.*) -->$/gm;
 
-/** Types that have no generated table. @type {Record<string, Place>} */
+/** Types that are described on another page. @type {Record<string, TypeLink>} */
 const ELSEWHERE = {
-  Custom: { label: "map", link: "#custom" },
-  FileAttachment: { label: "attachment", link: "../build/uploads.md#attachment-fields" },
+  Custom: { label: "map", link: "protocol.md#custom" },
+  FileAttachment: { label: "attachment", link: "files.md#attachment-fields" },
 };
 
-/** @param {string} page */
-export function withTables(page) {
-  const places = { ...ELSEWHERE };
+/** @param {string} page the page of commands, which must have a table for each */
+export function fieldTables(page) {
+  const typeLinks = { ...ELSEWHERE };
   const described = new Set();
   let link = "";
   for (const [, heading, marker] of page.matchAll(PARTS)) {
@@ -31,19 +32,15 @@ export function withTables(page) {
     const { names, label } = parse(marker);
     for (const name of names) {
       described.add(name);
-      if (label) places[name] ??= { label, link };
+      if (label) typeLinks[name] ??= { label, link };
     }
   }
   for (const [type, schema] of Object.entries(socket.commands)) {
     if (schema && fieldsOf(schema).length > 0 && !described.has(nameOf(schema))) {
-      throw new Error(`the protocol's page needs the line <!-- generated: command ${type} -->`);
+      throw new Error(`docs/reference/commands.md needs the line <!-- generated: command ${type} -->`);
     }
   }
-  const writer = new Writer(places);
-  return page.replace(PARTS, (text, heading, marker, old) => {
-    if (heading) return text;
-    return `<!-- generated: ${marker} -->\n${marker === "pushes" ? writer.pushes(old) : writer.table(marker)}`;
-  });
+  return new Writer(typeLinks);
 }
 
 /** A heading's anchor, as GitHub generates it. @param {string} heading */
@@ -76,9 +73,9 @@ function parse(marker) {
 }
 
 class Writer {
-  /** @param {Record<string, Place>} places */
-  constructor(places) {
-    this.places = places;
+  /** @param {Record<string, TypeLink>} typeLinks */
+  constructor(typeLinks) {
+    this.typeLinks = typeLinks;
   }
 
   /** @param {string} marker */
@@ -89,13 +86,12 @@ class Writer {
     );
     const head = [title, "type", ...(hasDefaults ? ["default"] : []), "description"];
     if (rows.every((row) => !row.at(-1))) for (const row of [head, ...rows]) row.pop();
-    const line = (/** @type {string[]} */ cells) => `|${cells.map((it) => (it ? ` ${it} ` : " ")).join("|")}|\n`;
-    return `${line(head)}|${"---|".repeat(head.length)}\n${rows.map(line).join("")}`;
+    return table(head, rows);
   }
 
-  /** @param {string} table */
-  pushes(table) {
-    return table.replace(/^\| `([^`]+)` \|[^|]*\|/gm, (_, type) => {
+  /** @param {string} old */
+  pushes(old) {
+    return old.replace(/^\| `([^`]+)` \|[^|]*\|/gm, (_, type) => {
       const schema = socket.pushes[type];
       if (!schema) throw new Error(`the protocol has no push ${type}`);
       return `| \`${type}\` | ${this.#type(schema, true)} |`;
@@ -110,7 +106,7 @@ class Writer {
       const path = prefix + field.name;
       const name = `\`${path}\`${isOptional(field) ? "?" : ""}`;
       const value = field.default === "" ? "empty" : `\`${JSON.stringify(field.default)?.replaceAll('"', "")}\``;
-      const description = [field.description.replaceAll("|", "\\|"), valuesOf(field.schema)].join(" ").trim();
+      const description = [field.description, valuesOf(field.schema)].join(" ").trim();
       if (inner.length === 0) return [[name, this.#type(field.schema), value, description]];
       const own = description || items ? [[name, items ? "list" : "map", value, description]] : [];
       return [...own, ...this.#rows(inner, items ? `${path}[].` : `${path}.`)];
@@ -119,7 +115,7 @@ class Writer {
 
   /** A type without a table of its own gets rows in this one, if there is anything to say about its fields. @param {Schema} schema */
   #nestedFields(schema) {
-    const fields = this.places[nameOf(schema)] ? [] : fieldsOf(schema);
+    const fields = this.typeLinks[nameOf(schema)] ? [] : fieldsOf(schema);
     return fields.some((it) => it.description) ? fields : [];
   }
 
@@ -127,9 +123,9 @@ class Writer {
   #type(given, isBrief = false) {
     const { schema, isNullable } = withoutNull(given);
     if (isNullable) return `${this.#type(schema)} or \`null\``;
-    const place = this.places[nameOf(schema)];
-    if (place && !(isBrief && fieldsOf(schema).length <= 3)) return `[${place.label}](${place.link})`;
-    const { type, items } = resolve(schema);
+    const typeLink = this.typeLinks[nameOf(schema)];
+    if (typeLink && !(isBrief && fieldsOf(schema).length <= 3)) return `[${typeLink.label}](${typeLink.link})`;
+    const { type = "object", items } = resolve(schema);
     if (items) return `list of ${this.#type(items).replace(/^(id|\[[^\]]+)/, "$1s")}`;
     const keys = fieldsOf(schema).map(
       (it) => `"${it.name}"${isOptional(it) ? "?" : ""}${nameOf(it.schema) === "Event" ? ": event" : ""}`,

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 
 const CLIENTS = new URL("../../../client/", import.meta.url);
 /** The app starts with the manual's example. */
-const [, SETUP] = /```js\n(.*?)```/s.exec(await readFile(new URL("../docs/build/encryption-web.md", CLIENTS), "utf8"));
+const [, SETUP] = /```js\n(.*?)```/s.exec(await readFile(new URL("../docs/build/encryption.md", CLIENTS), "utf8"));
 
 const PAGE = `<!doctype html>
 <link rel="icon" href="data:,">

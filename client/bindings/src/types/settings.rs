@@ -1,4 +1,4 @@
-//! A conversation's shared settings, and the user's own state of it. Fields are those of `docs/reference/protocol.md`;
+//! A conversation's shared settings, and the user's own state of it. Fields are those of `docs/reference/commands.md`;
 //! `custom` is JSON text.
 
 use tertulia_client::{HistoryAccess, Seq, SettingsChange, TimerStart};

@@ -96,7 +96,7 @@ export class ClientBase {
      */
     wipe(): Promise<void>;
     /**
-     * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
+     * Any command of docs/reference/commands.md that makes no event. Resolves with the reply's data.
      * @param {string} type
      * @param {object} [data]
      */

@@ -8,7 +8,7 @@
 import { OutboxFull } from "../errors.js";
 import { newUlid, retryId } from "../model/ids.js";
 
-/** A command's data: fields of docs/reference/protocol.md.
+/** A command's data: fields of docs/reference/commands.md.
  * @typedef {import("../protocol.js").Content & { temp_id: string, to?: string, conversation_id?: string,
  *   message_id?: string, emoji?: string, change?: "add" | "remove" | import("../protocol.js").ConversationChange,
  *   name?: string, code?: string, user_ids?: string[], user_id?: string, role?: import("../protocol.js").Role,

@@ -1,5 +1,4 @@
-// Files and devices on the cluster at TERTULIA_URL, with its bucket. Runs the code of docs/build/client-files.md and
-// docs/build/client-push.md.
+// Files and devices on the cluster at TERTULIA_URL, with its bucket. Runs the code of docs/build/typescript.md.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -23,10 +22,10 @@ async function signIn() {
   return { ...app, userId: user.user_id, token: (refused) => (refused ? token : "outdated") };
 }
 
-/** Runs a page's block with these variables, and returns the one called `result`. */
-function run(page, index, scope, result) {
-  const text = readFileSync(new URL(`../../../../docs/build/${page}`, import.meta.url), "utf8");
-  const block = [...text.matchAll(/```js\n(.*?)```/gs)][index][1];
+/** Runs one of the guide's blocks with these variables, and returns the one called `result`. */
+function run(index, scope, result) {
+  const text = readFileSync(new URL("../../../../docs/build/typescript.md", import.meta.url), "utf8");
+  const block = [...text.matchAll(/files.mjs -->\n```js\n(.*?)```/gs)][index][1];
   const code = block.replace(/import (.*) from (.*);/g, "const $1 = await load($2);");
   const program = new signIn.constructor("load", ...Object.keys(scope), `${code}; return ${result};`);
   return program((name) => import(name), ...Object.values(scope));
@@ -37,7 +36,7 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
   const bytes = randomBytes(3_000_000);
   writeFileSync("beach.jpg", bytes);
   const open = async (options) => {
-    const client = await run("client-files.md", 0, { options }, "client");
+    const client = await run(0, { options }, "client");
     t.after(() => client.stop());
     return client;
   };
@@ -45,7 +44,7 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
   const [before, bruno] = [await open(options), await open(await signIn())];
   const chatOf = (client) => client.direct(client === bruno ? options.userId : bruno.userId);
   const itemsOf = (client) => client.timeline(chatOf(client)).filter((it) => it.type === "message" && it.event);
-  await run("client-files.md", 1, { client: before, conversation: chatOf(before) });
+  await run(1, { client: before, conversation: chatOf(before) });
   await before.send(chatOf(before), {
     files: [photo("MZ", { name: "a.exe", content_type: "application/x-msdownload" })],
   });
@@ -64,7 +63,7 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
   assert.deepEqual([item.text, odd.attachments[0].content_type, text.text], ["We are here", "image/heic", "after"]);
   const { code, detail } = ana.outgoing(chatOf(ana))[0].reason;
   assert.deepEqual([code, detail], ["bad_request", "file_type"]);
-  const uri = await run("client-files.md", 2, { client: bruno, item }, "uri");
+  const uri = await run(2, { client: bruno, item }, "uri");
   assert.ok(bytes.equals(readFileSync(new URL(uri))));
 
   await ana.edit(chatOf(ana), itemsOf(ana)[0].event, "edited");
@@ -87,7 +86,7 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
 test("a device is registered and removed, and preferences are kept", async (t) => {
   process.env.TZ = "Europe/Madrid";
   const token = `ExponentPushToken[${randomBytes(11).toString("hex")}]`;
-  const client = await run("client-push.md", 0, { options: await signIn(), token }, "client");
+  const client = await run(3, { options: await signIn(), token }, "client");
   t.after(() => client.stop());
   const devices = async () => {
     await soon("the server's answer", () => client.push.state !== "pending");

@@ -1,6 +1,6 @@
 //! Every command, reply and push of version 1, each with the `type` that names it in an envelope.
 //!
-//! The three lists below define the protocol's names, decoding and encoding. A test compares `docs/reference/protocol.md` with
+//! The three lists below define the protocol's names, decoding and encoding. A test compares `docs/reference/commands.md` with
 //! them.
 
 use serde::{Serialize, de::DeserializeOwned};

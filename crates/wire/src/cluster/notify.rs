@@ -58,7 +58,7 @@ pub struct PushAttempt {
     pub subject: PushSubject,
     /// `None` if it ended before a device was chosen.
     pub device: Option<DeviceId>,
-    /// `docs/build/notifications.md` lists them.
+    /// `docs/reference/notifications.md` lists them.
     pub outcome: String,
     /// The error, if there was one.
     pub detail: Option<String>,

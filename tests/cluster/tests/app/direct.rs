@@ -1,4 +1,4 @@
-//! Who may talk to whom: `docs/build/direct.md`.
+//! Who may talk to whom: `docs/reference/conversations.md`.
 
 mod app_data;
 mod encrypted;

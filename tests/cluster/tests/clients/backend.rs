@@ -1,5 +1,5 @@
-//! The packages for an app's back end (`backend/`) pass their own tests against a real cluster, and the program in each
-//! one's README.md runs.
+//! The packages for an app's back end (`backend/`) pass their own tests against a real cluster, and the programs in
+//! docs/build/backend.md run.
 
 use std::{
     fs,
@@ -20,7 +20,7 @@ const TOKEN_SECRET: &str = "the secret with which the back end signs tokens";
 const ISSUER: &str = "tertulia-test";
 /// Besides the secret, and the cluster's own key for ES256. Each is also its key's `kid`.
 const KEY_TYPES: [&str; 2] = ["rsa", "ed25519"];
-const README_OUTPUT: &str = "42 Ten o'clock?\n";
+const GUIDE_OUTPUT: &str = "42 Ten o'clock?\n";
 const LIMIT: Duration = Duration::from_secs(240);
 
 fn root() -> PathBuf {
@@ -121,8 +121,8 @@ impl Stage {
         out.into_owned()
     }
 
-    fn readme_program(&self, language: &str) -> String {
-        let page = fs::read_to_string(self.package.join("README.md")).unwrap();
+    fn guide_program(language: &str) -> String {
+        let page = fs::read_to_string(root().join("docs/build/backend.md")).unwrap();
         let (_, rest) = page.split_once(&format!("```{language}\n")).expect("a program");
         rest.split_once("```").expect("its end").0.to_owned()
     }
@@ -133,7 +133,7 @@ async fn the_python_package_and_its_flask_example_work_against_a_cluster() {
     let (stage, python) = (Stage::start("python").await, root().join("target/backend-tools/venv/bin/python3"));
     let report = stage.run(&python, &["-m", "pytest", "--quiet", "--tb=short", "tests/test_cluster.py"]).await;
     assert!(!report.contains("skipped"), "{report}");
-    assert_eq!(stage.run(&python, &["-c", &stage.readme_program("python")]).await, README_OUTPUT);
+    assert_eq!(stage.run(&python, &["-c", &Stage::guide_program("python")]).await, GUIDE_OUTPUT);
     stage.cluster.assert_no_errors();
 }
 
@@ -141,7 +141,7 @@ async fn the_python_package_and_its_flask_example_work_against_a_cluster() {
 async fn the_node_package_works_against_a_cluster() {
     let (stage, node) = (Stage::start("node").await, Path::new("node"));
     stage.run(node, &["tests/cluster.mjs"]).await;
-    assert_eq!(stage.run(node, &["--input-type=module", "--eval", &stage.readme_program("js")]).await, README_OUTPUT);
+    assert_eq!(stage.run(node, &["--input-type=module", "--eval", &Stage::guide_program("js")]).await, GUIDE_OUTPUT);
     stage.cluster.assert_no_errors();
 }
 

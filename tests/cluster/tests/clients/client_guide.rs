@@ -81,7 +81,7 @@ async fn the_python_programs_chat_and_send() {
     greets_and_prints_the_answer(&cluster, "Python", &mut of(GUIDE)).await;
 
     let (bot, mut carla) = (cluster.login("bot").await, cluster.connect(2, "carla").await);
-    let mut script = of("client/python/README.md");
+    let mut script = of("docs/build/bots.md");
     script.args([cluster.router_url(1), bot.user.to_string(), bot.token, carla.user().to_string(), "Done".to_owned()]);
     let output = within("the script to end", DEADLINE, script.output()).await.unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -98,7 +98,7 @@ async fn the_javascript_program_chats() {
     fs::create_dir(&modules).unwrap();
     symlink(in_checkout("client/typescript"), modules.join("tertulia-client")).unwrap();
     symlink(in_checkout("client/typescript/node_modules/ws"), modules.join("ws")).unwrap();
-    fs::write(cluster.folder().join("hello.mjs"), program("client/typescript/README.md", "js")).unwrap();
+    fs::write(cluster.folder().join("hello.mjs"), program("docs/build/typescript.md", "js")).unwrap();
     greets_and_prints_the_answer(&cluster, "JavaScript", Command::new("node").arg("hello.mjs")).await;
     cluster.assert_no_errors();
 }

@@ -20,7 +20,7 @@ use tertulia_test_support::{Cluster, DEADLINE, Disks, Strace, Sync, becomes, bin
 
 /// Long ones, until the pages that a database has already have no room left. With those that come meanwhile no more than are shown at once.
 const MESSAGES_MAX: usize = 400;
-/// As docs/build/client.md has it.
+/// As docs/reference/rust-client.md has it.
 const OUTBOX_MAX: usize = 10_000;
 
 async fn cluster() -> Cluster {

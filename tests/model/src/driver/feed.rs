@@ -1,4 +1,4 @@
-//! Builds a copy from the feed's records, by the rules of `docs/build/feed.md`.
+//! Builds a copy from the feed's records, by the rules of `docs/reference/webhooks.md`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

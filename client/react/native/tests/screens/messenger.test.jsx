@@ -281,7 +281,9 @@ test("the notice is in a thread too, in Spanish, and gives way to an app's own c
 
 /** The components that the code blocks of a page export. */
 function examplesOf(page) {
-  const blocks = readFileSync(require.resolve(`../../../../../docs/${page}`), "utf8").matchAll(/```jsx\n([^]*?)```/g);
+  const blocks = readFileSync(require.resolve(`../../../../../docs/${page}`), "utf8").matchAll(
+    /messenger.test.jsx -->\n```jsx\n([^]*?)```/g,
+  );
   const exports = {};
   for (const [, source] of blocks) {
     const code = execFileSync(
@@ -294,8 +296,8 @@ function examplesOf(page) {
   return exports;
 }
 
-test("the examples of docs/build/screens.md work", async () => {
-  const { App, ShopChat } = examplesOf("build/screens.md");
+test("the examples of docs/build/react.md work", async () => {
+  const { App, ShopChat } = examplesOf("build/react.md");
   const order = server.write("omar", "ana", "Your order");
   order.app_data = { type: "order", number: 17 };
   await show(<App />);

@@ -1,10 +1,14 @@
-//! `docs/reference/protocol.md`, from which others write their clients, against the code: each way round.
+//! Checks that the protocol's pages in `docs/reference` describe all that the code has, and nothing else.
 
 use crate::limits::CLIENT_LIMITS;
 
 use super::*;
 
-const CONTRACT: &str = include_str!("../../../../../docs/reference/protocol.md");
+const CONTRACT: &str = concat!(
+    include_str!("../../../../../docs/reference/protocol.md"),
+    include_str!("../../../../../docs/reference/commands.md"),
+    include_str!("../../../../../docs/reference/limits.md"),
+);
 
 /// The lines between a heading and the next one of its level.
 fn section(heading: &str) -> &'static str {
@@ -106,7 +110,7 @@ fn the_contract_has_a_row_for_every_error_and_close_code_and_for_no_other() {
 
 #[test]
 fn the_contract_has_every_limit_with_its_value_and_no_other() {
-    let written = rows(section("## Limits"))
+    let written = rows(section("## Sizes and counts"))
         .into_iter()
         .map(|row| (row[0].trim_matches('`').to_owned(), row[1].replace(',', "").parse::<u64>().expect("a number")));
     let known = CLIENT_LIMITS.iter().map(|&(name, value)| (name.to_lowercase(), value));

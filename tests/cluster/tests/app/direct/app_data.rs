@@ -1,4 +1,4 @@
-//! What only the back end writes: `docs/build/app-data.md`. `tests/model` has how a message's `app_data` meets other features.
+//! What only the back end writes: `docs/reference/conversations.md`. `tests/model` has how a message's `app_data` meets other features.
 
 use sha2::{Digest, Sha256};
 use tertulia_runtime::config::Sha256Hash;

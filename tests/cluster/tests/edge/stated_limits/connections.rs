@@ -17,7 +17,7 @@ use super::{
 };
 
 const FAR: usize = 100;
-// As docs/reference/protocol.md has them.
+// As docs/reference/limits.md and commands.md have them.
 const SESSIONS_PER_USER: usize = 64;
 const COMMANDS_BEFORE_WELCOME: usize = 16;
 

@@ -13,7 +13,7 @@ use super::{
 const FAR: usize = 100;
 const PER_ADDRESS: &str = "requests_per_address";
 
-/// What a key counts, as docs/reference/protocol.md has it. The first can succeed any number of times.
+/// What a key counts, as docs/reference/limits.md has it. The first can succeed any number of times.
 fn counted(key: &str) -> &'static [&'static str] {
     match key {
         "sends" => &["dm:send", "schedule:set", "stream:append"],
