@@ -71,7 +71,7 @@ pub struct SendArgs {
     /// Turn encryption on in the conversation first; this and later messages are encrypted
     #[arg(long)]
     pub encrypt: bool,
-    /// Attach a file, encrypted if the conversation is; can be repeated, and needs a connection
+    /// Attach a file, encrypted if the conversation is; can be repeated, and waits in the outbox while offline
     #[arg(long, value_name = "PATH")]
     pub file: Vec<PathBuf>,
     /// Send only if this is still the conversation's newest message_no

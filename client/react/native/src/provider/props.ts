@@ -36,18 +36,27 @@ export interface StorageOptions extends SqliteOptions {
 export interface TertuliaProviderProps {
   /** Always renders the children, and never remounts them. `useChatStatus` says whether the chat is ready. */
   embedded?: boolean;
+  /** The cluster's address. A change opens another client. */
   url: string;
+  /** The token's `sub`; with `embedded`, `null` for a guest. A change opens another client. */
   userId: string | number;
-  /** A function is called again when its token expires or is refused. */
+  /**
+   * A function that returns a token, or `null` if the user is signed out. Or a string: replace it before it expires.
+   */
   token: string | ClientOptions["token"];
   /** `encryption()` of `tertulia-react-native-encryption`. Pass it for every user, from the app's start. */
   encryption?: ProviderEncryption;
+  /** Options for notifications, or `false` to leave them to your own code. */
   push?: PushOptions | false;
+  /** How photos are scaled: `maxSide` (2048 pixels by default) and JPEG `quality` (0.8). */
   photos?: PhotoOptions;
+  /** The name and the size limits of the database and the file cache. */
   storage?: StorageOptions;
   /** A BCP 47 tag for screens and notifications; the phone's by default. */
   locale?: string;
+  /** Replaces the provider's own texts, which are English or Spanish by default. */
   texts?: Partial<ProviderTexts>;
+  /** Your own native modules. `null` turns one off. */
   modules?: ModuleOverrides;
   /** Passed to `Client.open`, overriding the provider's own options. */
   options?: Partial<Omit<ClientOptions, "url" | "userId" | "token">>;
@@ -57,6 +66,7 @@ export interface TertuliaProviderProps {
   renderError?: (error: Error, retry: () => void) => ReactNode;
   /** Gets failures of the storage and of notifications; `console.warn` by default. */
   onError?: (error: Error) => void;
+  /** Called after a sign-out. */
   onSignedOut?: () => void;
   children?: ReactNode;
 }
