@@ -50,7 +50,7 @@ test_packages() {
 check_repository() {
     scripts/lint
     if_changed check_generated scripts/generate scripts/lib/generate docs/reference crates/wire/src client/typescript \
-        client/react/native/src backend web/desk
+        client/react/{native,encryption}/src backend web/desk
     scripts/check-deps
     scripts/check-libraries
     if_changed lint_shell scripts .ci deploy tests/packages tests/releases/programs

@@ -15,6 +15,7 @@ import { fieldTables } from "./tables.mjs";
 const PAGES = [
   "backend",
   "commands",
+  "encryption",
   "files",
   "limits",
   "notifications",
