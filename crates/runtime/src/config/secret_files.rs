@@ -17,7 +17,7 @@ use super::{
 };
 
 /// `*` is any id or name.
-const SECRETS: &[&str] = &[
+pub(super) const SECRETS: &[&str] = &[
     "attachments.receipt_key",
     "attachments.secret_access_key",
     "attachments.session_token",

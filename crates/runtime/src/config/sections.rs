@@ -1,4 +1,7 @@
-//! The sections of `cluster.toml`. The file in the repository shows every key with its default.
+//! The sections of the configuration.
+//!
+//! Keys are described only in the `cluster.toml` at the root of the repository, from which
+//! `docs/reference/configuration.md` is generated. A test fails if a field here has no entry there.
 
 mod auth;
 mod conversations;

@@ -1,6 +1,7 @@
 mod auth;
 mod desk;
 mod push_apps;
+mod reference;
 mod webhooks;
 
 use std::path::Path;
@@ -54,6 +55,9 @@ fn the_file_in_the_repository_shows_every_default() {
     assert_eq!(shown.tls, smallest.tls);
     assert_eq!(shown.auth, smallest.auth);
     assert_eq!(shown.desk, smallest.desk);
+    assert_eq!(shown.join, smallest.join);
+    assert_eq!(shown.reports, smallest.reports);
+    assert_eq!(shown.conversations, smallest.conversations);
     assert_eq!(smallest.auth.dev_signing_key_file, None);
     assert_eq!(shown.node, smallest.node);
     assert_eq!(shown.router, smallest.router);

@@ -20,16 +20,11 @@ const DEVELOPMENT_PUBLIC_KEY_FILE: &str = ".tertulia/pki/jwt.pub.pem";
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct AuthConfig {
-    /// Public key (PEM) that verifies tokens with `issuer` as their `iss` and `tertulia` as their `aud`.
     pub public_key_file: Option<PathBuf>,
     pub issuer: String,
-    /// Private key (PEM) for the development sign-in, which exists only where this is set. Never in production.
     pub dev_signing_key_file: Option<PathBuf>,
-    /// Allows the development sign-in on a router that other machines can reach.
     pub dev_sign_in_off_loopback: bool,
-    /// Further sources of tokens, by a name of the operator's choice.
     pub issuers: BTreeMap<String, IssuerConfig>,
-    /// API keys of the app's back end, by name.
     #[serde(deserialize_with = "api_keys")]
     pub api_keys: BTreeMap<String, ApiKeyConfig>,
 }
@@ -68,23 +63,15 @@ impl AuthConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct IssuerConfig {
-    /// The required `iss`. Without it, `iss` is not checked.
     pub issuer: Option<String>,
-    /// The required `aud`. Without it, a token must have none, or `tertulia`.
     pub audience: Option<String>,
-    /// The claim that must have `audience`.
     pub audience_claim: String,
     pub user_claim: String,
     pub name_claim: String,
-    /// The claim that all tokens of one sign-in share.
     pub session_claim: String,
-    /// Where the issuer publishes its keys.
     pub jwks_url: Option<String>,
-    /// For HS256, with any `kid` or none.
     pub secret: Option<Secret>,
-    /// For RS256, ES256 or EdDSA, with any `kid` or none.
     pub public_key_file: Option<PathBuf>,
-    /// By `kid`.
     pub keys: BTreeMap<String, TokenKeyConfig>,
 }
 
@@ -118,12 +105,10 @@ pub struct TokenKeyConfig {
 #[serde(deny_unknown_fields)]
 pub struct ApiKeyConfig {
     pub hash: Sha256Hash,
-    /// `None`: all, including those of later releases.
     #[serde(default, deserialize_with = "limit")]
     pub scopes: Option<Vec<Scope>>,
     #[serde(default, deserialize_with = "limit")]
     pub expires_at: Option<Expiry>,
-    /// Where requests may come from. `None`: anywhere.
     #[serde(default, deserialize_with = "limit")]
     pub networks: Option<Vec<Network>>,
 }

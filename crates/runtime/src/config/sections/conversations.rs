@@ -6,12 +6,9 @@ use tertulia_wire::client::HistoryAccess;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ConversationsConfig {
-    /// If off, users also reach and look up only those with whom they share a conversation.
     pub users_open_direct: bool,
     pub users_create_groups: bool,
-    /// Whether a user can create a group with the setting `encrypted`.
     pub users_require_encryption: bool,
-    /// The setting `history` of a group that is created without it.
     pub history: HistoryAccess,
 }
 

@@ -8,24 +8,16 @@ use crate::config::Secret;
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct DeskConfig {
-    /// An OpenID Connect provider, exactly as its tokens name it.
     pub issuer: Option<String>,
     pub client_id: Option<String>,
-    /// `None`: a public client.
     pub client_secret: Option<Secret>,
-    /// The desk's address in a browser, which is the client's redirect URI.
     pub url: Option<String>,
-    /// Asked for beside `openid`.
     pub scopes: Vec<String>,
-    /// The claim that names a person, in the lists here and in the audit log.
     pub id_claim: String,
     pub groups_claim: String,
-    /// Signs staff tokens. The same on all routers.
     pub session_key: Option<Secret>,
     pub session_minutes: u32,
-    /// People who have no role, whatever their groups.
     pub barred: Vec<String>,
-    /// Anybody may sign in with any role. It needs the chat's development sign-in.
     pub dev_sign_in: bool,
     pub support: RoleHolders,
     pub moderator: RoleHolders,

@@ -12,35 +12,20 @@ use crate::config::{Domain, Language, MediaRange, PushTemplates, Secret};
 #[serde(deny_unknown_fields, default)]
 pub struct LimitsConfig {
     pub enabled: bool,
-    /// The length of the sliding window.
     pub window_ms: u64,
-    /// `dm:send`.
     pub sends: u32,
-    /// `dm:send` of a user who is new (`moderation.new_users`).
     pub new_user_sends: u32,
-    /// `dm:edit`, `dm:delete`, `dm:react`.
     pub changes: u32,
-    /// `conversation:create`, and everything that changes a group.
     pub groups: u32,
-    /// `profile:set`, `block`, `unblock`.
     pub account: u32,
-    /// Files announced by `POST /v1/attachments`.
     pub uploads: u32,
-    /// Files announced in 24 hours.
     pub uploads_per_day: u32,
-    /// Requests about encryption keys, except reads of the user's own data and acknowledgements.
     pub keys: u32,
-    /// `search:messages`
     pub searches: u32,
-    /// `signal:send`, `stream:cancel`, and `stream:append` after offset 0.
     pub signals: u32,
-    /// `report:create`
     pub reports: u32,
-    /// Pages of history, members, conversations and blocks. Each router counts these separately.
     pub reads: u32,
-    /// HTTP requests and session handshakes from one address (for IPv6, one /64).
     pub requests_per_address: u32,
-    /// The longest that a command waits for Redis. After a timeout, the router counts locally for a while.
     pub redis_patience_ms: u64,
 }
 
@@ -71,9 +56,7 @@ impl Default for LimitsConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct AttachmentsConfig {
-    /// If false, uploads are disabled, attachments in messages pass through unchecked, and the keys below may be empty.
     pub enabled: bool,
-    /// URL of the S3 API, for routers and for clients.
     pub endpoint: String,
     pub region: String,
     pub bucket: String,
@@ -81,21 +64,13 @@ pub struct AttachmentsConfig {
     pub credentials: BucketCredentials,
     pub access_key_id: String,
     pub secret_access_key: Secret,
-    /// Goes with temporary keys.
     pub session_token: Option<Secret>,
-    /// The key that signs upload receipts. It must be the same on all routers.
     pub receipt_key: Secret,
-    /// The maximum file size.
     pub max_bytes: u64,
-    /// The allowed media types.
     pub content_types: Vec<MediaRange>,
-    /// The encryption that the bucket is asked to apply.
     pub server_side_encryption: ServerSideEncryption,
-    /// The URL of a CDN that serves the bucket publicly. Without it, download links expire after a few minutes.
     pub cdn_base_url: Option<String>,
-    /// How often incomplete uploads are swept. Each interval varies by up to a half.
     pub sweep_interval_ms: u64,
-    /// How long the export of a user's data can be downloaded.
     pub export_ttl_ms: u64,
 }
 
@@ -179,15 +154,10 @@ pub enum ServerSideEncryption {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct QueueConfig {
-    /// If false, no jobs are queued, so no notifications are sent.
     pub enabled: bool,
-    /// The number of attempts before a job becomes a dead letter.
     pub attempts_max: u32,
-    /// The most dead letters per queue. Above it, the oldest are dropped.
     pub dead_letters_max: u32,
-    /// The timeout of one attempt. After twice this time, another worker may claim the job.
     pub job_timeout_ms: u64,
-    /// How often a node checks on its jobs, and queues again those that Redis has lost.
     pub resweep_ms: u64,
 }
 
@@ -201,19 +171,12 @@ impl Default for QueueConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PushConfig {
-    /// If false, no notifications are sent. Devices can still be registered.
     pub enabled: bool,
-    /// How long a connected client has to acknowledge a message before the user's devices are notified.
     pub push_after_ms: u64,
-    /// Messages older than this cause no notification.
     pub expires_ms: u64,
-    /// The scheme of the app's links: `tertulia` for `tertulia://chat/{conversation}`.
     pub link_scheme: String,
-    /// The service account (JSON) for FCM.
     pub fcm_service_account_file: Option<PathBuf>,
-    /// The app's Firebase project. The default is the service account's.
     pub fcm_project: Option<String>,
-    /// The URL of FCM.
     pub fcm_endpoint: String,
     pub android_messages: AndroidMessages,
     pub apns: Option<ApnsConfig>,
@@ -221,30 +184,17 @@ pub struct PushConfig {
     pub apns_sandbox_endpoint: String,
     pub expo: ExpoConfig,
     pub expo_endpoint: String,
-    /// How long after a push Expo is asked for its receipt.
     pub expo_receipts_after_ms: u64,
     pub webhook: Option<PushWebhookConfig>,
-    /// More apps, each with its own credentials.
     pub apps: BTreeMap<String, PushAppConfig>,
-    /// The private key (PEM, ECDSA P-256) that identifies this cluster to browsers' push services. Without it, browsers
-    /// are not notified.
     pub vapid_private_key_file: Option<PathBuf>,
-    /// A `mailto:` or `https:` contact for the operators of push services. Set it together with the key.
     pub vapid_contact: Option<String>,
-    /// The `https:` URL of a conversation's page, containing `{conversation}`. A browser opens it from an FCM
-    /// notification.
     pub page_url: Option<String>,
-    /// The hosts from which senders' pictures may be shown. Other hosts are excluded because they would learn the
-    /// recipients' addresses.
     pub picture_hosts: Vec<Domain>,
-    /// For devices that name no language, or one without templates.
     pub default_language: Option<Language>,
     pub templates: PushTemplates,
-    /// Whether a message's markup is removed from its notification.
     pub plain_text: bool,
-    /// The hosts of browsers' push services. A subscription with any other host is treated as expired.
     pub browser_services: Vec<Domain>,
-    /// The timeout of one request to a push service.
     pub request_timeout_ms: u64,
 }
 
@@ -302,15 +252,10 @@ pub enum AndroidMessages {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CacheConfig {
-    /// If false, all reads go to the stores.
     pub enabled: bool,
-    /// Whether history pages are cached.
     pub pages: bool,
-    /// Whether user profiles are cached.
     pub profiles: bool,
-    /// How long an entry stays in Redis after it is written.
     pub ttl_ms: u64,
-    /// The most that one node keeps in Redis. At the limit it stops adding entries, to leave memory for the queues.
     pub bytes_max: usize,
 }
 
@@ -324,7 +269,6 @@ impl Default for CacheConfig {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ReportsConfig {
-    /// How long a report's evidence is kept after its resolution.
     pub evidence_keep_days: u32,
 }
 
@@ -339,11 +283,8 @@ impl Default for ReportsConfig {
 #[serde(deny_unknown_fields, default)]
 pub struct SearchConfig {
     pub messages: bool,
-    /// Lets every user find every other by name.
     pub people: bool,
-    /// A conversation that is not searched for this long is removed from the index.
     pub keep_days: u64,
-    /// How often edited and deleted texts are removed from the index.
     pub tidy_ms: u64,
 }
 

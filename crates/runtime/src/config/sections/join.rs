@@ -11,21 +11,15 @@ use crate::config::{Address, Secret};
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct JoinConfig {
-    /// The cluster addresses of some nodes. A name may stand for several.
     pub seeds: Vec<Address>,
-    /// A join token, or one for each role of the process.
     pub token: Option<Secret>,
-    /// The name or IP address at which others reach this process. The default is its address towards the seeds.
     pub host: Option<String>,
-    /// Where the cluster and admin ports listen. The default is `host` if that is an IP address of this machine, and
-    /// otherwise its address towards the seeds.
     pub listen: Option<IpAddr>,
     pub client_address: Address,
     pub cluster_port: u16,
     pub node_admin_port: u16,
     pub worker_admin_port: u16,
     pub router_admin_port: u16,
-    /// Of a node, as the next two. Nodes that may fail together share a zone.
     pub zone: Option<String>,
     pub home_store: Option<StoreId>,
     #[serde(deserialize_with = "weight")]

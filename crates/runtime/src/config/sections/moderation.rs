@@ -12,11 +12,9 @@ use crate::config::WebhookSecret;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ModerationConfig {
-    /// By name.
     pub lists: BTreeMap<String, ListConfig>,
     pub new_users: NewUsersConfig,
     pub hook: HookConfig,
-    /// Other members see a user's message only when it is committed, even without lists or a hook.
     pub hide_user_streams: bool,
 }
 
@@ -34,12 +32,10 @@ pub struct ListConfig {
     pub action: ListAction,
     #[serde(default)]
     pub words: Vec<String>,
-    /// More words, one a line.
     pub words_file: Option<PathBuf>,
     #[serde(default)]
     pub patterns: Vec<String>,
     pub patterns_file: Option<PathBuf>,
-    /// What the sender of a refused or held message is told.
     pub reason: Option<String>,
 }
 
@@ -56,11 +52,9 @@ pub enum ListAction {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NewUsersConfig {
-    /// How long a user is new, from the creation of the profile. 0: nobody is.
     pub period_ms: u32,
     pub links: NewUserRule,
     pub attachments: NewUserRule,
-    /// Whether they may create groups and add members.
     pub groups: bool,
 }
 
@@ -83,12 +77,9 @@ pub enum NewUserRule {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct HookConfig {
-    /// Without it, there is no hook.
     pub url: Option<String>,
     pub secret: Option<WebhookSecret>,
-    /// From a message's turn to the end of the answer, the wait for a place among `calls_max` included.
     pub timeout_ms: u64,
-    /// Calls in flight, per router.
     pub calls_max: usize,
     pub unanswered: Unanswered,
 }

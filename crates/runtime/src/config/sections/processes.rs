@@ -15,14 +15,9 @@ use crate::{
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ClusterConfig {
-    /// The number of slots. It is read when the cluster is initialised, and fixed from then on.
     pub slots: SlotCount,
-    /// The parent of each process's own data folder: `node-1`, …
     pub data_dir: PathBuf,
-    /// The folder with the passwords of stores that the shard map locates.
     pub secrets_dir: PathBuf,
-    /// Caps the cluster's level, so that you can still roll back to the release of that level. With `None`, it rises as
-    /// far as all processes support.
     pub level_max: Option<Level>,
 }
 
@@ -41,13 +36,9 @@ impl Default for ClusterConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TlsConfig {
-    /// The authority (PEM) that has signed the certificates of all processes.
     pub ca_file: PathBuf,
-    /// The folder with each process's certificate and key, such as `node-1.pem` and `node-1.key`.
     pub dir: PathBuf,
-    /// This cluster's name in certificates, if the authority also signs for other clusters.
     pub cluster: Option<ClusterName>,
-    /// Of the certificates that nodes issue. Processes renew theirs after half of it.
     pub certificate_lifetime_ms: u64,
 }
 
@@ -66,22 +57,14 @@ impl Default for TlsConfig {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StoreConfig {
-    /// A unique name, for people.
     pub name: String,
-    /// libpq keywords, or a `postgresql://` URL.
     pub dsn: Secret,
-    /// The connection string that another store's Postgres uses to copy moving slots. The default is `dsn` without the
-    /// files that it names.
     #[serde(default)]
     pub replication_dsn: Option<Secret>,
-    /// How many machines should have a message before it is acknowledged: 1 plus the synchronous standbys. A shortfall
-    /// is reported.
     #[serde(default = "one")]
     pub copies: NonZeroU32,
-    /// Whether old messages are read from standbys, if `dsn` names several hosts.
     #[serde(default = "yes")]
     pub standby_reads: bool,
-    /// Share of the slots, relative to the other stores.
     #[serde(default, deserialize_with = "weight")]
     pub weight: Weight,
 }
@@ -90,16 +73,11 @@ pub struct StoreConfig {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
-    /// QUIC over UDP, for routers and other nodes.
     pub cluster_address: Address,
-    /// HTTP: health, metrics and the operator's console.
     pub admin_address: Address,
-    /// The store whose slots it prefers.
     pub home_store: StoreId,
-    /// Nodes that may fail together share a zone.
     #[serde(default)]
     pub zone: Option<String>,
-    /// Share of its store's slots, relative to the other nodes.
     #[serde(default, deserialize_with = "weight")]
     pub weight: Weight,
 }
@@ -108,12 +86,9 @@ pub struct NodeConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RouterConfig {
-    /// HTTP and WebSocket, for clients.
     pub client_address: Address,
-    /// HTTP: health and metrics. With it, the client port serves no metrics.
     #[serde(default)]
     pub admin_address: Option<Address>,
-    /// Where other routers reach the client port, if not at `client_address`.
     #[serde(default)]
     pub peer_address: Option<Address>,
 }
@@ -122,24 +97,17 @@ pub struct RouterConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RedisConfig {
-    /// `redis://USER:PASSWORD@HOST:PORT/DATABASE`; `rediss://` with TLS.
     pub url: Secret,
-    /// More nodes of a Redis Cluster, or more Sentinels, for when the one in `url` is down.
     #[serde(default)]
     pub addresses: Vec<Address>,
-    /// The name by which Sentinels know the primary. With it, the hosts of `url` and `addresses` are Sentinels.
     #[serde(default)]
     pub master_name: Option<String>,
-    /// The Sentinels' own user, if they have ACLs.
     #[serde(default)]
     pub sentinel_user: Option<String>,
-    /// The Sentinels' own password. The login in `url` is for the primary.
     #[serde(default)]
     pub sentinel_password: Option<Secret>,
-    /// The authority that verifies Redis's certificate, instead of the system's.
     #[serde(default)]
     pub ca_file: Option<PathBuf>,
-    /// The client certificate, if Redis requires one.
     #[serde(default)]
     pub cert_file: Option<PathBuf>,
     #[serde(default)]
@@ -150,40 +118,23 @@ pub struct RedisConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NodeTuning {
-    /// Threads that run tasks; 0: its share of the process's cores.
     pub worker_threads: usize,
-    /// Committers per store: each has a connection, and a fixed part of the store's slots.
     pub append_lanes_per_store: usize,
-    /// The most events in one commit.
     pub append_batch_max: usize,
-    /// The size of one lane's queue. When it is full, clients are told to retry.
     pub append_queue_bytes: usize,
-    /// Above this many members a group is large: its messages are announced to interested nodes instead of updating
-    /// every member's row.
     pub fanout_limit: u64,
-    /// The longest that a mailbox collects deliveries before it applies them.
     pub fold_interval_ms: u64,
-    /// The longest that a busy node waits before it writes the positions in inbox rows, and the marks in `member`.
     pub write_behind_ms: u64,
-    /// The longest that a busy committer collects watermarks before it writes them.
     pub mark_interval_ms: u64,
-    /// Whether to keep a key in Redis for each user who is online.
     pub presence_in_redis: bool,
-    /// Connections per store, besides the committers'.
     pub pool_size: usize,
-    /// A node that is silent for this long loses its slots.
     pub node_timeout_ms: u64,
-    /// Limits the copy rate of one live move, to leave the stores capacity for normal traffic.
     pub move_bytes_per_second: u64,
-    /// A move is aborted when its slots have been sealed for this long.
     pub move_sealed_ms: u64,
     pub raft_heartbeat_ms: u64,
-    /// Without a heartbeat, an election starts after a random time between these two.
     pub raft_election_min_ms: u64,
     pub raft_election_max_ms: u64,
-    /// The longest that a stopping node takes to finish accepted work.
     pub drain_ms: u64,
-    /// The token that authorises changes from the console. Without it, the console is read-only.
     pub operator_token: Option<Secret>,
 }
 
@@ -216,40 +167,23 @@ impl Default for NodeTuning {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RouterTuning {
-    /// Threads that run tasks; 0: its share of the process's cores.
     pub worker_threads: usize,
-    /// With these two PEM files, clients must use TLS.
     pub tls_cert_file: Option<PathBuf>,
     pub tls_key_file: Option<PathBuf>,
-    /// The most sessions on one router. Further ones are refused.
     pub sessions_max: usize,
-    /// The most connections from one address (for IPv6, one /64). Further ones are refused.
     pub connections_per_address: usize,
-    /// The WebSocket handshakes that one router accepts per second. Further clients are told when to retry.
     pub handshakes_per_second: u32,
-    /// The handshakes accepted at once after a quiet period, before the rate limit applies.
     pub handshakes_burst: u32,
-    /// The load balancers whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<Network>,
-    /// The web origins whose pages may use REST and sockets. If it is empty, all may use sockets and none REST.
     pub allowed_origins: Vec<OriginPattern>,
-    /// More origins, which do not close sockets to the others as `allowed_origins` does.
     pub dev_origins: Vec<OriginPattern>,
-    /// The oldest client version that may sign in, by platform in lower case. Other platforms have no minimum.
     pub min_client_version: BTreeMap<String, ClientVersion>,
-    /// How long a new connection may take to send `hello`.
     pub hello_timeout_ms: u64,
-    /// How often an idle client is pinged.
     pub ping_interval_ms: u64,
-    /// The size of one client's push queue. When it is full, pushes are dropped and the client gets `resync`.
     pub session_queue_bytes: usize,
-    /// The most unanswered commands per session. Further ones get `overloaded`.
     pub commands_in_flight: usize,
-    /// The longest that a busy router keeps a receipt, or the reply to a mark or to typing, for the session's next write.
     pub receipt_delay_ms: u64,
-    /// How long a command is held while its slot has no owner.
     pub hold_ms: u64,
-    /// The longest that a stopping router takes to finish accepted work.
     pub drain_ms: u64,
 }
 
@@ -282,7 +216,6 @@ impl Default for RouterTuning {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WorkerConfig {
-    /// HTTP: health and metrics.
     pub admin_address: Address,
 }
 
@@ -290,11 +223,8 @@ pub struct WorkerConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WorkerTuning {
-    /// Threads that run tasks; 0: its share of the process's cores.
     pub worker_threads: usize,
-    /// The concurrent jobs per queue on one worker.
     pub jobs_at_once: usize,
-    /// The longest that a stopping worker takes to finish its running jobs.
     pub drain_ms: u64,
 }
 

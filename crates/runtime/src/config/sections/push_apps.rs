@@ -26,13 +26,10 @@ pub struct PushAppConfig {
 #[serde(deny_unknown_fields)]
 pub struct ApnsConfig {
     pub team_id: String,
-    /// The app's bundle id.
     pub topic: String,
     pub key_id: String,
-    /// The text of the `.p8` file.
     #[serde(default)]
     pub key: Option<Secret>,
-    /// Set if the sandbox has a key of its own.
     #[serde(default)]
     pub sandbox_key_id: Option<String>,
     #[serde(default)]
@@ -44,7 +41,6 @@ pub struct ApnsConfig {
 #[serde(deny_unknown_fields, default)]
 pub struct ExpoConfig {
     pub enabled: bool,
-    /// For a project with enhanced push security.
     pub access_token: Option<Secret>,
 }
 

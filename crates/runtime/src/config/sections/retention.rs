@@ -7,18 +7,13 @@ const DAY_MS: u64 = 86_400_000;
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RetentionConfig {
-    /// 0 keeps events for ever. May have a fraction.
     pub days: f64,
-    /// Of each conversation. 0 keeps all.
     pub messages: u32,
     pub direct: KindRetention,
     pub group: KindRetention,
     pub large_group: KindRetention,
-    /// How long after its commit an expired event still recognises a retry.
     pub retry_window_ms: u64,
-    /// How often a conversation is looked at, at most.
     pub interval_ms: u64,
-    /// How long a file stays after its last message, for a forward that is on its way.
     pub file_grace_ms: u64,
 }
 

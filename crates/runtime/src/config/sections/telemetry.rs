@@ -6,7 +6,6 @@ use serde::Deserialize;
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// Level, or directives of `tracing`: `info,tertulia_node=debug`.
     pub level: String,
     pub format: LogFormat,
 }
@@ -21,7 +20,6 @@ impl Default for LogConfig {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct MetricsConfig {
-    /// Whether metrics are collected.
     pub enabled: bool,
 }
 
@@ -35,11 +33,8 @@ impl Default for MetricsConfig {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TracesConfig {
-    /// The collector's URL for OTLP over HTTP, without `/v1/traces`. Without it, nothing is recorded.
     pub endpoint: Option<String>,
-    /// The percentage of commands that are recorded.
     pub sample_percent: f64,
-    /// The most spans that wait for the collector. Further ones are dropped.
     pub queue_spans: usize,
 }
 

@@ -10,13 +10,10 @@ use crate::config::WebhookSecret;
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WebhooksConfig {
-    /// The URL of the receiver that has no name. `secret` and `events` apply only to that one.
     pub url: Option<String>,
     pub secret: Option<WebhookSecret>,
     pub events: Vec<WebhookEvent>,
-    /// The timeout of one request to a receiver.
     pub request_timeout_ms: u64,
-    /// How long a message is unread before `message.unread`.
     pub unread_after_ms: u64,
     pub receivers: BTreeMap<String, ReceiverConfig>,
 }
