@@ -40,6 +40,8 @@ mod push;
 mod queue;
 mod ready;
 mod recover;
+#[cfg(test)]
+mod reference;
 mod restore_point;
 mod status;
 mod stores;
