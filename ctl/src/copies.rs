@@ -9,13 +9,13 @@ use tertulia_wire::cluster::NodeStatus;
 
 /// A store whose acknowledged commits are on fewer machines than configured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-pub struct Short {
+pub struct CopyShortfall {
     store: StoreId,
     copies: u32,
     wanted: u32,
 }
 
-impl fmt::Display for Short {
+impl fmt::Display for CopyShortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { store, copies, wanted } = self;
         write!(f, "store {store}: messages are acknowledged with {copies} of {wanted} configured copies")
@@ -23,12 +23,12 @@ impl fmt::Display for Short {
 }
 
 /// Finds such stores, using the lowest count that any node reports.
-pub fn short<E>(config: &Config, statuses: &[(NodeId, Result<NodeStatus, E>)]) -> Vec<Short> {
+pub fn short<E>(config: &Config, statuses: &[(NodeId, Result<NodeStatus, E>)]) -> Vec<CopyShortfall> {
     let seen = || statuses.iter().filter_map(|(_, status)| status.as_ref().ok()).flat_map(|status| &status.stores);
     let found = |store| seen().filter(|seen| seen.store == store).filter_map(|seen| seen.copies).min();
     let short = |(&store, entry): (&StoreId, &tertulia_runtime::config::StoreConfig)| {
         let (copies, wanted) = (found(store)?, entry.copies.get());
-        (copies < wanted).then_some(Short { store, copies, wanted })
+        (copies < wanted).then_some(CopyShortfall { store, copies, wanted })
     };
     config.stores.iter().filter_map(short).collect()
 }
@@ -69,7 +69,7 @@ mod tests {
         };
         assert_eq!(short(&config, &[status(Some(2)), status(None)]), []);
         let found = short(&config, &[status(Some(2)), status(Some(1))]);
-        assert_eq!(found, [Short { store: StoreId::new(1), copies: 1, wanted: 2 }]);
+        assert_eq!(found, [CopyShortfall { store: StoreId::new(1), copies: 1, wanted: 2 }]);
         assert_eq!(found[0].to_string(), "store 1: messages are acknowledged with 1 of 2 configured copies");
     }
 }

@@ -217,8 +217,8 @@ pub fn main() -> ExitCode {
                     status::print_unreachable(error)?;
                 }
                 let config = config?;
-                if command.is_witnessed() {
-                    witnessed(&config, act, run(command, &config)).await
+                if command.is_audited() {
+                    audited(&config, act, run(command, &config)).await
                 } else {
                     run(command, &config).await
                 }
@@ -232,8 +232,8 @@ pub fn main() -> ExitCode {
                 // Some need no configuration.
                 let completed = async { complete(config()?, Passwords::Unneeded).await }.await.ok();
                 let config = || completed.clone().map_or_else(&config, Ok);
-                match command.is_witnessed() {
-                    true => witnessed(&config()?, act.clone(), audit::run(&command, act, &config)).await,
+                match command.is_audited() {
+                    true => audited(&config()?, act.clone(), audit::run(&command, act, &config)).await,
                     false => audit::run(&command, act, config).await,
                 }
             }
@@ -264,7 +264,7 @@ impl ClusterCommand {
     }
 
     /// Whether it goes into the audit log: all do, except those that only show the cluster's state or work locally.
-    const fn is_witnessed(&self) -> bool {
+    const fn is_audited(&self) -> bool {
         use self::{join_token::JoinTokenCommand, members::RaftCommand, queue::QueueCommand};
         !matches!(
             self,
@@ -288,14 +288,14 @@ impl ClusterCommand {
     }
 }
 
-async fn witnessed(
+async fn audited(
     config: &Config,
     act: Act,
     command: impl Future<Output = anyhow::Result<ExitCode>>,
 ) -> anyhow::Result<ExitCode> {
-    let witness = audit::Witness::begin(config, act).await;
+    let recorder = audit::Recorder::begin(config, act).await;
     let done = command.await;
-    witness
+    recorder
         .end(
             config,
             if done.as_ref().is_ok_and(|code| *code == ExitCode::SUCCESS) { Outcome::Ok } else { Outcome::Failed },

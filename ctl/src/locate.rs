@@ -51,7 +51,7 @@ pub(crate) fn cluster(mut args: ConfigArgs) -> Result<ConfigArgs, NotLocated> {
         return Ok(args);
     }
     let links = dev_links().and_then(|links| fs::read_dir(links).ok()).into_iter().flatten().flatten();
-    let places = Places {
+    let places = SearchPaths {
         config: path_in("TERTULIA_CONFIG"),
         data: path_in("TERTULIA_DATA"),
         current: env::current_dir().unwrap_or_default(),
@@ -74,7 +74,7 @@ pub(crate) fn cluster(mut args: ConfigArgs) -> Result<ConfigArgs, NotLocated> {
 #[error("several development clusters run: set TERTULIA_DATA to one of {0:?}")]
 pub(crate) struct NotLocated(Vec<PathBuf>);
 
-struct Places {
+struct SearchPaths {
     config: Option<PathBuf>,
     data: Option<PathBuf>,
     current: PathBuf,
@@ -90,7 +90,7 @@ struct Found {
     data: Option<PathBuf>,
 }
 
-impl Places {
+impl SearchPaths {
     /// `None` if the usual configuration file applies.
     fn find(&self) -> Result<Option<Found>, NotLocated> {
         if let Some(data) = &self.data {
@@ -182,8 +182,8 @@ mod tests {
             self.0.path().join(name)
         }
 
-        fn at(&self, current: &str) -> Places {
-            Places {
+        fn at(&self, current: &str) -> SearchPaths {
+            SearchPaths {
                 config: None,
                 data: None,
                 current: self.path(current),
@@ -247,7 +247,7 @@ mod tests {
     fn the_variables_of_the_scripts_come_first() {
         let machine = Machine::with(&["prod/cluster.toml"]);
         let config = Some(PathBuf::from("second.toml"));
-        let places = Places { config: config.clone(), data: Some("second".into()), ..machine.at("prod") };
+        let places = SearchPaths { config: config.clone(), data: Some("second".into()), ..machine.at("prod") };
         assert_eq!(places.find().unwrap(), Some(Found { config, data: Some(machine.path("prod/second")) }));
     }
 }

@@ -105,7 +105,7 @@ pub async fn join(config: &Config, args: &JoinArgs) -> anyhow::Result<()> {
         }
         // It starts with the first map that it gets, which is by Raft.
         nodes.change_membership(MembershipChange::Add { node: id, address: address.clone() }).await?;
-        say(&format!("node-{id} is a Raft member"));
+        print_line(&format!("node-{id} is a Raft member"));
         until_balanced(nodes, &args.watching, id).await
     })
     .await
@@ -174,13 +174,13 @@ pub async fn with_nodes<T>(config: &Config, work: impl AsyncFnOnce(&Nodes) -> an
 /// Watches the controller until every slot has the owner it should have.
 async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> anyhow::Result<()> {
     let deadline = Instant::now() + Duration::from_secs(watching.wait);
-    let mut told = String::new();
+    let mut printed = String::new();
     loop {
         let map = nodes.next_map().await?;
         let progress = progress(&map, node);
-        if progress != told {
-            say(&progress);
-            told = progress;
+        if progress != printed {
+            print_line(&progress);
+            printed = progress;
         }
         // A node that is joining owns nothing before it has started.
         let has_started = map.node(node).is_some_and(|entry| entry.incarnation.get() > 0);
@@ -189,7 +189,7 @@ async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> any
             return output::print(|out| writeln!(out, "node-{node} owns {owned} slots"));
         }
         if Instant::now() > deadline {
-            bail!("timed out after {} s: {told}; the controller continues in the background", watching.wait);
+            bail!("timed out after {} s: {printed}; the controller continues in the background", watching.wait);
         }
         sleep(POLL_INTERVAL).await;
     }
@@ -227,7 +227,7 @@ fn progress(map: &ShardMap, node: NodeId) -> String {
 }
 
 /// Prints progress to standard error.
-fn say(line: &str) {
+fn print_line(line: &str) {
     eprintln!("{line}");
 }
 

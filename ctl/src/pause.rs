@@ -42,16 +42,16 @@ pub async fn pause<T>(
         // A store may have cut off the try before.
         let stores = connect_all(config, &options).await?;
         let since = Instant::now();
-        let tell_all = |sql| try_join_all(stores.iter().map(move |(_, client)| client.batch_execute(sql)));
-        match tell_all(STOP_WRITES).await {
+        let execute_on_all = |sql| try_join_all(stores.iter().map(move |(_, client)| client.batch_execute(sql)));
+        match execute_on_all(STOP_WRITES).await {
             Ok(_) => {
                 let result = work(&stores).await;
-                tell_all("ROLLBACK").await.context("a store timed out and may have resumed writes: try again")?;
+                execute_on_all("ROLLBACK").await.context("a store timed out and may have resumed writes: try again")?;
                 return Ok(Paused { result: result?, lasted: since.elapsed(), stores });
             }
             Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => {
                 // Closing the connections would end the pause too, but later.
-                let _ended = tell_all("ROLLBACK").await;
+                let _ended = execute_on_all("ROLLBACK").await;
                 sleep(RETRY_INTERVAL).await;
             }
             Err(error) => return Err(error).context("failed to pause writes"),

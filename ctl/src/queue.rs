@@ -19,9 +19,9 @@ pub enum QueueCommand {
     /// Show the details of an unfinished job
     Show(JobArgs),
     /// Retry dead letters
-    Retry(SomeArgs),
+    Retry(DeadLetterArgs),
     /// Delete dead letters
-    Drop(SomeArgs),
+    Drop(DeadLetterArgs),
 }
 
 #[derive(Debug, Args)]
@@ -48,7 +48,7 @@ pub struct JobArgs {
 }
 
 #[derive(Debug, Args)]
-pub struct SomeArgs {
+pub struct DeadLetterArgs {
     /// push, webhook or webhook-NAME
     queue: QueueName,
     /// The jobs' ids, as list shows them
@@ -66,12 +66,12 @@ struct Listed {
     retrying: u64,
     dead: u64,
     oldest_waiting_s: Option<f64>,
-    to_do: Vec<Letter>,
-    dead_letters: Vec<Letter>,
+    to_do: Vec<JobLine>,
+    dead_letters: Vec<JobLine>,
 }
 
 #[derive(Serialize)]
-struct Letter {
+struct JobLine {
     id: String,
     state: &'static str,
     attempts: u32,
@@ -98,7 +98,7 @@ pub async fn run(config: &Config, command: &QueueCommand) -> anyhow::Result<()> 
                 .show(id)
                 .await
                 .with_context(|| format!("job {id} not found: it may have finished"))?;
-            let letter = Letter::new(*queue, job);
+            let letter = JobLine::new(*queue, job);
             output::print(|out| if *json { print_json(out, &letter) } else { write!(out, "{}", shown(&letter)) })
         }
         QueueCommand::Retry(args) => {
@@ -117,7 +117,7 @@ async fn list(config: &Config, args: &ListArgs) -> anyhow::Result<()> {
         let depth = operator.depth().await.context("the queue cannot be read")?;
         let to_do = operator.to_do(args.limit).await.context("the queue cannot be read")?;
         let dead = operator.dead(args.limit).await.context("the queue cannot be read")?;
-        let letters = |jobs: Vec<KnownJob>| jobs.into_iter().map(|job| Letter::new(queue, job)).collect();
+        let letters = |jobs: Vec<KnownJob>| jobs.into_iter().map(|job| JobLine::new(queue, job)).collect();
         all.push(Listed {
             queue: queue.as_str(),
             waiting: depth.waiting,
@@ -137,7 +137,7 @@ async fn list(config: &Config, args: &ListArgs) -> anyhow::Result<()> {
             let Listed { queue, waiting, retrying, dead, .. } = listed;
             writeln!(out, "{queue:8} waiting {waiting}{oldest} · retrying {retrying} · given up {dead}")?;
             for letter in listed.to_do.iter().chain(&listed.dead_letters) {
-                let Letter { id, state, attempts, error, .. } = letter;
+                let JobLine { id, state, attempts, error, .. } = letter;
                 writeln!(out, "  {id}  {state:8}  {attempts} attempts  {error}")?;
             }
         }
@@ -147,7 +147,7 @@ async fn list(config: &Config, args: &ListArgs) -> anyhow::Result<()> {
 
 async fn each<F>(
     config: &Config,
-    args: &SomeArgs,
+    args: &DeadLetterArgs,
     done: &str,
     step: impl Fn(std::sync::Arc<Operator>, String) -> F,
 ) -> anyhow::Result<()>
@@ -181,7 +181,7 @@ fn operator(config: &Config, queue: QueueName) -> anyhow::Result<Operator> {
     Ok(Operator::new(redis_client(&config.redis)?, queue))
 }
 
-impl Letter {
+impl JobLine {
     fn new(queue: QueueName, job: KnownJob) -> Self {
         let KnownJob { id, state, attempts, first_ms, last_ms, error, payload } = job;
         let state = match state {
@@ -205,8 +205,8 @@ fn print_json(out: &mut dyn io::Write, value: &impl Serialize) -> io::Result<()>
     writeln!(out)
 }
 
-fn shown(letter: &Letter) -> String {
-    let Letter { id, state, attempts, first_ms, last_ms, error, job } = letter;
+fn shown(letter: &JobLine) -> String {
+    let JobLine { id, state, attempts, first_ms, last_ms, error, job } = letter;
     let mut text = format!("id            {id}\nstate         {state}\nattempts      {attempts}\n");
     text += &format!("enqueued      {first_ms} (Unix time in ms)\nlast attempt  {last_ms}\nerror         {error}\n");
     if let Some(Push { user, conversation, seq, event }) = job {
@@ -244,8 +244,8 @@ mod tests {
             error: "FCM is away".to_owned(),
             payload,
         };
-        let text = shown(&Letter::new(QueueName::Push, dead(encode_job(&job))));
+        let text = shown(&JobLine::new(QueueName::Push, dead(encode_job(&job))));
         assert!(text.contains("seq           3") && text.contains("FCM is away"), "{text}");
-        assert!(!shown(&Letter::new(QueueName::Push, dead(vec![9]))).contains("seq"));
+        assert!(!shown(&JobLine::new(QueueName::Push, dead(vec![9]))).contains("seq"));
     }
 }

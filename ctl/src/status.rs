@@ -12,7 +12,7 @@ use tertulia_wire::cluster::{Check, CheckScope, NodeStatus, PROBES, Severity, TO
 
 use crate::{
     OutputArgs,
-    copies::{Short, short},
+    copies::{CopyShortfall, short},
     doctor,
     nodes::{Nodes, answering, supporting},
     output,
@@ -28,7 +28,7 @@ struct Report {
     nodes: Vec<Line>,
     /// The stores whose acknowledged messages are on fewer machines than configured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    stores_short: Vec<Short>,
+    stores_short: Vec<CopyShortfall>,
     /// As a node finds it. It does not count for `healthy`, because people can chat without it.
     #[serde(skip_serializing_if = "Option::is_none")]
     redis: Option<Check>,

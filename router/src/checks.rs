@@ -28,7 +28,7 @@ impl Checks {
         let troubles = self.verifier.key_checks().into_iter().filter(|check| check.severity != Severity::Ok).collect();
         let facts =
             ProcessFacts { sessions: Some(self.registry.len() as u64), troubles, ..self.setup.facts(&self.config) };
-        self.redis.add_place(facts).await
+        self.redis.add_location(facts).await
     }
 
     pub async fn run(&self) -> Vec<Check> {

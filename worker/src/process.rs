@@ -67,7 +67,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             let (redis, push) = tokio::join!(redis.check(), services.check());
             [redis, push, vec![endpoint.identity().check()]].concat()
         };
-        reporter.report(report, &asked, check, move || redis.add_place(setup.facts(config))).await;
+        reporter.report(report, &asked, check, move || redis.add_location(setup.facts(config))).await;
         Ok(())
     });
     let follower = Follower::new(
@@ -100,7 +100,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             supervisor.spawn(TaskSpec::fatal(format!("depth of the queue {queue}")), measuring);
         };
         let will = config
-            .tells_of(WebhookEvent::DeliveryFailed)
+            .has_webhook_for(WebhookEvent::DeliveryFailed)
             .then(|| Arc::new(Will { queues: WebhookQueues::new(&config, &redis), job: webhook::delivery_failed }));
         let pushes = Source {
             queue: QueueName::Push,

@@ -14,7 +14,7 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use crate::{HoldReason, Key, Routes, Verdict};
+use crate::{AttemptOutcome, HoldReason, Key, Routes};
 
 /// Why the owner of a slot gave no answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,7 +37,13 @@ impl Routes {
     }
 
     /// Boxed, so that the compiler need not prove the retry loop `Send` for each caller.
-    fn hold_boxed(&self, key: Key, call: Call, deadline: Instant, trace: Option<Trace>) -> BoxFuture<'_, Verdict> {
+    fn hold_boxed(
+        &self,
+        key: Key,
+        call: Call,
+        deadline: Instant,
+        trace: Option<Trace>,
+    ) -> BoxFuture<'_, AttemptOutcome> {
         Box::pin(async move { self.hold(key, &call, deadline, trace).await.0 })
     }
 
@@ -66,7 +72,7 @@ impl Routes {
     }
 }
 
-impl Verdict {
+impl AttemptOutcome {
     pub fn into_answer(self) -> Result<Answer, Unanswered> {
         match self {
             Self::Answered(answer) => Ok(answer),
@@ -80,7 +86,7 @@ impl Verdict {
     }
 }
 
-impl From<Unanswered> for Verdict {
+impl From<Unanswered> for AttemptOutcome {
     fn from(unanswered: Unanswered) -> Self {
         match unanswered {
             Unanswered::Hold(reason) => Self::Hold { reason, newer: None },

@@ -30,7 +30,7 @@ const FOLLOWED: usize = 3;
 const SUBSCRIBE_TIMEOUT: Duration = Duration::from_millis(1500);
 const RETRY_WAIT: Duration = Duration::from_millis(100);
 /// Nodes that have not sent a map of which another node spoke by then are left for others: they may be cut off.
-const BEHIND_PATIENCE: Duration = Duration::from_millis(300);
+const BEHIND_TIMEOUT: Duration = Duration::from_millis(300);
 /// At most one log line about foreign maps in this time.
 const FOREIGN_LOG_EVERY: Duration = Duration::from_secs(10);
 
@@ -138,7 +138,7 @@ impl Follower {
     }
 
     pub async fn run(mut self, shutdown: CancellationToken) {
-        let (mut links, mut heard_of) = (self.routes.changes(), self.routes.heard_of());
+        let (mut links, mut newest_known) = (self.routes.changes(), self.routes.newest_known());
         let mut offered = self.offers.newest.subscribe();
         let mut following = FuturesUnordered::new();
         let mut followed = BTreeSet::new();
@@ -167,13 +167,13 @@ impl Follower {
                     followed.remove(&node);
                     turn += 1;
                 }
-                _ = heard_of.changed() => {
-                    heard_of.borrow_and_update();
-                    behind_at.get_or_insert_with(|| Instant::now() + BEHIND_PATIENCE);
+                _ = newest_known.changed() => {
+                    newest_known.borrow_and_update();
+                    behind_at.get_or_insert_with(|| Instant::now() + BEHIND_TIMEOUT);
                 }
                 () = sleep_until(behind_at.unwrap_or_else(Instant::now).into()), if behind_at.is_some() => {
                     behind_at = None;
-                    let newest = *heard_of.borrow();
+                    let newest = *newest_known.borrow();
                     if self.routes.version() < newest {
                         tracing::info!(%newest, version = %self.routes.version(), "the followed nodes have an outdated shard map");
                         following.clear();

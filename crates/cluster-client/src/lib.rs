@@ -7,6 +7,7 @@
 //! Not here: copies of the nodes' data. A process loses nothing of this crate's when it is killed.
 
 mod ask;
+mod attempt_outcome;
 mod audit;
 mod erased;
 mod external_ids;
@@ -14,10 +15,9 @@ mod follow;
 pub mod metrics;
 mod processes;
 mod routes;
-mod verdict;
 
 pub use ask::{Unanswered, read_answer};
+pub use attempt_outcome::{AttemptOutcome, HoldReason, backoff, judge};
 pub use external_ids::StoredExternalIds;
 pub use follow::{Follower, Offers};
 pub use routes::{Attachment, Health, Key, Routes, Target};
-pub use verdict::{HoldReason, Verdict, backoff, judge};

@@ -18,7 +18,7 @@ use tokio::{
     time::{Instant, sleep, timeout_at},
 };
 
-use super::{HoldReason, StoredExternalIds, Verdict, backoff, judge};
+use super::{AttemptOutcome, HoldReason, StoredExternalIds, backoff, judge};
 use crate::metrics::{HOLDS, RETRIES};
 
 /// What a command's slot is derived from.
@@ -108,7 +108,7 @@ pub struct Routes {
     /// Grows whenever something that was held may succeed now: a newer map, or a connection that is up.
     changes: watch::Sender<u64>,
     /// The newest map version that anybody spoke of.
-    heard_of: watch::Sender<MapVersion>,
+    newest_known: watch::Sender<MapVersion>,
     /// Owners that are connected and cannot do their work.
     disabled_owners: Recurring,
     stored_texts: Arc<StoredExternalIds>,
@@ -119,7 +119,7 @@ impl Routes {
         Arc::new(Self {
             table: ArcSwap::default(),
             changes: watch::Sender::new(0),
-            heard_of: watch::Sender::new(MapVersion::ZERO),
+            newest_known: watch::Sender::new(MapVersion::ZERO),
             disabled_owners: Recurring::default(),
             stored_texts: Arc::default(),
         })
@@ -197,8 +197,8 @@ impl Routes {
         self.table.load()
     }
 
-    pub(super) fn heard_of(&self) -> watch::Receiver<MapVersion> {
-        self.heard_of.subscribe()
+    pub(super) fn newest_known(&self) -> watch::Receiver<MapVersion> {
+        self.newest_known.subscribe()
     }
 
     /// The owner of the key's slot, if it is known and connected. Never waits, so that callers keep their order.
@@ -235,45 +235,45 @@ impl Routes {
         call: Call,
         deadline: Instant,
         trace: Option<Trace>,
-    ) -> (Verdict, Option<Attachment>) {
+    ) -> (AttemptOutcome, Option<Attachment>) {
         let target = match self.target(key) {
             Ok(target) => target,
-            Err(reason) => return (Verdict::Hold { reason, newer: None }, None),
+            Err(reason) => return (AttemptOutcome::Hold { reason, newer: None }, None),
         };
         let level = call.level();
         if level > Level::ZERO && level > self.level() {
-            return (Verdict::Hold { reason: HoldReason::Level, newer: None }, None);
+            return (AttemptOutcome::Hold { reason: HoldReason::Level, newer: None }, None);
         }
         let left = deadline.saturating_duration_since(Instant::now());
         let options = CallOptions::within(left).traced(trace);
-        let verdict = tokio::select! {
+        let attempt_outcome = tokio::select! {
             // The call first: callers rely on the order in which it is polled.
             biased;
             outcome = target.client.call(call, options) => judge(outcome, target.attachment.epoch),
-            () = self.moves(key, Some(target.attachment)) => Verdict::Hold { reason: HoldReason::Moved, newer: None },
+            () = self.moves(key, Some(target.attachment)) => AttemptOutcome::Hold { reason: HoldReason::Moved, newer: None },
         };
-        self.tell(&verdict, target.attachment.node);
-        if let Verdict::Hold { newer: Some(version), .. } = verdict {
-            self.heard_of.send_if_modified(|newest| {
+        self.log_attempt(&attempt_outcome, target.attachment.node);
+        if let AttemptOutcome::Hold { newer: Some(version), .. } = attempt_outcome {
+            self.newest_known.send_if_modified(|newest| {
                 let newer = version > *newest;
                 *newest = (*newest).max(version);
                 newer
             });
         }
-        (verdict, Some(target.attachment))
+        (attempt_outcome, Some(target.attachment))
     }
 
     /// Has the log say when owners cannot do their work, and when they can again.
-    fn tell(&self, verdict: &Verdict, node: NodeId) {
+    fn log_attempt(&self, attempt_outcome: &AttemptOutcome, node: NodeId) {
         let now = std::time::Instant::now();
-        match verdict {
-            Verdict::Hold { reason: reason @ (HoldReason::StoreUnavailable | HoldReason::NoAnswer), .. } => {
+        match attempt_outcome {
+            AttemptOutcome::Hold { reason: reason @ (HoldReason::StoreUnavailable | HoldReason::NoAnswer), .. } => {
                 if let Some(Trouble { failures, .. }) = self.disabled_owners.failed(now) {
                     tracing::warn!(%node, reason = reason.as_str(), failures, "requests to a node are failing");
                 }
             }
-            Verdict::Hold { .. } => {}
-            Verdict::Answered(_) | Verdict::Refused(_) => {
+            AttemptOutcome::Hold { .. } => {}
+            AttemptOutcome::Answered(_) | AttemptOutcome::Refused(_) => {
                 if let Some(Trouble { failures, seconds }) = self.disabled_owners.worked(now) {
                     tracing::info!(failures, seconds, "nodes have recovered");
                 }
@@ -289,7 +289,7 @@ impl Routes {
         call: &Call,
         deadline: Instant,
         trace: Option<Trace>,
-    ) -> (Verdict, Option<Attachment>) {
+    ) -> (AttemptOutcome, Option<Attachment>) {
         let lacking = self.stored_texts.lacking(call.mapped_users());
         // Boxed: the size of this future is paid for every read.
         if !lacking.is_empty()
@@ -307,12 +307,12 @@ impl Routes {
         call: &Call,
         deadline: Instant,
         trace: Option<Trace>,
-    ) -> (Verdict, Option<Attachment>) {
+    ) -> (AttemptOutcome, Option<Attachment>) {
         let mut failures = 0;
         loop {
-            let (verdict, attachment) = self.attempt(key, call.clone(), deadline, trace).await;
-            match verdict {
-                Verdict::Hold { reason, .. } if Instant::now() < deadline => {
+            let (attempt_outcome, attachment) = self.attempt(key, call.clone(), deadline, trace).await;
+            match attempt_outcome {
+                AttemptOutcome::Hold { reason, .. } if Instant::now() < deadline => {
                     if failures == 0 {
                         metrics::counter!(HOLDS, "reason" => reason.as_str()).increment(1);
                     }
@@ -320,7 +320,7 @@ impl Routes {
                     failures += 1;
                     self.wait_to_retry(key, failures, deadline).await;
                 }
-                verdict => return (verdict, attachment),
+                attempt_outcome => return (attempt_outcome, attachment),
             }
         }
     }

@@ -36,7 +36,7 @@ pub enum Untrusted {
 
 /// What a server has to show.
 #[derive(Debug)]
-enum Wanted {
+enum Verification {
     /// Any certificate: the connection is encrypted, and with whom is not asked.
     Anything,
     /// One of the authorities has signed it, for whatever name.
@@ -45,7 +45,7 @@ enum Wanted {
 
 #[derive(Debug)]
 struct Lenient {
-    wanted: Wanted,
+    wanted: Verification,
     provider: Arc<CryptoProvider>,
 }
 
@@ -60,8 +60,8 @@ pub fn client_config(options: &TlsOptions) -> Result<ClientConfig, Untrusted> {
     };
     let verifier: Arc<dyn ServerCertVerifier> = match (options.mode, strict) {
         (SslMode::VerifyFull, Some(strict)) => strict,
-        (_, Some(strict)) => Arc::new(Lenient { wanted: Wanted::Signed(strict), provider: provider.clone() }),
-        (_, None) => Arc::new(Lenient { wanted: Wanted::Anything, provider: provider.clone() }),
+        (_, Some(strict)) => Arc::new(Lenient { wanted: Verification::Signed(strict), provider: provider.clone() }),
+        (_, None) => Arc::new(Lenient { wanted: Verification::Anything, provider: provider.clone() }),
     };
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
@@ -109,7 +109,7 @@ impl ServerCertVerifier for Lenient {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let Wanted::Signed(strict) = &self.wanted else { return Ok(ServerCertVerified::assertion()) };
+        let Verification::Signed(strict) = &self.wanted else { return Ok(ServerCertVerified::assertion()) };
         match strict.verify_server_cert(end_entity, intermediates, server_name, ocsp, now) {
             // The name is looked at last: everything else holds.
             Err(Error::InvalidCertificate(

@@ -7,7 +7,7 @@ use tertulia_connect::{RedisClient, RedisLink};
 
 use crate::QueueError;
 
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Link(RedisLink);
 
@@ -17,7 +17,7 @@ impl Link {
     }
 
     pub async fn command<T: FromRedisValue>(&self, command: &Cmd) -> Result<T, QueueError> {
-        self.0.command(command, PATIENCE).await.map_err(|error| {
+        self.0.command(command, TIMEOUT).await.map_err(|error| {
             let is_full = error.code() == Some("OOM") || error.to_string().contains("OOM ");
             if is_full { QueueError::Full } else { QueueError::Away(error) }
         })

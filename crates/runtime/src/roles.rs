@@ -186,13 +186,13 @@ fn share_of_cores(cores: usize, roles: impl Iterator<Item = Role>) -> usize {
 }
 
 fn end(roles: Vec<Running>) -> Vec<Ended> {
-    roles.iter().for_each(|role| role.told.cancel());
+    roles.iter().for_each(|role| role.stop_request.cancel());
     roles.into_iter().map(Running::ended).collect()
 }
 
 struct Running {
     name: PeerName,
-    told: CancellationToken,
+    stop_request: CancellationToken,
     thread: JoinHandle<Ended>,
 }
 
@@ -210,8 +210,8 @@ impl Running {
         let (metrics, recorder) = Metrics::of_role(&config.metrics, VERSION, shows_process)?;
         let traces = Traces::start(&config.traces, &label, VERSION)
             .map_err(|error| Unusable::value("traces.endpoint", error))?;
-        let told = CancellationToken::new();
-        let supervisor = Supervisor::told_by(told.clone());
+        let stop_request = CancellationToken::new();
+        let supervisor = Supervisor::stopped_by(stop_request.clone());
         let join = {
             let label = label.clone();
             move || {
@@ -222,7 +222,7 @@ impl Running {
         let has_ended = has_ended.clone();
         let run = move || {
             // However it ends.
-            let _tells = has_ended.drop_guard();
+            let _notifies_on_drop = has_ended.drop_guard();
             join();
             let runtime = build_runtime(threads, join)?;
             launch.run(
@@ -232,7 +232,7 @@ impl Running {
             )
         };
         let thread = thread::Builder::new().name(label.to_string()).spawn(run)?;
-        Ok(Self { name, told, thread })
+        Ok(Self { name, stop_request, thread })
     }
 
     fn ended(self) -> Ended {

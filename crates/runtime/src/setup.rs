@@ -57,15 +57,15 @@ impl Setup {
             PeerName::Operator => None,
         };
         let (address, public, admin) = section.with_context(|| format!("the configuration has no {name}"))?;
-        let told = |address: Option<&Address>| address.filter(|it| !it.is_wildcard()).map(Address::to_string);
+        let advertised = |address: Option<&Address>| address.filter(|it| !it.is_wildcard()).map(Address::to_string);
         let node = if let PeerName::Node(id) = name { config.nodes.get(&id) } else { None };
         Ok(Self {
             identity: Arc::new(Identity::load(name, &config.tls)?),
             address: address.cloned(),
             admin_address: admin.cloned(),
             report: ProcessReport {
-                address: told(public.or(address)),
-                metrics_address: told(admin.or(address)),
+                address: advertised(public.or(address)),
+                metrics_address: advertised(admin.or(address)),
                 ..ProcessReport::default()
             },
             nodes: config.nodes.iter().map(|(id, node)| (*id, node.cluster_address.to_string())).collect(),

@@ -118,7 +118,7 @@ struct Inner {
     failed: OnceLock<String>,
     reloads: watch::Sender<()>,
     /// Set for one of several roles. It replaces the signal, which goes to the whole process.
-    told: Option<CancellationToken>,
+    stop_request: Option<CancellationToken>,
 }
 
 /// How long aborted tasks get to drop what they hold.
@@ -163,9 +163,9 @@ impl Supervisor {
         Self::default()
     }
 
-    /// Creates the supervisor of one of a process's roles, which stop in turn. `told` is its stop signal.
-    pub fn told_by(told: CancellationToken) -> Self {
-        Self { inner: Arc::new(Inner { told: Some(told), ..Inner::default() }), scope: None }
+    /// Creates the supervisor of one of a process's roles, which stop in turn. `stop_request` is its stop signal.
+    pub fn stopped_by(stop_request: CancellationToken) -> Self {
+        Self { inner: Arc::new(Inner { stop_request: Some(stop_request), ..Inner::default() }), scope: None }
     }
 
     /// The same supervisor for a part that can go before the process does: its tasks are aborted when `end` is cancelled.
@@ -254,9 +254,9 @@ impl Supervisor {
     /// tasks go on until [`Supervisor::drain`].
     pub async fn wait_for_end(&self) -> io::Result<ExitReason> {
         let signal = async {
-            match &self.inner.told {
-                Some(told) => {
-                    told.cancelled().await;
+            match &self.inner.stop_request {
+                Some(stop_request) => {
+                    stop_request.cancelled().await;
                     Ok("a shutdown signal")
                 }
                 None => signalled().await,

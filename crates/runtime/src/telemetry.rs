@@ -39,12 +39,12 @@ pub enum TelemetryError {
 #[derive(Clone)]
 pub struct Metrics {
     handle: PrometheusHandle,
-    look: Arc<OnceLock<Look>>,
+    look: Arc<OnceLock<Collector>>,
     /// Whether the process itself is shown here: once, where it has several roles.
     shows_process: bool,
 }
 
-type Look = Box<dyn Fn() + Send + Sync>;
+type Collector = Box<dyn Fn() + Send + Sync>;
 
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 

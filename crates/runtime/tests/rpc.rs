@@ -26,7 +26,7 @@ use tokio::time::timeout;
 use support::{ANY_PORT, Authority, NODE, OTHER_NODE, Process, ROUTER, reach};
 
 const SOON: Duration = Duration::from_secs(10);
-const PATIENT: CallOptions = CallOptions::within(SOON);
+const LONG_TIMEOUT: CallOptions = CallOptions::within(SOON);
 
 /// A call that the scripted service answers with the same number.
 fn echo(number: u64) -> Call {
@@ -48,12 +48,12 @@ async fn a_call_is_answered_with_its_caller_and_trace_known() {
         span: SpanId::new(7),
         received_at_ms: 1_800_000_000_000.try_into().ok(),
     });
-    assert_eq!(client.call(echo(5), PATIENT.traced(trace)).await, Ok(echoed(5)));
+    assert_eq!(client.call(echo(5), LONG_TIMEOUT.traced(trace)).await, Ok(echoed(5)));
     let seen = node.service.calls.lock().unwrap().clone();
     assert_eq!(seen, [support::Seen { from: ROUTER, class: Class::Data, trace, call: echo(5) }]);
-    assert_eq!(client.call(Call::Initialise, PATIENT).await, Err(CallError::Refused(Refusal::Forbidden)));
+    assert_eq!(client.call(Call::Initialise, LONG_TIMEOUT).await, Err(CallError::Refused(Refusal::Forbidden)));
     // Dropped by the service without an answer.
-    assert_eq!(client.call(Call::Status, PATIENT).await, Err(CallError::Refused(Refusal::Internal)));
+    assert_eq!(client.call(Call::Status, LONG_TIMEOUT).await, Err(CallError::Refused(Refusal::Internal)));
     assert_eq!(client.generation(), Some(1));
 }
 
@@ -64,9 +64,9 @@ async fn a_one_way_call_keeps_its_place_among_the_calls_and_needs_a_connection()
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
     assert_eq!(client.send_one_way(echo(1)), Err(CallError::Unreachable));
-    client.call(echo(2), PATIENT).await.unwrap();
+    client.call(echo(2), LONG_TIMEOUT).await.unwrap();
     client.send_one_way(echo(3)).unwrap();
-    assert_eq!(client.call(echo(4), PATIENT).await, Ok(echoed(4)));
+    assert_eq!(client.call(echo(4), LONG_TIMEOUT).await, Ok(echoed(4)));
     let seen = Vec::from_iter(node.service.calls.lock().unwrap().iter().map(|it| it.call.clone()));
     assert_eq!(seen, [2, 3, 4].map(echo));
 }
@@ -78,11 +78,11 @@ async fn ten_thousand_calls_at_once_arrive_in_the_order_of_their_start() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, PATIENT).await.unwrap();
+    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
     let started = Instant::now();
     let mut calls = Vec::new();
     for number in 0..CALLS {
-        let mut call = Box::pin(client.call(echo(number), PATIENT));
+        let mut call = Box::pin(client.call(echo(number), LONG_TIMEOUT));
         // The first poll starts the call; its answer may already be there.
         let polled = std::future::poll_fn(|context| Poll::Ready(call.as_mut().poll(context))).await;
         calls.push((call, polled));
@@ -105,13 +105,13 @@ async fn a_call_without_an_answer_ends_at_its_deadline_and_harms_no_other() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, PATIENT).await.unwrap();
+    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
     let started = Instant::now();
     let late = client.call(support::HELD, CallOptions::within(Duration::from_millis(100))).await;
     assert_eq!(late, Err(CallError::Deadline));
     assert!(started.elapsed() >= Duration::from_millis(100));
     node.service.release_held(Answer::Raft("late".into()));
-    assert_eq!(client.call(echo(1), PATIENT).await, Ok(echoed(1)));
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Ok(echoed(1)));
     assert_eq!(client.generation(), Some(1));
 }
 
@@ -121,10 +121,10 @@ async fn calls_beyond_the_bound_fail_at_once() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, PATIENT).await.unwrap();
+    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
     let mut held = Vec::new();
     let refused = loop {
-        let mut call = Box::pin(client.call(support::HELD, PATIENT));
+        let mut call = Box::pin(client.call(support::HELD, LONG_TIMEOUT));
         match std::future::poll_fn(|context| Poll::Ready(call.as_mut().poll(context))).await {
             Poll::Pending => held.push(call),
             Poll::Ready(outcome) => break outcome,
@@ -133,7 +133,7 @@ async fn calls_beyond_the_bound_fail_at_once() {
     assert_eq!(refused, Err(CallError::TooManyInFlight));
     assert_eq!(held.len(), tertulia_runtime::rpc::CALLS_IN_FLIGHT_MAX);
     drop(held);
-    assert_eq!(client.call(echo(1), PATIENT).await, Ok(echoed(1)));
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Ok(echoed(1)));
 }
 
 #[tokio::test]
@@ -143,9 +143,9 @@ async fn a_call_that_fits_into_no_frame_fails_alone() {
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Raft);
     let large = vec![0; tertulia_wire::limits::CLUSTER_FRAME_BYTES];
-    assert_eq!(client.call(Call::Raft(large.into()), PATIENT).await, Err(CallError::TooLarge));
+    assert_eq!(client.call(Call::Raft(large.into()), LONG_TIMEOUT).await, Err(CallError::TooLarge));
     let fits = bytes::Bytes::from(vec![7; tertulia_wire::limits::CLUSTER_FRAME_BYTES - 100]);
-    assert_eq!(client.call(Call::Raft(fits.clone()), PATIENT).await, Ok(Answer::Raft(fits)));
+    assert_eq!(client.call(Call::Raft(fits.clone()), LONG_TIMEOUT).await, Ok(Answer::Raft(fits)));
     assert_eq!(client.generation(), Some(1));
 }
 
@@ -162,7 +162,7 @@ async fn a_peer_that_comes_back_is_reached_again_and_the_generation_grows() {
     reach(&mut state, LinkState::Down, SOON).await;
     let node = Process::serving_as(authority.identity(NODE), address).await;
     reach(&mut state, LinkState::Up { generation: 2 }, SOON).await;
-    assert_eq!(client.call(echo(2), PATIENT).await, Ok(echoed(2)));
+    assert_eq!(client.call(echo(2), LONG_TIMEOUT).await, Ok(echoed(2)));
     drop(node);
 }
 
@@ -179,9 +179,9 @@ async fn a_peer_that_lost_its_memory_tells_so_long_before_the_idle_timeout() {
     let successor = Process::serving(&authority, NODE).await;
     let started = Instant::now();
     relay.switch_to(successor.endpoint.local_address());
-    assert_eq!(client.call(support::HELD, PATIENT).await, Err(CallError::Closed));
+    assert_eq!(client.call(support::HELD, LONG_TIMEOUT).await, Err(CallError::Closed));
     assert!(started.elapsed() < IDLE_TIMEOUT / 2, "took {:?}", started.elapsed());
-    assert_eq!(client.call(echo(1), PATIENT).await, Ok(echoed(1)));
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Ok(echoed(1)));
 }
 
 #[tokio::test]
@@ -190,11 +190,11 @@ async fn calls_in_flight_fail_promptly_when_the_peer_ends() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, PATIENT).await.unwrap();
+    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
     let calls: Vec<_> = (0..100)
         .map(|_| {
             let client = client.clone();
-            tokio::spawn(async move { client.call(support::HELD, PATIENT).await })
+            tokio::spawn(async move { client.call(support::HELD, LONG_TIMEOUT).await })
         })
         .collect();
     node.service.wait_held(100).await;
@@ -214,10 +214,10 @@ async fn a_stopping_peer_answers_what_it_has_accepted() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(Call::Ping, PATIENT).await.unwrap();
+    client.call(Call::Ping, LONG_TIMEOUT).await.unwrap();
     let call = tokio::spawn({
         let client = client.clone();
-        async move { client.call(support::HELD, PATIENT).await }
+        async move { client.call(support::HELD, LONG_TIMEOUT).await }
     });
     node.service.wait_held(1).await;
     let draining = tokio::spawn({
@@ -240,8 +240,8 @@ async fn a_peer_that_is_not_there_is_reported_as_unreachable_at_once_after_the_f
     let router = Process::calling(&authority, ROUTER);
     let nowhere = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let client = router.client_at(NODE, nowhere, Class::Data);
-    assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
-    let at_once = timeout(Duration::ZERO, client.call(echo(1), PATIENT)).await;
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
+    let at_once = timeout(Duration::ZERO, client.call(echo(1), LONG_TIMEOUT)).await;
     assert_eq!(at_once, Ok(Err(CallError::Unreachable)));
     // A new address is tried at once.
     let node = Process::serving(&authority, NODE).await;
@@ -257,7 +257,7 @@ async fn the_certificate_of_another_process_or_role_is_refused() {
         let node = Process::serving(&authority, imposter).await;
         let router = Process::calling(&authority, ROUTER);
         let client = router.client_at(NODE, node.endpoint.local_address(), Class::Data);
-        assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
+        assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
         assert!(node.service.calls.lock().unwrap().is_empty());
     }
 }
@@ -269,7 +269,7 @@ async fn the_certificate_of_another_authority_is_refused_on_both_sides() {
     // The caller does not trust the node.
     let stranger = Process::calling(&theirs, ROUTER);
     let client = stranger.client_of(&node, Class::Data);
-    assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
     // The caller trusts the node, but shows a certificate that the node does not trust: the handshake of TLS succeeds for
     // the caller, the ping does not.
     let forged = tempfile::tempdir().unwrap();
@@ -288,7 +288,7 @@ async fn the_certificate_of_another_authority_is_refused_on_both_sides() {
     let peer = PeerAddress { name: NODE, address: node.endpoint.local_address().to_string() };
     let client = endpoint.peer(peer, Class::Data, Arc::new(support::Notices::default()));
     let state = client.watch_state();
-    assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
     assert_eq!(*state.borrow(), LinkState::Down);
     assert!(node.service.calls.lock().unwrap().is_empty());
 }
@@ -300,7 +300,7 @@ async fn clusters_of_one_authority_keep_apart_by_their_names() {
     let (prod, nameless) = (serving(Some("prod")).await, serving(None).await);
     for (cluster, is_welcome) in [(Some("prod"), true), (Some("staging"), false), (None, false)] {
         let router = Process::calling_as(authority.identity_in(cluster, ROUTER));
-        let called = router.client_of(&prod, Class::Data).call(echo(1), PATIENT).await;
+        let called = router.client_of(&prod, Class::Data).call(echo(1), LONG_TIMEOUT).await;
         assert_eq!(called.is_ok(), is_welcome, "{cluster:?}: {called:?}");
     }
     // That a caller asks for the right name is not enough.
@@ -314,20 +314,20 @@ async fn certificates_that_are_replaced_on_disk_are_gone_by_without_a_restart() 
     let authority = Authority::new();
     let (node, router) = (Process::serving(&authority, NODE).await, Process::calling(&authority, ROUTER));
     let before = router.client_of(&node, Class::Data);
-    before.call(echo(1), PATIENT).await.unwrap();
+    before.call(echo(1), LONG_TIMEOUT).await.unwrap();
     assert!(!node.endpoint.renew_credentials().unwrap(), "nothing has changed");
 
     authority.replace();
     assert!(node.endpoint.renew_credentials().unwrap());
-    before.call(echo(2), PATIENT).await.expect("connections that are there go on");
+    before.call(echo(2), LONG_TIMEOUT).await.expect("connections that are there go on");
     let late = router.client_of(&node, Class::Data);
-    assert_eq!(late.call(echo(3), PATIENT).await, Err(CallError::Unreachable), "it goes by the old authority");
+    assert_eq!(late.call(echo(3), LONG_TIMEOUT).await, Err(CallError::Unreachable), "it goes by the old authority");
     assert!(router.endpoint.renew_credentials().unwrap());
-    router.client_of(&node, Class::Data).call(echo(4), PATIENT).await.unwrap();
+    router.client_of(&node, Class::Data).call(echo(4), LONG_TIMEOUT).await.unwrap();
 
     std::fs::write(authority.dir().join("node-1.pem"), "half a cert").unwrap();
     assert!(node.endpoint.renew_credentials().is_err());
-    router.client_of(&node, Class::Raft).call(echo(5), PATIENT).await.expect("the old ones stay");
+    router.client_of(&node, Class::Raft).call(echo(5), LONG_TIMEOUT).await.expect("the old ones stay");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -337,7 +337,7 @@ async fn notices_arrive_in_order_and_are_bounded() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(echo(1), PATIENT).await.unwrap();
+    client.call(echo(1), LONG_TIMEOUT).await.unwrap();
     let connection = node.service.connections.lock().unwrap()[0].clone();
     for number in 0..NOTICES {
         connection.notify(support::numbered(number)).unwrap();
@@ -396,7 +396,7 @@ async fn a_process_that_is_too_old_for_the_cluster_ends() {
     *node.service.outdated.lock().unwrap() = Some(Outdated { cluster: LEVEL.next(), process: LEVEL });
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
+    assert_eq!(client.call(echo(1), LONG_TIMEOUT).await, Err(CallError::Unreachable));
     let ended = timeout(SOON, router.supervisor.wait_for_end()).await.unwrap().unwrap();
     assert!(matches!(&ended, ExitReason::TaskFailed { task } if task == "membership"), "{ended:?}");
     assert!(node.service.calls.lock().unwrap().is_empty());
@@ -408,7 +408,7 @@ async fn dropping_the_last_client_closes_the_connection() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    client.call(echo(1), PATIENT).await.unwrap();
+    client.call(echo(1), LONG_TIMEOUT).await.unwrap();
     drop(client);
     assert_eq!(node.service.wait_closed().await, ROUTER);
 }
@@ -425,13 +425,13 @@ async fn roles_of_one_process_reach_each_other_through_memory() {
     let client = router.client_at(NODE, "127.0.0.1:1".parse().unwrap(), Class::Data);
 
     // What is asked before the node takes calls waits for it.
-    let (first, ()) = tokio::join!(client.call(echo(1), PATIENT), async {
+    let (first, ()) = tokio::join!(client.call(echo(1), LONG_TIMEOUT), async {
         tokio::time::sleep(Duration::from_millis(20)).await;
         node.endpoint.serve(node.service.clone());
     });
     assert_eq!(first, Ok(echoed(1)));
     let large = bytes::Bytes::from(vec![7; tertulia_wire::limits::CLUSTER_FRAME_BYTES - 100]);
-    assert_eq!(client.call(Call::Raft(large.clone()), PATIENT).await, Ok(Answer::Raft(large)));
+    assert_eq!(client.call(Call::Raft(large.clone()), LONG_TIMEOUT).await, Ok(Answer::Raft(large)));
     let connection = node.service.connections.lock().unwrap()[0].clone();
     assert_eq!((connection.peer(), connection.class()), (ROUTER, Class::Data));
     for number in 0..NOTICES {
@@ -445,5 +445,5 @@ async fn roles_of_one_process_reach_each_other_through_memory() {
     assert!(matches!(*state.borrow_and_update(), LinkState::Up { generation: 1 }));
     node.stop().await;
     timeout(SOON, state.wait_for(|state| *state == LinkState::Down)).await.unwrap().unwrap();
-    assert!(client.call(echo(2), PATIENT).await.is_err());
+    assert!(client.call(echo(2), LONG_TIMEOUT).await.is_err());
 }

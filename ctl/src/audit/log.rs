@@ -18,7 +18,7 @@ use crate::nodes::Nodes;
 
 const CALL_LIMIT: Duration = Duration::from_secs(5);
 /// Longer than a take-over, and than a new cluster takes to reach its level.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(200);
 
 pub struct Log {
@@ -36,7 +36,7 @@ impl Log {
                 return Ok(Self { nodes, map });
             }
             ensure!(
-                started.elapsed() < PATIENCE,
+                started.elapsed() < TIMEOUT,
                 "the cluster is at level {level}, and the audit log needs {SAFETY}: upgrade all its processes first"
             );
             sleep(PAUSE).await;
@@ -94,8 +94,7 @@ impl Log {
                 },
                 None => CallError::Unreachable,
             };
-            if matches!(&error, CallError::Refused(refusal) if !refusal.is_transient()) || started.elapsed() > PATIENCE
-            {
+            if matches!(&error, CallError::Refused(refusal) if !refusal.is_transient()) || started.elapsed() > TIMEOUT {
                 return Err(error).with_context(|| format!("slot {slot}"));
             }
             sleep(PAUSE).await;

@@ -1,8 +1,8 @@
-//! `tertuliactl audit`: lists, exports, verifies and trims the audit log. `witness` records this program's own commands.
+//! `tertuliactl audit`: lists, exports, verifies and trims the audit log. `recorder` records this program's own commands.
 
 mod log;
+mod recorder;
 mod table;
-mod witness;
 
 use std::{
     fs::File,
@@ -20,7 +20,7 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::audit::{Act, Break, Chain, Filter, Head, PAGE_MAX, Start};
 
 use self::log::Log;
-pub use self::witness::{Witness, act_of};
+pub use self::recorder::{Recorder, act_of};
 use crate::output;
 
 #[derive(Debug, Subcommand)]
@@ -86,8 +86,8 @@ pub struct TrimArgs {
 }
 
 impl AuditCommand {
-    /// Whether [`Witness`] records it. A trim is recorded in the transaction that makes it.
-    pub const fn is_witnessed(&self) -> bool {
+    /// Whether [`Recorder`] records it. A trim is recorded in the transaction that makes it.
+    pub const fn is_audited(&self) -> bool {
         matches!(self, Self::Export(_))
     }
 }

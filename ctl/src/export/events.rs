@@ -11,7 +11,7 @@ use tertulia_wire::{
 use tokio_postgres::Row;
 
 use super::{
-    SoFar,
+    ExportState,
     names::{Names, event_name},
     settings::Written,
     start::{Start, Starts},
@@ -47,7 +47,7 @@ struct Event<'a> {
 }
 
 /// The event's lines, after those that begin its conversation if it is the first.
-pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut SoFar) -> anyhow::Result<Vec<Line>> {
+pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportState) -> anyhow::Result<Vec<Line>> {
     let (of, id, sender) = (conversation(row, 0)?, event(row, 1)?.context("an event has no id")?, user(row, 4)?);
     let is_leaving = row.try_get::<_, i16>(3)? == i16::from(u8::from(EventKind::Left));
     if is_leaving && decode_group(row.try_get(7)?)?.deleted {
@@ -82,7 +82,13 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut SoFar) 
     Ok(lines)
 }
 
-fn own(row: &Row, it: Event<'_>, start: &Start, names: &mut Names, so_far: &mut SoFar) -> anyhow::Result<Vec<Line>> {
+fn own(
+    row: &Row,
+    it: Event<'_>,
+    start: &Start,
+    names: &mut Names,
+    so_far: &mut ExportState,
+) -> anyhow::Result<Vec<Line>> {
     let (kind, target_id) = (EventKind::from(u8::try_from(row.try_get::<_, i16>(3)?)?), event(row, 6)?);
     let target = names.message(it.of, target_id);
     let line = match kind {

@@ -80,7 +80,13 @@ impl Part {
         }
     }
 
-    fn lines(self, rows: &[Row], starts: &Starts, names: &mut Names, so_far: &mut SoFar) -> anyhow::Result<Vec<Line>> {
+    fn lines(
+        self,
+        rows: &[Row],
+        starts: &Starts,
+        names: &mut Names,
+        so_far: &mut ExportState,
+    ) -> anyhow::Result<Vec<Line>> {
         let mut lines = Vec::with_capacity(rows.len());
         for row in rows {
             match self {
@@ -96,14 +102,14 @@ impl Part {
 
 /// What one page passes on to the next.
 #[derive(Debug, Clone, Default)]
-struct SoFar {
+struct ExportState {
     written: Written,
     left_out: LeftOut,
 }
 
 #[derive(Default)]
 struct Exporter {
-    so_far: SoFar,
+    so_far: ExportState,
     names: Names,
     lines: u64,
 }

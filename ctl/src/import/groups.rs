@@ -136,6 +136,6 @@ fn change(header: &Header<'_>, action: Action) -> ImportEntry {
 
 /// Several events of one line. Only the first has the line's id.
 fn changes(header: &Header<'_>, actions: impl IntoIterator<Item = Action>) -> Vec<ImportEntry> {
-    let entry = |(place, action)| change(&Header { id: header.id.filter(|_| place == 0), ..*header }, action);
+    let entry = |(position, action)| change(&Header { id: header.id.filter(|_| position == 0), ..*header }, action);
     actions.into_iter().enumerate().map(entry).collect()
 }

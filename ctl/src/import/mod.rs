@@ -121,27 +121,22 @@ async fn import(
 ) -> anyhow::Result<()> {
     let translator = Translator::new(args.locale.clone(), jiff::Timestamp::now().as_millisecond());
     let mut reading = read::start(args.files.clone(), translator)?;
-    while let Some(portion) = reading.next().await? {
-        for (place, why) in portion.refused {
-            tally.borrow_mut().outcome(place, ImportOutcome::Refused(why));
+    while let Some(chunk) = reading.next().await? {
+        for (position, why) in chunk.refused {
+            tally.borrow_mut().outcome(position, ImportOutcome::Refused(why));
         }
         if let Some(ids) = &mut ids {
             let line = |(id, conversation)| writeln!(ids, "{}", json!({"id": id, "conversation_id": conversation}));
-            portion
-                .declared
-                .into_iter()
-                .try_for_each(line)
-                .and_then(|()| ids.flush())
-                .context("cannot write the ids")?;
+            chunk.declared.into_iter().try_for_each(line).and_then(|()| ids.flush()).context("cannot write the ids")?;
         }
         if let Some(sender) = sender {
-            sender.texts(portion.texts).await?;
-            sender.profiles(portion.profiles).await?;
-            sender.entries(portion.entries).await?;
+            sender.texts(chunk.texts).await?;
+            sender.profiles(chunk.profiles).await?;
+            sender.entries(chunk.entries).await?;
         }
         let mut tally = tally.borrow_mut();
-        tally.counts.lines += portion.lines;
-        tally.read_bytes = portion.read_bytes;
+        tally.counts.lines += chunk.lines;
+        tally.read_bytes = chunk.read_bytes;
         tally.remark()?;
     }
     Ok(())

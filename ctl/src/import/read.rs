@@ -27,7 +27,7 @@ const REASON_BYTES_MAX: usize = 500;
 
 /// Where a line is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct LinePosition {
     /// Among the arguments.
     pub file: usize,
     pub line: u64,
@@ -35,35 +35,35 @@ pub struct Place {
 
 /// Consecutive lines.
 #[derive(Default)]
-pub struct Portion {
+pub struct Chunk {
     pub lines: u64,
     /// Bytes of all files up to its end, roughly.
     pub read_bytes: u64,
     pub texts: Vec<(UserId, String)>,
-    pub profiles: Vec<(Place, ImportProfile)>,
-    pub entries: Vec<(Place, ImportEntry)>,
+    pub profiles: Vec<(LinePosition, ImportProfile)>,
+    pub entries: Vec<(LinePosition, ImportEntry)>,
     pub declared: Vec<(Id, ConversationId)>,
-    pub refused: Vec<(Place, String)>,
+    pub refused: Vec<(LinePosition, String)>,
     bytes: usize,
 }
 
 struct Reader {
     translator: Translator,
-    portion: Portion,
-    last: Place,
+    chunk: Chunk,
+    last: LinePosition,
     read_bytes: Arc<AtomicU64>,
-    portions: mpsc::Sender<anyhow::Result<Portion>>,
+    chunks: mpsc::Sender<anyhow::Result<Chunk>>,
 }
 
 /// `-` is standard input. After an error nothing more comes.
 pub fn start(files: Vec<PathBuf>, translator: Translator) -> io::Result<Reading> {
-    let (portions, received) = mpsc::channel(1);
+    let (chunks, received) = mpsc::channel(1);
     let mut reader = Reader {
         translator,
-        portion: Portion::default(),
-        last: Place { file: 0, line: 1 },
+        chunk: Chunk::default(),
+        last: LinePosition { file: 0, line: 1 },
         read_bytes: Arc::default(),
-        portions,
+        chunks,
     };
     let thread = std::thread::Builder::new().name("reader".to_owned()).spawn(move || {
         let read = files.iter().enumerate().try_for_each(|(file, path)| {
@@ -71,24 +71,24 @@ pub fn start(files: Vec<PathBuf>, translator: Translator) -> io::Result<Reading>
         });
         if read.is_ok() {
             let deletions = mem::take(&mut reader.translator.undeleted).into_values();
-            reader.portion.entries.extend(deletions.map(|entry| (reader.last, entry)));
+            reader.chunk.entries.extend(deletions.map(|entry| (reader.last, entry)));
         }
         if let (Ok(()), Err(error)) = (reader.hand_over(), read) {
-            drop(reader.portions.blocking_send(Err(error)));
+            drop(reader.chunks.blocking_send(Err(error)));
         }
     })?;
-    Ok(Reading { portions: received, thread: Some(thread) })
+    Ok(Reading { chunks: received, thread: Some(thread) })
 }
 
 /// Dropping it ends the thread with its next portion.
 pub struct Reading {
-    portions: mpsc::Receiver<anyhow::Result<Portion>>,
+    chunks: mpsc::Receiver<anyhow::Result<Chunk>>,
     thread: Option<std::thread::JoinHandle<()>>,
 }
 
 impl Reading {
-    pub async fn next(&mut self) -> anyhow::Result<Option<Portion>> {
-        let next = self.portions.recv().await;
+    pub async fn next(&mut self) -> anyhow::Result<Option<Chunk>> {
+        let next = self.chunks.recv().await;
         if next.is_none() && self.thread.take().is_some_and(|thread| thread.join().is_err()) {
             anyhow::bail!("reading stopped before the end of the input");
         }
@@ -103,55 +103,58 @@ impl Reader {
         let mut lines = match TextLines::open(Counted { source, bytes: self.read_bytes.clone() })? {
             Ok(lines) => lines,
             Err(what) => {
-                self.add(Place { file, line: 1 }, Err(format!("the file is {what}")));
+                self.add(LinePosition { file, line: 1 }, Err(format!("the file is {what}")));
                 return Ok(());
             }
         };
         let mut is_empty = true;
         while let Some(line) = lines.next_line()? {
             is_empty = false;
-            let place = Place { file, line: line.number };
-            self.portion.bytes += line.text.as_ref().map_or(0, |text| text.len());
+            let position = LinePosition { file, line: line.number };
+            self.chunk.bytes += line.text.as_ref().map_or(0, |text| text.len());
             let line = line.text.and_then(Line::parse);
             if let Ok(Line::Format { version }) = line
                 && version != VERSION
             {
                 let why =
                     format!("unsupported format version {version} (expected {VERSION}): skipping the rest of the file");
-                self.add(place, Err(why));
+                self.add(position, Err(why));
                 break;
             }
             let translated = line.and_then(|line| self.translator.line(line));
-            self.add(place, translated);
-            if self.portion.lines >= PORTION_LINES || self.portion.bytes >= PORTION_BYTES {
+            self.add(position, translated);
+            if self.chunk.lines >= PORTION_LINES || self.chunk.bytes >= PORTION_BYTES {
                 self.hand_over()?;
             }
         }
         if is_empty {
-            self.add(Place { file, line: 1 }, Err("the file is empty: did the command that wrote it fail?".to_owned()));
+            self.add(
+                LinePosition { file, line: 1 },
+                Err("the file is empty: did the command that wrote it fail?".to_owned()),
+            );
         }
         Ok(())
     }
 
-    fn add(&mut self, place: Place, line: Result<Translated, String>) {
-        self.last = place;
-        let portion = &mut self.portion;
-        portion.lines += 1;
+    fn add(&mut self, position: LinePosition, line: Result<Translated, String>) {
+        self.last = position;
+        let chunk = &mut self.chunk;
+        chunk.lines += 1;
         match line {
             Ok(Translated { profile, entries, declared }) => {
-                portion.profiles.extend(profile.map(|profile| (place, profile)));
-                portion.entries.extend(entries.into_iter().map(|entry| (place, entry)));
-                portion.declared.extend(declared);
+                chunk.profiles.extend(profile.map(|profile| (position, profile)));
+                chunk.entries.extend(entries.into_iter().map(|entry| (position, entry)));
+                chunk.declared.extend(declared);
             }
             // A reason may quote the line.
-            Err(why) => portion.refused.push((place, why[..why.floor_char_boundary(REASON_BYTES_MAX)].to_owned())),
+            Err(why) => chunk.refused.push((position, why[..why.floor_char_boundary(REASON_BYTES_MAX)].to_owned())),
         }
     }
 
     fn hand_over(&mut self) -> io::Result<()> {
         let (texts, read_bytes) = (mem::take(&mut self.translator.texts), self.read_bytes.load(Ordering::Relaxed));
-        let portion = Portion { texts, read_bytes, ..mem::take(&mut self.portion) };
-        self.portions.blocking_send(Ok(portion)).map_err(|_| io::ErrorKind::BrokenPipe.into())
+        let chunk = Chunk { texts, read_bytes, ..mem::take(&mut self.chunk) };
+        self.chunks.blocking_send(Ok(chunk)).map_err(|_| io::ErrorKind::BrokenPipe.into())
     }
 }
 

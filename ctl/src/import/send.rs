@@ -14,7 +14,7 @@ use tertulia_wire::cluster::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::{read::Place, tally::Tally};
+use super::{read::LinePosition, tally::Tally};
 use crate::nodes::Nodes;
 
 /// One is committed while the next is on its way. More would only wait in the lane, in front of live senders.
@@ -32,14 +32,14 @@ pub struct Sender<'a> {
     map: RefCell<Box<ShardMap>>,
     map_asked: RefCell<Instant>,
     /// For how long one call is tried.
-    patience: Duration,
+    timeout: Duration,
     tally: &'a RefCell<Tally>,
 }
 
 impl<'a> Sender<'a> {
-    pub async fn new(nodes: &'a Nodes, patience: Duration, tally: &'a RefCell<Tally>) -> anyhow::Result<Self> {
+    pub async fn new(nodes: &'a Nodes, timeout: Duration, tally: &'a RefCell<Tally>) -> anyhow::Result<Self> {
         let (map, map_asked) = (RefCell::new(nodes.newest_map().await?), RefCell::new(Instant::now()));
-        let sender = Self { nodes, map, map_asked, patience, tally };
+        let sender = Self { nodes, map, map_asked, timeout, tally };
         sender.await_level(APP_USERS).await?;
         Ok(sender)
     }
@@ -72,9 +72,9 @@ impl<'a> Sender<'a> {
         stream::iter(slots).map(store).buffer_unordered(USER_CALLS).try_collect().await
     }
 
-    pub async fn profiles(&self, profiles: Vec<(Place, ImportProfile)>) -> anyhow::Result<()> {
+    pub async fn profiles(&self, profiles: Vec<(LinePosition, ImportProfile)>) -> anyhow::Result<()> {
         self.await_level(profiles.iter().map(|(_, it)| it.level()).fold(APP_USERS, Level::max)).await?;
-        let set = async |(user, lines): (UserId, Vec<(Place, ImportProfile)>)| {
+        let set = async |(user, lines): (UserId, Vec<(LinePosition, ImportProfile)>)| {
             let slot = self.map.borrow().slot_of_user(user);
             for (_, profile) in lines {
                 self.ask(slot, profile).await?;
@@ -86,7 +86,7 @@ impl<'a> Sender<'a> {
         stream::iter(users).map(set).buffer_unordered(USER_CALLS).try_collect().await
     }
 
-    pub async fn entries(&self, entries: Vec<(Place, ImportEntry)>) -> anyhow::Result<()> {
+    pub async fn entries(&self, entries: Vec<(LinePosition, ImportEntry)>) -> anyhow::Result<()> {
         self.await_level(entries.iter().map(|(_, it)| it.level()).fold(APP_USERS, Level::max)).await?;
         let mut slots =
             Vec::from_iter(grouped(entries, |(_, it)| self.map.borrow().slot_of_conversation(it.conversation)));
@@ -99,11 +99,11 @@ impl<'a> Sender<'a> {
         try_join_all(of_nodes).await.map(drop)
     }
 
-    async fn slot(&self, slot: Slot, entries: Vec<(Place, ImportEntry)>) -> anyhow::Result<()> {
+    async fn slot(&self, slot: Slot, entries: Vec<(LinePosition, ImportEntry)>) -> anyhow::Result<()> {
         let mut left = &entries[..];
         while !left.is_empty() {
             let mut bytes = 0;
-            let has_room = |(_, entry): &&(Place, ImportEntry)| {
+            let has_room = |(_, entry): &&(LinePosition, ImportEntry)| {
                 let before = bytes;
                 bytes += entry.weight();
                 before < IMPORT_BYTES_MAX
@@ -112,10 +112,10 @@ impl<'a> Sender<'a> {
             let outcomes = self.ask(slot, Import { slot, entries }).await?;
             ensure!((1..=left.len()).contains(&outcomes.len()), "unexpected response from the owner of slot {slot}");
             let (answered, rest) = left.split_at(outcomes.len());
-            for ((place, entry), outcome) in answered.iter().zip(outcomes) {
+            for ((position, entry), outcome) in answered.iter().zip(outcomes) {
                 let is_message = matches!(entry.what, Imported::Event { action: ImportAction::Message { .. }, .. });
                 self.tally.borrow_mut().counts.messages += u64::from(is_message && Tally::is_new(&outcome));
-                self.tally.borrow_mut().outcome(*place, outcome);
+                self.tally.borrow_mut().outcome(*position, outcome);
             }
             left = rest;
         }
@@ -132,7 +132,7 @@ impl<'a> Sender<'a> {
 
     /// Follows the slot from owner to owner until one answers.
     async fn call(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
-        let deadline = Instant::now() + self.patience;
+        let deadline = Instant::now() + self.timeout;
         loop {
             let answer = match self.owner(slot) {
                 Some(node) => self.nodes.call(node, call.clone(), CALL_LIMIT).await,

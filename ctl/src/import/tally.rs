@@ -6,7 +6,7 @@ use serde::Serialize;
 use tertulia_wire::cluster::ImportOutcome;
 use tokio::time::Instant;
 
-use super::read::Place;
+use super::read::LinePosition;
 use crate::{
     output::grouped,
     progress::{Progress, bar},
@@ -43,7 +43,7 @@ pub struct Tally {
     total_bytes: Option<u64>,
     files: Vec<PathBuf>,
     /// Of the portion that is being sent. Slots answer in any order, and lines are reported in theirs.
-    remarks: BTreeMap<Place, Remark>,
+    remarks: BTreeMap<LinePosition, Remark>,
     progress: Progress,
 }
 
@@ -61,23 +61,23 @@ impl Tally {
         matches!(outcome, ImportOutcome::Taken | ImportOutcome::TakenUnlinked)
     }
 
-    pub fn outcome(&mut self, place: Place, outcome: ImportOutcome) {
+    pub fn outcome(&mut self, position: LinePosition, outcome: ImportOutcome) {
         self.counts.new += u64::from(Self::is_new(&outcome));
         let warning = match outcome {
             ImportOutcome::Taken => return,
             ImportOutcome::Known => return self.counts.known += 1,
-            ImportOutcome::Refused(why) => return drop(self.remarks.insert(place, Remark::Refused(why))),
+            ImportOutcome::Refused(why) => return drop(self.remarks.insert(position, Remark::Refused(why))),
             ImportOutcome::TakenUnlinked => {
                 "imported as an ordinary message: `reply_to` or `thread` matches no earlier message"
             }
             ImportOutcome::Superseded => "skipped: the membership or reaction has a newer change",
         };
-        self.remarks.entry(place).or_insert(Remark::Warning(warning));
+        self.remarks.entry(position).or_insert(Remark::Warning(warning));
     }
 
     /// Prints the remarks so far, as compilers do.
     pub fn remark(&mut self) -> io::Result<()> {
-        for (Place { file, line }, remark) in mem::take(&mut self.remarks) {
+        for (LinePosition { file, line }, remark) in mem::take(&mut self.remarks) {
             let (count, text) = match remark {
                 Remark::Refused(why) => (&mut self.counts.refused, why.replace(char::is_control, " ")),
                 Remark::Warning(what) => (&mut self.counts.warnings, format!("warning: {what}")),

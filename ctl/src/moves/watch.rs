@@ -42,7 +42,7 @@ struct EndedMove {
 }
 
 pub struct Watch {
-    told: Progress,
+    printer: Progress,
     under_way: BTreeMap<MoveId, MoveEntry>,
     ended: Vec<EndedMove>,
     began: Instant,
@@ -52,7 +52,7 @@ pub struct Watch {
 impl Watch {
     pub fn new(pace: &Pace) -> Self {
         let wait = Duration::from_secs(pace.wait);
-        Self { told: Progress::new(), under_way: BTreeMap::new(), ended: Vec::new(), began: Instant::now(), wait }
+        Self { printer: Progress::new(), under_way: BTreeMap::new(), ended: Vec::new(), began: Instant::now(), wait }
     }
 
     pub fn add(&mut self, id: MoveId, entry: &MoveEntry) {
@@ -86,7 +86,7 @@ impl Watch {
                 self.under_way.insert(id, now.clone());
             } else {
                 let end = ending(map, id, &last);
-                self.told.line(&format!("move {id}: {end}"))?;
+                self.printer.line(&format!("move {id}: {end}"))?;
                 self.ended.push(end);
             }
         }
@@ -97,7 +97,7 @@ impl Watch {
         let progress = nodes.moves().await.unwrap_or_default();
         let line =
             |(id, entry): (&MoveId, &MoveEntry)| status_line(*id, entry, progress.iter().find(|it| it.id == *id));
-        self.told.show(self.under_way.iter().map(line))?;
+        self.printer.show(self.under_way.iter().map(line))?;
         let wait = self.wait.as_secs();
         ensure!(
             self.began.elapsed() < self.wait,
@@ -109,7 +109,7 @@ impl Watch {
 
     /// Prints the result.
     pub fn finish(mut self, output: &OutputArgs, slots: usize, aborted: usize) -> anyhow::Result<ExitCode> {
-        self.told.clear()?;
+        self.printer.clear()?;
         let text = match (slots, aborted) {
             _ if output.json => serde_json::to_string_pretty(&self.ended)?,
             (0, 0) => "nothing to move".to_owned(),

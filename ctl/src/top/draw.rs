@@ -12,7 +12,7 @@ const SPARE_LINES: usize = 1;
 
 /// Where the lines go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Paper {
+pub enum Surface {
     /// Plain text of any length.
     Endless,
     /// Styled text, limited to this many lines.
@@ -28,16 +28,16 @@ enum Mark {
 }
 
 struct Page {
-    paper: Paper,
+    surface: Surface,
     lines: Vec<String>,
 }
 
 impl Page {
     fn line(&mut self, mark: Mark, text: String) {
-        let text = match (self.paper, mark) {
-            (Paper::Endless, _) | (_, Mark::None) => text,
-            (Paper::Screen { .. }, Mark::Bold) => format!("\x1b[1m{text}\x1b[0m"),
-            (Paper::Screen { .. }, Mark::Alarm) => format!("\x1b[1;31m{text}\x1b[0m"),
+        let text = match (self.surface, mark) {
+            (Surface::Endless, _) | (_, Mark::None) => text,
+            (Surface::Screen { .. }, Mark::Bold) => format!("\x1b[1m{text}\x1b[0m"),
+            (Surface::Screen { .. }, Mark::Alarm) => format!("\x1b[1;31m{text}\x1b[0m"),
         };
         self.lines.push(text);
     }
@@ -49,21 +49,21 @@ impl Page {
 
     /// How many lines are left.
     fn room(&self) -> usize {
-        match self.paper {
-            Paper::Endless => BUSY_SLOTS,
-            Paper::Screen { lines } => lines.saturating_sub(self.lines.len() + SPARE_LINES),
+        match self.surface {
+            Surface::Endless => BUSY_SLOTS,
+            Surface::Screen { lines } => lines.saturating_sub(self.lines.len() + SPARE_LINES),
         }
     }
 }
 
-pub fn draw(view: &View, paper: Paper) -> Vec<String> {
-    let mut page = Page { paper, lines: Vec::new() };
+pub fn draw(view: &View, surface: Surface) -> Vec<String> {
+    let mut page = Page { surface, lines: Vec::new() };
     cluster(view, &mut page);
     nodes(view, &mut page);
     stores(view, &mut page);
     moves(view, &mut page);
     busy_slots(view, &mut page);
-    if let Paper::Screen { lines } = paper
+    if let Surface::Screen { lines } = surface
         && page.lines.len() > lines
     {
         let hidden = page.lines.len() - lines + 1;
@@ -189,7 +189,7 @@ mod tests {
 
     #[test]
     fn a_view_fits_into_80_columns_and_says_what_is_not_well() {
-        let lines = draw(&view(), Paper::Endless);
+        let lines = draw(&view(), Surface::Endless);
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{lines:#?}");
         assert_eq!(lines[1], "2 of 3 nodes up   2,400 sessions   4,343 events/s");
         let line = |begin: &str| lines.iter().find(|line| line.starts_with(begin)).expect(begin).as_str();
@@ -202,10 +202,10 @@ mod tests {
     #[test]
     fn a_view_is_cut_to_the_height_of_the_screen() {
         for height in [5, 10, 24, 50] {
-            let lines = draw(&view(), Paper::Screen { lines: height });
+            let lines = draw(&view(), Surface::Screen { lines: height });
             assert!(lines.len() <= height, "{height}: {lines:#?}");
         }
-        let small = draw(&view(), Paper::Screen { lines: 5 });
+        let small = draw(&view(), Surface::Screen { lines: 5 });
         assert!(small.last().is_some_and(|line| line.ends_with("more lines")), "{small:#?}");
     }
 

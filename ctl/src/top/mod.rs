@@ -18,7 +18,7 @@ use tokio::{
 };
 
 use self::{
-    draw::{Paper, draw},
+    draw::{Surface, draw},
     observe::{View, observe},
     screen::Screen,
 };
@@ -49,7 +49,7 @@ async fn once(nodes: &Nodes, args: &TopArgs) -> anyhow::Result<()> {
     if args.json {
         return print_json(&view).map(drop);
     }
-    let lines = draw(&view, Paper::Endless);
+    let lines = draw(&view, Surface::Endless);
     output::print(|out| lines.iter().try_for_each(|line| writeln!(out, "{line}")))
 }
 
@@ -68,7 +68,7 @@ async fn refresh(nodes: &Nodes, args: &TopArgs) -> anyhow::Result<()> {
             let seen = observe(nodes).await;
             let went_on = match (&screen, seen) {
                 (Some(screen), Ok(view)) => {
-                    screen.show(&draw(&view, Paper::Screen { lines: screen.lines() })).map(ControlFlow::Continue)?
+                    screen.show(&draw(&view, Surface::Screen { lines: screen.lines() })).map(ControlFlow::Continue)?
                 }
                 (Some(screen), Err(error)) => screen.show(&[format!("{error:#}")]).map(ControlFlow::Continue)?,
                 (None, Ok(view)) => print_json(&view)?,

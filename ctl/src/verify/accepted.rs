@@ -12,9 +12,9 @@ use tertulia_shard_map::{Slot, StoreId};
 use tokio_postgres::Row;
 
 use super::{
-    check::{Check, Place, Violation},
+    check::{Check, Violation, ViolationKey},
     cluster::Cluster,
-    store::{Way, conversation, is_missing, user, uuid},
+    store::{StoreAccess, conversation, is_missing, user, uuid},
 };
 
 const READ: &str = "SELECT check_name, slot, what, conversation_id, user_id FROM accepted_damage";
@@ -22,7 +22,7 @@ const ACCEPT: &str = "INSERT INTO accepted_damage (check_name, slot, conversatio
      VALUES ($1, $2, $3, $4, $5, $6, $7)";
 
 /// Reads the accepted damage from all reachable stores, because a slot may have moved since.
-pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<Place>> {
+pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<ViolationKey>> {
     let mut known = HashSet::new();
     for store in cluster.connected() {
         match store.lookup().query(READ, &[]).await {
@@ -40,11 +40,11 @@ pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<Place>> {
 }
 
 /// Returns `None` for a check that this release does not have.
-fn place(row: &Row) -> anyhow::Result<Option<Place>> {
+fn place(row: &Row) -> anyhow::Result<Option<ViolationKey>> {
     let name: &str = row.try_get(0)?;
     let Some(check) = Check::ALL.into_iter().find(|check| check.name() == name) else { return Ok(None) };
     let is_there = |column| Ok::<_, tokio_postgres::Error>(row.try_get::<_, Option<uuid::Uuid>>(column)?.is_some());
-    Ok(Some(Place {
+    Ok(Some(ViolationKey {
         check,
         slot: Slot::new(u16::try_from(row.try_get::<_, i32>(1)?)?),
         conversation: if is_there(3)? { Some(conversation(row, 3)?) } else { None },
@@ -53,7 +53,7 @@ fn place(row: &Row) -> anyhow::Result<Option<Place>> {
     }))
 }
 
-pub async fn accept(ways: &BTreeMap<StoreId, Way>, violations: &[Violation], why: &str) -> anyhow::Result<()> {
+pub async fn accept(ways: &BTreeMap<StoreId, StoreAccess>, violations: &[Violation], why: &str) -> anyhow::Result<()> {
     let who = ["SUDO_USER", "USER"].into_iter().find_map(|name| env::var(name).ok());
     let who = who.unwrap_or_else(|| "somebody".to_owned());
     let mut by_store: BTreeMap<StoreId, Vec<&Violation>> = BTreeMap::new();

@@ -18,7 +18,7 @@ pub enum Check {
     Origins,
     Contents,
     Fences,
-    Places,
+    SearchPaths,
     Cursors,
     Inboxes,
     Strangers,
@@ -32,7 +32,7 @@ impl Check {
         Self::Origins,
         Self::Contents,
         Self::Fences,
-        Self::Places,
+        Self::SearchPaths,
         Self::Cursors,
         Self::Inboxes,
         Self::Strangers,
@@ -45,7 +45,7 @@ impl Check {
             Self::TempIds => Some(Invariant::OneEventPerTempId),
             Self::Seqs => Some(Invariant::SeqIsContiguous),
             Self::Origins | Self::Contents => Some(Invariant::NothingIsInvented),
-            Self::Fences | Self::Places => Some(Invariant::OneOwnerPerEpoch),
+            Self::Fences | Self::SearchPaths => Some(Invariant::OneOwnerPerEpoch),
             Self::Cursors | Self::Inboxes | Self::Strangers => Some(Invariant::InboxIsTheFold),
             Self::Members => None,
         }
@@ -58,7 +58,7 @@ impl Check {
             Self::Origins => "origins",
             Self::Contents => "contents",
             Self::Fences => "fences",
-            Self::Places => "places",
+            Self::SearchPaths => "places",
             Self::Cursors => "cursors",
             Self::Inboxes => "inboxes",
             Self::Strangers => "strangers",
@@ -73,7 +73,7 @@ impl Check {
             Self::Origins => "each event has its conversation",
             Self::Contents => "messages match their last change",
             Self::Fences => "no fence is ahead of the map",
-            Self::Places => "rows are in their slot and store",
+            Self::SearchPaths => "rows are in their slot and store",
             Self::Cursors => "cursors are within the log",
             Self::Inboxes => "inbox rows match the log",
             Self::Strangers => "inbox rows of members only",
@@ -97,7 +97,7 @@ pub struct Violation {
 
 /// Identifies a violation. It omits the store, because slots move.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Place {
+pub struct ViolationKey {
     pub check: Check,
     pub slot: Slot,
     pub conversation: Option<ConversationId>,
@@ -105,7 +105,7 @@ pub struct Place {
     pub what: String,
 }
 
-impl From<&Violation> for Place {
+impl From<&Violation> for ViolationKey {
     fn from(it: &Violation) -> Self {
         let (check, slot) = (it.check, it.slot);
         Self { check, slot, conversation: it.conversation, user: it.user, what: it.what.clone() }
@@ -125,7 +125,7 @@ pub struct Findings {
     counts: BTreeMap<Check, Count>,
     described: Vec<Violation>,
     described_max: usize,
-    accepted: Arc<HashSet<Place>>,
+    accepted: Arc<HashSet<ViolationKey>>,
 }
 
 impl Findings {
@@ -135,7 +135,7 @@ impl Findings {
     }
 
     /// Treats violations at these places as accepted.
-    pub fn accept(&mut self, accepted: HashSet<Place>) {
+    pub fn accept(&mut self, accepted: HashSet<ViolationKey>) {
         self.accepted = Arc::new(accepted);
     }
 
@@ -145,7 +145,7 @@ impl Findings {
 
     pub fn add(&mut self, violation: Violation) {
         let count = self.counts.entry(violation.check).or_default();
-        if self.accepted.contains(&Place::from(&violation)) {
+        if self.accepted.contains(&ViolationKey::from(&violation)) {
             count.accepted += 1;
             return;
         }
@@ -220,7 +220,7 @@ mod tests {
     #[test]
     fn what_is_accepted_counts_no_more_and_hides_nothing_else() {
         let mut all = Findings::new(3);
-        all.accept([Place::from(&violation(Check::Seqs))].into());
+        all.accept([ViolationKey::from(&violation(Check::Seqs))].into());
         let mut part = all.part();
         part.add(violation(Check::Seqs));
         part.add(Violation { what: "also wrong".to_owned(), ..violation(Check::Seqs) });

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::{
     fence::{FenceStatus, compare},
-    store::{Snapshot, Store, Way},
+    store::{Snapshot, Store, StoreAccess},
 };
 use crate::nodes::Nodes;
 
@@ -18,14 +18,14 @@ const AWAY: Duration = Duration::from_secs(30);
 pub struct Cluster<'a> {
     pub map: Box<ShardMap>,
     nodes: &'a Nodes,
-    ways: &'a BTreeMap<StoreId, Way>,
+    ways: &'a BTreeMap<StoreId, StoreAccess>,
     stores: BTreeMap<StoreId, Store>,
     /// The unreachable stores, with the time and the error.
     away: BTreeMap<StoreId, (Instant, String)>,
 }
 
 impl<'a> Cluster<'a> {
-    pub fn new(map: Box<ShardMap>, nodes: &'a Nodes, ways: &'a BTreeMap<StoreId, Way>) -> Self {
+    pub fn new(map: Box<ShardMap>, nodes: &'a Nodes, ways: &'a BTreeMap<StoreId, StoreAccess>) -> Self {
         Self { map, nodes, ways, stores: BTreeMap::new(), away: BTreeMap::new() }
     }
 

@@ -21,7 +21,7 @@ pub enum Others {
 
 /// The expected row, given the log and the standings at one moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Due {
+pub struct ExpectedRow {
     pub key: RowKey,
     /// A large group's row receives only some events.
     pub large: bool,
@@ -63,16 +63,16 @@ pub struct Row {
 
 /// A row, and the log as it was after the row had been read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Sight {
+pub struct Observation {
     pub row: Option<Row>,
-    pub now: Due,
+    pub now: ExpectedRow,
     /// The events at the row's newest position and at its read position.
     pub last: Position,
     pub read: Position,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RowVerdict {
     Right,
     /// The row has not caught up yet.
     Behind(String),
@@ -82,12 +82,12 @@ pub enum Verdict {
     Changing,
 }
 
-/// Compares a row with the log before (`due`) and after (`sight.now`) the row was read.
-pub fn judge(due: &Due, sight: &Sight) -> Verdict {
-    let now = &sight.now;
-    let Some(row) = &sight.row else { return Verdict::Behind("there is no row".to_owned()) };
+/// Compares a row with the log before (`due`) and after (`observation.now`) the row was read.
+pub fn judge(due: &ExpectedRow, observation: &Observation) -> RowVerdict {
+    let now = &observation.now;
+    let Some(row) = &observation.row else { return RowVerdict::Behind("there is no row".to_owned()) };
     if (due.joined_seq, due.left_seq, due.large) != (now.joined_seq, now.left_seq, now.large) {
-        return Verdict::Changing;
+        return RowVerdict::Changing;
     }
     let mut compared = Compared::default();
     compared.equal("joined_seq", row.joined_seq.get(), now.joined_seq.get());
@@ -105,19 +105,19 @@ pub fn judge(due: &Due, sight: &Sight) -> Verdict {
     let (delivered, read) = (least(due.others_delivered_seq), least(due.others_read_seq));
     compared.between("others_delivered_seq", row.others_delivered_seq, delivered, now.others_delivered_seq);
     compared.between("others_read_seq", row.others_read_seq, read, now.others_read_seq);
-    compared.at("last", row.last_seq, Some(row.last_event), row.last_message_no, sight.last);
-    let ahead = sight.read.message_no.and_then(|logged| row.read_message_no.get().checked_sub(logged.get()));
+    compared.at("last", row.last_seq, Some(row.last_event), row.last_message_no, observation.last);
+    let ahead = observation.read.message_no.and_then(|logged| row.read_message_no.get().checked_sub(logged.get()));
     if ahead.is_none_or(|ahead| ahead > now.on_behalf + now.removed_seq.get()) {
-        compared.at("read", row.read_seq, None, row.read_message_no, sight.read);
+        compared.at("read", row.read_seq, None, row.read_message_no, observation.read);
     }
     compared.verdict()
 }
 
-impl Due {
+impl ExpectedRow {
     /// Whether the row matches exactly, as it does in an idle conversation.
     pub fn is_met_by(&self, row: Option<&Row>) -> bool {
-        let sight = Sight { row: row.copied(), now: *self, last: self.last, read: self.read };
-        judge(self, &sight) == Verdict::Right
+        let observation = Observation { row: row.copied(), now: *self, last: self.last, read: self.read };
+        judge(self, &observation) == RowVerdict::Right
     }
 
     fn least_last_seq(&self) -> Seq {
@@ -164,11 +164,11 @@ impl Compared {
         }
     }
 
-    fn verdict(self) -> Verdict {
+    fn verdict(self) -> RowVerdict {
         match (self.wrong, self.behind) {
-            (Some(wrong), _) => Verdict::Wrong(wrong),
-            (None, Some(behind)) => Verdict::Behind(behind),
-            (None, None) => Verdict::Right,
+            (Some(wrong), _) => RowVerdict::Wrong(wrong),
+            (None, Some(behind)) => RowVerdict::Behind(behind),
+            (None, None) => RowVerdict::Right,
         }
     }
 }
@@ -183,8 +183,8 @@ mod tests {
     }
 
     /// A direct conversation of so many messages, of which one is read.
-    fn due(last: u64) -> Due {
-        Due {
+    fn due(last: u64) -> ExpectedRow {
+        ExpectedRow {
             key: RowKey { user: UserId::from_u128(1), conversation: ConversationId::from_u128(2) },
             large: false,
             joined_seq: Seq::new(1),
@@ -214,28 +214,28 @@ mod tests {
         }
     }
 
-    fn judged(due: &Due, row: Row, now: Due) -> Verdict {
+    fn judged(due: &ExpectedRow, row: Row, now: ExpectedRow) -> RowVerdict {
         let (last, read) = (at(row.last_seq.get()), at(row.read_seq.get()));
-        judge(due, &Sight { row: Some(row), now, last, read })
+        judge(due, &Observation { row: Some(row), now, last, read })
     }
 
     #[test]
     fn a_row_between_two_sights_of_a_growing_log_is_right() {
         for last in 3..=5 {
-            assert_eq!(judged(&due(3), row(last), due(5)), Verdict::Right, "{last}");
+            assert_eq!(judged(&due(3), row(last), due(5)), RowVerdict::Right, "{last}");
         }
-        assert!(matches!(judged(&due(3), row(2), due(5)), Verdict::Behind(_)));
-        assert!(matches!(judged(&due(3), row(6), due(5)), Verdict::Wrong(_)));
+        assert!(matches!(judged(&due(3), row(2), due(5)), RowVerdict::Behind(_)));
+        assert!(matches!(judged(&due(3), row(6), due(5)), RowVerdict::Wrong(_)));
     }
 
     #[test]
     fn a_row_that_is_missing_may_come_and_one_of_who_comes_or_goes_is_looked_at_again() {
-        let sight = Sight { row: None, now: due(3), last: at(3), read: at(1) };
-        assert!(matches!(judge(&due(3), &sight), Verdict::Behind(_)));
-        let left = Due { left_seq: Some(Seq::new(3)), ..due(3) };
-        assert_eq!(judged(&due(3), row(3), left), Verdict::Changing);
-        assert!(matches!(judged(&left, row(3), left), Verdict::Behind(_)));
-        assert_eq!(judged(&left, Row { left_seq: Some(Seq::new(3)), ..row(3) }, left), Verdict::Right);
+        let observation = Observation { row: None, now: due(3), last: at(3), read: at(1) };
+        assert!(matches!(judge(&due(3), &observation), RowVerdict::Behind(_)));
+        let left = ExpectedRow { left_seq: Some(Seq::new(3)), ..due(3) };
+        assert_eq!(judged(&due(3), row(3), left), RowVerdict::Changing);
+        assert!(matches!(judged(&left, row(3), left), RowVerdict::Behind(_)));
+        assert_eq!(judged(&left, Row { left_seq: Some(Seq::new(3)), ..row(3) }, left), RowVerdict::Right);
     }
 
     #[test]
@@ -246,7 +246,7 @@ mod tests {
             Row { others_delivered_seq: Seq::ZERO, ..row(3) },
         ];
         for row in behind {
-            assert!(matches!(judged(&due(3), row, due(3)), Verdict::Behind(_)), "{row:?}");
+            assert!(matches!(judged(&due(3), row, due(3)), RowVerdict::Behind(_)), "{row:?}");
         }
         let wrong = [
             Row { last_event: EventId::from_u128(9), ..row(3) },
@@ -256,45 +256,45 @@ mod tests {
             Row { others_read_seq: Seq::new(1), ..row(3) },
         ];
         for row in wrong {
-            assert!(matches!(judged(&due(3), row, due(3)), Verdict::Wrong(_)), "{row:?}");
+            assert!(matches!(judged(&due(3), row, due(3)), RowVerdict::Wrong(_)), "{row:?}");
         }
     }
 
     #[test]
     fn where_not_all_marks_are_told_a_row_may_have_less_and_not_more() {
-        let told = Due { others: Others::AtMost, ..due(3) };
-        assert_eq!(judged(&told, Row { others_delivered_seq: Seq::ZERO, ..row(3) }, told), Verdict::Right);
+        let partial = ExpectedRow { others: Others::AtMost, ..due(3) };
+        assert_eq!(judged(&partial, Row { others_delivered_seq: Seq::ZERO, ..row(3) }, partial), RowVerdict::Right);
         let more = Row { others_delivered_seq: Seq::new(2), ..row(3) };
-        assert!(matches!(judged(&told, more, told), Verdict::Wrong(_)));
+        assert!(matches!(judged(&partial, more, partial), RowVerdict::Wrong(_)));
     }
 
     #[test]
     fn of_a_large_group_a_row_may_stay_at_what_came_to_it() {
-        let large = Due { large: true, others: Others::AtMost, ..due(9) };
-        let told = Row { large: true, ..row(4) };
-        assert_eq!(judged(&large, told, large), Verdict::Right);
-        assert!(matches!(judged(&large, Row { large: false, ..told }, large), Verdict::Behind(_)));
-        assert!(matches!(judged(&large, Row { large: true, ..row(10) }, large), Verdict::Wrong(_)));
+        let large = ExpectedRow { large: true, others: Others::AtMost, ..due(9) };
+        let partial = Row { large: true, ..row(4) };
+        assert_eq!(judged(&large, partial, large), RowVerdict::Right);
+        assert!(matches!(judged(&large, Row { large: false, ..partial }, large), RowVerdict::Behind(_)));
+        assert!(matches!(judged(&large, Row { large: true, ..row(10) }, large), RowVerdict::Wrong(_)));
     }
 
     #[test]
     fn a_group_may_become_large_after_a_member_has_left() {
-        let left = Due { large: true, left_seq: Some(Seq::new(3)), ..due(3) };
-        assert_eq!(judged(&left, Row { left_seq: left.left_seq, ..row(3) }, left), Verdict::Right);
+        let left = ExpectedRow { large: true, left_seq: Some(Seq::new(3)), ..due(3) };
+        assert_eq!(judged(&left, Row { left_seq: left.left_seq, ..row(3) }, left), RowVerdict::Right);
     }
 
     #[test]
     fn a_row_counts_no_more_as_read_than_was_sent_on_its_users_behalf() {
-        let due = Due { on_behalf: 1, ..due(3) };
+        let due = ExpectedRow { on_behalf: 1, ..due(3) };
         let read = |number| judged(&due, Row { read_message_no: MessageNo::new(number), ..row(3) }, due);
-        assert!(matches!([0, 2, 3].map(read), [Verdict::Wrong(_), Verdict::Right, Verdict::Wrong(_)]));
+        assert!(matches!([0, 2, 3].map(read), [RowVerdict::Wrong(_), RowVerdict::Right, RowVerdict::Wrong(_)]));
     }
 
     #[test]
     fn a_hole_in_the_log_is_not_held_against_the_row() {
         let hole = Position { event: None, message_no: None, ..at(3) };
         let other = Row { last_event: EventId::from_u128(9), ..row(3) };
-        let sight = Sight { row: Some(other), now: due(3), last: hole, read: at(1) };
-        assert_eq!(judge(&due(3), &sight), Verdict::Right);
+        let observation = Observation { row: Some(other), now: due(3), last: hole, read: at(1) };
+        assert_eq!(judge(&due(3), &observation), RowVerdict::Right);
     }
 }

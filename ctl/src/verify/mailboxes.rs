@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::{
     check::{Check, Findings, Violation},
     cluster::Cluster,
-    inbox::{Due, Others, Position, Row, RowKey, Sight, Verdict, judge},
+    inbox::{ExpectedRow, Observation, Others, Position, Row, RowKey, RowVerdict, judge},
     store::{Snapshot, conversation, event, number, of_slot, seq, user, uuid},
 };
 
@@ -104,9 +104,9 @@ const POSITIONS: &str = "SELECT want.place, e.id, e.message_no \
 
 /// A row that was not what was due.
 struct Suspect {
-    due: Due,
+    due: ExpectedRow,
     /// As it was seen last; `None` where it could not be looked at.
-    verdict: Option<Verdict>,
+    verdict: Option<RowVerdict>,
 }
 
 /// How it went with the rows that differed at first.
@@ -120,7 +120,7 @@ pub struct Lagging {
 
 #[derive(Default)]
 pub struct Mailboxes {
-    dues: Vec<Due>,
+    dues: Vec<ExpectedRow>,
     keys: Vec<RowKey>,
     suspects: Vec<Suspect>,
     strangers: Vec<RowKey>,
@@ -215,7 +215,9 @@ impl Mailboxes {
         }
         for suspect in self.suspects.drain(..) {
             match suspect.verdict {
-                Some(Verdict::Behind(what)) => findings.add(violation(cluster, Check::Inboxes, suspect.due.key, what)),
+                Some(RowVerdict::Behind(what)) => {
+                    findings.add(violation(cluster, Check::Inboxes, suspect.due.key, what))
+                }
                 // Who comes and goes all the time is followed by a row that does.
                 Some(_) => {}
                 None => self.lagging.not_checked += 1,
@@ -248,20 +250,20 @@ impl Mailboxes {
             };
             for mut suspect in suspects {
                 let key = suspect.due.key;
-                let Some(sight) = sights.get(&key) else {
+                let Some(observation) = sights.get(&key) else {
                     suspect.verdict = None;
                     self.suspects.push(suspect);
                     continue;
                 };
-                match judge(&suspect.due, sight) {
-                    Verdict::Right => {}
-                    Verdict::Wrong(what) => findings.add(violation(cluster, Check::Inboxes, key, what)),
-                    behind @ Verdict::Behind(_) => {
+                match judge(&suspect.due, observation) {
+                    RowVerdict::Right => {}
+                    RowVerdict::Wrong(what) => findings.add(violation(cluster, Check::Inboxes, key, what)),
+                    behind @ RowVerdict::Behind(_) => {
                         suspect.verdict = Some(behind);
                         self.suspects.push(suspect);
                     }
-                    Verdict::Changing => {
-                        self.suspects.push(Suspect { due: sight.now, verdict: Some(Verdict::Changing) });
+                    RowVerdict::Changing => {
+                        self.suspects.push(Suspect { due: observation.now, verdict: Some(RowVerdict::Changing) });
                     }
                 }
             }
@@ -337,10 +339,13 @@ async fn members(client: &Client, slot: Slot, keys: &[RowKey]) -> anyhow::Result
 }
 
 /// The log of a slot, as far as these rows are about it.
-async fn sights(snapshot: &Snapshot<'_>, rows: &[(RowKey, Option<Row>)]) -> anyhow::Result<HashMap<RowKey, Sight>> {
+async fn sights(
+    snapshot: &Snapshot<'_>,
+    rows: &[(RowKey, Option<Row>)],
+) -> anyhow::Result<HashMap<RowKey, Observation>> {
     let (_, conversations) = columns(&rows.iter().map(|(key, _)| *key).collect::<Vec<_>>());
     let distinct: Vec<Uuid> = conversations.iter().copied().collect::<HashSet<_>>().into_iter().collect();
-    let mut nows: HashMap<RowKey, Due> = HashMap::new();
+    let mut nows: HashMap<RowKey, ExpectedRow> = HashMap::new();
     let wanted: HashMap<RowKey, Option<Row>> = rows.iter().copied().collect();
     let parameters: [&(dyn ToSql + Sync); 1] = [&distinct];
     let mut dues =
@@ -369,11 +374,11 @@ async fn sights(snapshot: &Snapshot<'_>, rows: &[(RowKey, Option<Row>)]) -> anyh
         }
     }
     let (lasts, reads) = positions.split_at(rows.len());
-    let sight = |((key, row), (last, read)): (&(RowKey, Option<Row>), (&Position, &Position))| {
+    let observation = |((key, row), (last, read)): (&(RowKey, Option<Row>), (&Position, &Position))| {
         let now = *nows.get(key)?;
-        Some((*key, Sight { row: *row, now, last: *last, read: *read }))
+        Some((*key, Observation { row: *row, now, last: *last, read: *read }))
     };
-    Ok(rows.iter().zip(lasts.iter().zip(reads)).filter_map(sight).collect())
+    Ok(rows.iter().zip(lasts.iter().zip(reads)).filter_map(observation).collect())
 }
 
 fn columns(keys: &[RowKey]) -> (Vec<Uuid>, Vec<Uuid>) {
@@ -384,12 +389,12 @@ fn key(row: &tokio_postgres::Row) -> anyhow::Result<RowKey> {
     Ok(RowKey { user: user(row, 0)?, conversation: conversation(row, 1)? })
 }
 
-fn due(row: &tokio_postgres::Row) -> anyhow::Result<Due> {
+fn due(row: &tokio_postgres::Row) -> anyhow::Result<ExpectedRow> {
     let message_no = |place| -> anyhow::Result<Option<MessageNo>> {
         let found: Option<i64> = row.try_get(place)?;
         Ok(found.map(|number| MessageNo::new(number as u64)))
     };
-    Ok(Due {
+    Ok(ExpectedRow {
         key: key(row)?,
         large: row.try_get(2)?,
         joined_seq: seq(row, 3)?,

@@ -39,8 +39,8 @@ use self::{
     fence::{FenceStatus, compare},
     log::Volume,
     mailboxes::Mailboxes,
-    report::{InvariantStatus, Report, Skipped, Why},
-    store::{Snapshot, Way},
+    report::{InvariantStatus, Report, SkipReason, Skipped},
+    store::{Snapshot, StoreAccess},
 };
 use crate::{
     OutputArgs,
@@ -136,7 +136,7 @@ fn selected(map: &ShardMap, wanted: Option<&BTreeSet<Slot>>) -> anyhow::Result<B
 /// What became of a slot.
 enum Read {
     Whole(Volume),
-    Skipped(Why),
+    Skipped(SkipReason),
     /// The slot's fence fits no map, so its data was not checked.
     Fenced(String),
 }
@@ -147,11 +147,11 @@ struct Verification<'a> {
     findings: Findings,
     report: Report,
     rests: bool,
-    told: Progress,
+    progress: Progress,
 }
 
 impl<'a> Verification<'a> {
-    fn new(map: Box<ShardMap>, nodes: &'a Nodes, ways: &'a BTreeMap<StoreId, Way>, args: &VerifyArgs) -> Self {
+    fn new(map: Box<ShardMap>, nodes: &'a Nodes, ways: &'a BTreeMap<StoreId, StoreAccess>, args: &VerifyArgs) -> Self {
         let report = Report {
             cluster: map.cluster(),
             map_version: map.version(),
@@ -172,7 +172,7 @@ impl<'a> Verification<'a> {
             findings: Findings::new(if args.accept.is_some() { ACCEPTED_MAX } else { args.describe.into() }),
             report,
             rests: !args.no_rest,
-            told: Progress::new(),
+            progress: Progress::new(),
         }
     }
 
@@ -184,19 +184,19 @@ impl<'a> Verification<'a> {
         let plan: Vec<(StoreId, Vec<Slot>)> = self.plan(selected);
         for (store, slots) in &plan {
             for (done, &slot) in slots.iter().enumerate() {
-                self.tell(&plan, *store, done)?;
+                self.show_progress(&plan, *store, done)?;
                 self.slot(slot).await;
             }
         }
-        self.say("rechecking inbox rows and comparing stores")?;
+        self.print_progress("rechecking inbox rows and comparing stores")?;
         let failed = stray::check(&mut self.cluster, selected, &mut self.findings).await;
         self.report.lagging = self.mailboxes.settle(&mut self.cluster, &mut self.findings).await;
-        self.told.clear()?;
+        self.progress.clear()?;
         let unread = |(store, error): (StoreId, anyhow::Error)| {
-            let why = Why::Unreadable(format!("{error:#}"));
+            let why = SkipReason::Unreadable(format!("{error:#}"));
             // Said already where its slots could not be read either.
-            let is_said = self.report.skipped.iter().any(|it| it.store == store && it.why == why);
-            (!is_said).then_some(Skipped { store, slot: None, why })
+            let is_reported = self.report.skipped.iter().any(|it| it.store == store && it.why == why);
+            (!is_reported).then_some(Skipped { store, slot: None, why })
         };
         let unread: Vec<Skipped> = failed.into_iter().filter_map(unread).collect();
         self.report.skipped.extend(unread);
@@ -304,12 +304,12 @@ impl<'a> Verification<'a> {
                 Some(Err(error)) => return unreadable(&error),
             }
         }
-        fenced.map_or(Read::Skipped(Why::MovedAway), Read::Fenced)
+        fenced.map_or(Read::Skipped(SkipReason::MovedAway), Read::Fenced)
     }
 
     /// Shows a progress bar for each store.
-    fn tell(&mut self, plan: &[(StoreId, Vec<Slot>)], now: StoreId, done: usize) -> anyhow::Result<()> {
-        if !self.told.is_terminal() {
+    fn show_progress(&mut self, plan: &[(StoreId, Vec<Slot>)], now: StoreId, done: usize) -> anyhow::Result<()> {
+        if !self.progress.is_terminal() {
             return Ok(());
         }
         let line = |(store, slots): &(StoreId, Vec<Slot>)| {
@@ -322,13 +322,13 @@ impl<'a> Verification<'a> {
             format!("store {store:<4} {} {done} of {} slots", bar(part), slots.len())
         };
         let events = format!("{} events", grouped(self.report.volume.events));
-        self.told.show(plan.iter().map(line).chain([events]))?;
+        self.progress.show(plan.iter().map(line).chain([events]))?;
         Ok(())
     }
 
-    fn say(&mut self, line: &str) -> anyhow::Result<()> {
-        if self.told.is_terminal() {
-            self.told.show([line.to_owned()].into_iter())?;
+    fn print_progress(&mut self, line: &str) -> anyhow::Result<()> {
+        if self.progress.is_terminal() {
+            self.progress.show([line.to_owned()].into_iter())?;
         }
         Ok(())
     }
@@ -348,5 +348,5 @@ async fn check(
 }
 
 fn unreadable(error: &anyhow::Error) -> Read {
-    Read::Skipped(Why::Unreadable(format!("{error:#}")))
+    Read::Skipped(SkipReason::Unreadable(format!("{error:#}")))
 }

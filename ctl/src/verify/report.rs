@@ -11,7 +11,7 @@ use super::{
     log::Volume,
     mailboxes::Lagging,
 };
-use crate::{copies::Short, output::grouped};
+use crate::{copies::CopyShortfall, output::grouped};
 
 /// How it ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -31,12 +31,12 @@ pub struct Skipped {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slot: Option<Slot>,
     #[serde(flatten)]
-    pub why: Why,
+    pub why: SkipReason,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "why", content = "error", rename_all = "snake_case")]
-pub enum Why {
+pub enum SkipReason {
     /// The slot moved away each time before it could be read.
     MovedAway,
     Unreadable(String),
@@ -54,7 +54,7 @@ pub struct Report {
     pub lagging: Lagging,
     pub skipped: Vec<Skipped>,
     /// Not a violation, because the stored data is correct.
-    pub stores_short: Vec<Short>,
+    pub stores_short: Vec<CopyShortfall>,
     /// Whether this run accepted its findings.
     pub has_accepted: bool,
     pub elapsed_ms: u64,
@@ -62,7 +62,7 @@ pub struct Report {
 
 impl Report {
     pub fn outcome(&self) -> InvariantStatus {
-        let is_unread = |it: &Skipped| matches!(it.why, Why::Unreadable(_));
+        let is_unread = |it: &Skipped| matches!(it.why, SkipReason::Unreadable(_));
         if self.findings.violations() > 0 && !self.has_accepted {
             InvariantStatus::Violated
         } else if self.lagging.not_checked > 0 || self.skipped.iter().any(is_unread) {
@@ -173,18 +173,18 @@ impl Report {
         if not_checked > 0 {
             writeln!(out, "not checked: {} inbox rows that could not be read again", grouped(not_checked))?;
         }
-        let moved = self.skipped.iter().filter(|it| it.why == Why::MovedAway);
+        let moved = self.skipped.iter().filter(|it| it.why == SkipReason::MovedAway);
         for slot in moved.filter_map(|it| it.slot) {
             writeln!(out, "slot {slot} moved away while it was read: not checked")?;
         }
         // Slots of one store, which mostly have one reason.
-        let mut told: Vec<(StoreId, &str)> = Vec::new();
+        let mut reported: Vec<(StoreId, &str)> = Vec::new();
         for it in &self.skipped {
-            let Why::Unreadable(error) = &it.why else { continue };
-            if told.contains(&(it.store, error)) {
+            let SkipReason::Unreadable(error) = &it.why else { continue };
+            if reported.contains(&(it.store, error)) {
                 continue;
             }
-            told.push((it.store, error));
+            reported.push((it.store, error));
             let alike = self.skipped.iter().filter(|other| (other.store, &other.why) == (it.store, &it.why));
             let slots = match alike.filter(|other| other.slot.is_some()).count() {
                 0 => "its tables could not be listed".to_owned(),
@@ -261,11 +261,11 @@ mod tests {
 
     #[test]
     fn a_slot_that_moved_away_is_told_and_a_store_that_is_away_is_no_success() {
-        let moved = Skipped { store: StoreId::new(1), slot: Some(Slot::new(3)), why: Why::MovedAway };
+        let moved = Skipped { store: StoreId::new(1), slot: Some(Slot::new(3)), why: SkipReason::MovedAway };
         let away = |slot| Skipped {
             store: StoreId::new(2),
             slot: Some(Slot::new(slot)),
-            why: Why::Unreadable("it does not answer".to_owned()),
+            why: SkipReason::Unreadable("it does not answer".to_owned()),
         };
         let mut report = Report { skipped: vec![moved], ..report() };
         assert_eq!(report.outcome(), InvariantStatus::Holds);

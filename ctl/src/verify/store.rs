@@ -42,14 +42,14 @@ const CATCHES_UP_WITHIN: Duration = Duration::from_secs(1);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
 /// How a store is reached.
-pub struct Way {
+pub struct StoreAccess {
     pub primary: Dsn,
     /// `None` where there is no other host, or it is not to be read from.
     standby: Option<Dsn>,
 }
 
 /// Those to all stores of the configuration.
-pub fn ways(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<StoreId, Way>, Unusable> {
+pub fn ways(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<StoreId, StoreAccess>, Unusable> {
     let parse = |(&id, store): (&StoreId, &tertulia_runtime::config::StoreConfig)| {
         let mut dsn =
             Dsn::parse(store.dsn.expose()).map_err(|error| Unusable::value(format!("stores.{id}.dsn"), error))?;
@@ -65,7 +65,7 @@ pub fn ways(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<Sto
             LOCK_TIMEOUT.as_millis()
         ));
         let standby = dsn.standby().filter(|_| store.standby_reads);
-        Ok((id, Way { primary: dsn, standby }))
+        Ok((id, StoreAccess { primary: dsn, standby }))
     };
     config.stores.iter().map(parse).collect()
 }
@@ -83,7 +83,7 @@ pub struct Store {
 }
 
 impl Store {
-    pub async fn connect(way: &Way, id: StoreId, map: &ShardMap) -> anyhow::Result<Self> {
+    pub async fn connect(way: &StoreAccess, id: StoreId, map: &ShardMap) -> anyhow::Result<Self> {
         let (reader, lookup) = (connect(&way.primary).await?, connect(&way.primary).await?);
         let standby = match &way.standby {
             Some(dsn) => connect(dsn).await.ok(),

@@ -6,7 +6,7 @@ use tertulia_runtime::{Holder, PeerName, config::Config, issuer::Issuer};
 use tertulia_shard_map::{JoinTokenId, JoinedNode, NodeId, ProcessRole, SecretHash, ShardMap, TopologyChange};
 use tertulia_wire::cluster::{
     TOPOLOGY,
-    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, Members, NodeApplicant, Refused, Request},
+    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, JoinRefusal, Members, NodeApplicant, Request},
 };
 use tokio::time::timeout;
 
@@ -23,7 +23,7 @@ enum Admitted<'a> {
     NewNode(&'a NodeApplicant, Option<JoinTokenId>),
 }
 
-pub async fn answer(shared: &Shared, from: Option<Holder>, request: Request) -> Result<Answer, Refused> {
+pub async fn answer(shared: &Shared, from: Option<Holder>, request: Request) -> Result<Answer, JoinRefusal> {
     let is_operator = matches!(from, Some(Holder::Process { name: PeerName::Operator, .. }));
     let is_node = matches!(from, Some(Holder::Process { name: PeerName::Node(_), .. }));
     match request {
@@ -32,7 +32,7 @@ pub async fn answer(shared: &Shared, from: Option<Holder>, request: Request) -> 
             Ok(inspect_store(Config::clone(&shared.config), store, location).await)
         }
         Request::Certificate(request) => certify(shared, from, &request).await,
-        _ => Err(Refused::Never("this node does not take that request from this peer".to_owned())),
+        _ => Err(JoinRefusal::Never("this node does not take that request from this peer".to_owned())),
     }
 }
 
@@ -59,13 +59,13 @@ fn connected_holder(shared: &Shared, map: &ShardMap, request: &CertificateReques
     shared.peer_versions.is_connected(name, token).then_some(Holder::Process { name, token: Some(token) })
 }
 
-async fn certify(shared: &Shared, from: Option<Holder>, request: &CertificateRequest) -> Result<Answer, Refused> {
-    let not_now = |reason: &str| Refused::NotNow(reason.to_owned());
+async fn certify(shared: &Shared, from: Option<Holder>, request: &CertificateRequest) -> Result<Answer, JoinRefusal> {
+    let not_now = |reason: &str| JoinRefusal::NotNow(reason.to_owned());
     let map = shared.map.borrow().clone().ok_or_else(|| not_now("the cluster is not initialised"))?;
     let from = from.or_else(|| connected_holder(shared, &map, request));
     let admitted = admit(&map, from, request, clock::unix_ms()).map_err(|refused| match refused {
         // This node's map may be old.
-        Refused::Never(reason) if !shared.raft.is_led() => Refused::NotNow(reason),
+        JoinRefusal::Never(reason) if !shared.raft.is_led() => JoinRefusal::NotNow(reason),
         refused => refused,
     })?;
     // The cause names this machine's files, and is for `doctor`.
@@ -96,15 +96,15 @@ fn admit<'a>(
     from: Option<Holder>,
     request: &'a CertificateRequest,
     now_ms: i64,
-) -> Result<Admitted<'a>, Refused> {
+) -> Result<Admitted<'a>, JoinRefusal> {
     if map.level() < TOPOLOGY {
-        return Err(Refused::NotNow(format!(
+        return Err(JoinRefusal::NotNow(format!(
             "the cluster is at level {}, and joining needs level {TOPOLOGY}",
             map.level()
         )));
     }
     if request.public_key.len() != PUBLIC_KEY_BYTES {
-        return Err(Refused::Never("expected a public key of P-256".to_owned()));
+        return Err(JoinRefusal::Never("expected a public key of P-256".to_owned()));
     }
     let (name, id, role) = match &request.applicant {
         Applicant::Router(id) => (PeerName::Router(*id), id.get(), ProcessRole::Router),
@@ -113,7 +113,7 @@ fn admit<'a>(
             return match (map.topology().node_with(SecretHash::of(&node.secret.0)), node.id) {
                 (Some((id, joined)), _) => Ok(Admitted::Process(PeerName::Node(id), joined.token)),
                 (None, Some(id)) => {
-                    Err(Refused::Never(format!("node-{id} is no member; delete its folder to join anew")))
+                    Err(JoinRefusal::Never(format!("node-{id} is no member; delete its folder to join anew")))
                 }
                 (None, None) => {
                     Ok(Admitted::NewNode(node, entitlement(map, ProcessRole::Node, from, request, now_ms)?))
@@ -122,7 +122,7 @@ fn admit<'a>(
         }
     };
     if !CHOSEN_IDS.contains(&id) {
-        return Err(Refused::Never(format!("{name} is the name of a configured process")));
+        return Err(JoinRefusal::Never(format!("{name} is the name of a configured process")));
     }
     match from {
         // A renewal, which an expired token still allows.
@@ -142,16 +142,17 @@ fn entitlement(
     from: Option<Holder>,
     request: &CertificateRequest,
     now_ms: i64,
-) -> Result<Option<JoinTokenId>, Refused> {
+) -> Result<Option<JoinTokenId>, JoinRefusal> {
     if from == Some(Holder::Role(role)) {
         return Ok(None);
     }
     // A running process goes on: its issuer may come back, or another node, to which it is still connected, may renew it.
-    let unless_running = |reason| if request.is_renewal { Refused::NotNow(reason) } else { Refused::Never(reason) };
+    let unless_running =
+        |reason| if request.is_renewal { JoinRefusal::NotNow(reason) } else { JoinRefusal::Never(reason) };
     let secret = request
         .token
         .ok_or_else(|| unless_running(format!("a {role} needs a join token, or the certificate of its role")))?;
-    Err(Refused::Never(match map.topology().token_with(SecretHash::of(&secret.0)) {
+    Err(JoinRefusal::Never(match map.topology().token_with(SecretHash::of(&secret.0)) {
         None => "the join token is unknown, or was revoked".to_owned(),
         Some((id, token)) if token.role != role => format!("join token {id} is for {}s, not for {role}s", token.role),
         Some((id, token)) if token.expires_at_ms.is_some_and(|end| end <= now_ms) => {
@@ -166,14 +167,14 @@ async fn add_node(
     map: &ShardMap,
     node: &NodeApplicant,
     token: Option<JoinTokenId>,
-) -> Result<NodeId, Refused> {
+) -> Result<NodeId, JoinRefusal> {
     let NodeApplicant { address, home_store, weight, .. } = node.clone();
     // The new node replaces one at its address, which must therefore be gone.
     let running = shared.peer_versions.processes();
     let is_running =
         |id: NodeId| id == shared.node || running.iter().any(|it| it.name == PeerName::Node(id).to_string());
     if let Some((id, _)) = map.nodes().find(|(id, entry)| entry.address == address && is_running(*id)) {
-        return Err(Refused::NotNow(format!(
+        return Err(JoinRefusal::NotNow(format!(
             "node-{id} is running at {address}; give this node its own with --advertise"
         )));
     }
@@ -186,9 +187,9 @@ async fn add_node(
     let _applied_or_not = timeout(APPLIED_WITHIN, maps.wait_for(|map| id_in(map).is_some())).await.map(drop);
     let id = id_in(&maps.borrow());
     id.ok_or_else(|| match proposed {
-        Err(ProposeError::Refused(reason)) => Refused::Never(reason.to_string()),
-        Err(ProposeError::RefusedByLeader(reason)) => Refused::Never(reason),
-        _ => Refused::NotNow("no majority of the nodes has answered".to_owned()),
+        Err(ProposeError::Refused(reason)) => JoinRefusal::Never(reason.to_string()),
+        Err(ProposeError::RefusedByLeader(reason)) => JoinRefusal::Never(reason),
+        _ => JoinRefusal::NotNow("no majority of the nodes has answered".to_owned()),
     })
 }
 

@@ -79,7 +79,7 @@ impl Shared {
         let own = ProcessFacts { sessions, troubles, ..self.setup.facts(&self.config) };
         let may_ask = with_others && self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES);
         let others = async { if may_ask { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
-        let (own, mut facts) = tokio::join!(self.redis.add_place(own), others);
+        let (own, mut facts) = tokio::join!(self.redis.add_location(own), others);
         let own =
             ProcessEntry { name: self.setup.name().to_string(), report: self.setup.report.clone(), facts: Some(own) };
         let listed =

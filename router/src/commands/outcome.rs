@@ -1,6 +1,6 @@
 //! The result of a piece of work.
 
-use tertulia_cluster_client::{HoldReason, Unanswered, Verdict};
+use tertulia_cluster_client::{AttemptOutcome, HoldReason, Unanswered};
 use tertulia_wire::{
     client::ErrorReply,
     cluster::{Answer, Refusal},
@@ -52,8 +52,8 @@ impl<E: Into<Failure>> From<Result<Answer, E>> for Outcome {
     }
 }
 
-impl From<Verdict> for Outcome {
-    fn from(verdict: Verdict) -> Self {
+impl From<AttemptOutcome> for Outcome {
+    fn from(verdict: AttemptOutcome) -> Self {
         verdict.into_answer().into()
     }
 }

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{AttemptOutcome, Key, Routes};
 use tertulia_shard_map::{ConversationId, Seq, ShardMap, Slot, UserId};
 use tertulia_wire::{
     EventRecord,
@@ -41,12 +41,12 @@ impl Calls {
         let deadline = Instant::now() + PATIENCE;
         loop {
             match self.0.retry(key, &call, deadline, None).await.0 {
-                Verdict::Answered(answer) => return Ok(answer),
-                Verdict::Refused(Refusal::Overloaded { retry_after_ms }) if Instant::now() < deadline => {
+                AttemptOutcome::Answered(answer) => return Ok(answer),
+                AttemptOutcome::Refused(Refusal::Overloaded { retry_after_ms }) if Instant::now() < deadline => {
                     sleep(Duration::from_millis(retry_after_ms)).await;
                 }
-                Verdict::Refused(refusal) => return Err(refusal.into()),
-                Verdict::Hold { reason, .. } => bail!("a slot is unavailable: {}", reason.as_str()),
+                AttemptOutcome::Refused(refusal) => return Err(refusal.into()),
+                AttemptOutcome::Hold { reason, .. } => bail!("a slot is unavailable: {}", reason.as_str()),
             }
         }
     }

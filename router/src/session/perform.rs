@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{AttemptOutcome, Key, Routes};
 use tertulia_runtime::telemetry::traces::{Step, Traces};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
@@ -115,7 +115,7 @@ async fn held(
             let attach = Attach { user, session: push_queue.id, name, details: push_queue.details_at(routes.level()) };
             // The attachment is not recorded: if the owner has changed, `reattach` must still send `resync`.
             let (verdict, _) = routes.hold(Key::User(user), &Call::Attach(attach), deadline, trace).await;
-            let is_answered = matches!(verdict, Verdict::Answered(Answer::Attach(_)));
+            let is_answered = matches!(verdict, AttemptOutcome::Answered(Answer::Attach(_)));
             push_queue.end_renewal(is_answered.then_some(*sign_in));
             if !is_answered {
                 routes.changed();
@@ -141,7 +141,7 @@ async fn attach(
     let details = push_queue.details_at(routes.level());
     let call = Call::Attach(Attach { user, session, name, details: details.clone() });
     let (verdict, attachment) = routes.hold(Key::User(user), &call, deadline, trace).await;
-    if let (Verdict::Answered(Answer::Attach(_)), Some(attachment)) = (&verdict, attachment) {
+    if let (AttemptOutcome::Answered(Answer::Attach(_)), Some(attachment)) = (&verdict, attachment) {
         if details.is_some() {
             push_queue.set_listed();
         }

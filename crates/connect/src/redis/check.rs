@@ -5,7 +5,7 @@ use std::time::Duration;
 use redis::{InfoDict, RedisError, RedisResult, aio::MultiplexedConnection};
 use tertulia_wire::cluster::{Check, ProcessFacts};
 
-use super::{RedisClient, RedisLink, link::within, server::RedisMode, servers::Found};
+use super::{RedisClient, RedisLink, link::within, server::RedisMode, servers::FoundServer};
 
 /// The name under which processes report the number of their Redis database.
 pub const REDIS_DATABASE: &str = "the database in redis.url";
@@ -35,7 +35,7 @@ impl RedisClient {
             Err(error) if error.is_timeout() => attempt().await,
             tried => tried,
         };
-        let Found { mut connection, server, .. } = match tried {
+        let FoundServer { mut connection, server, .. } = match tried {
             Ok(found) => found,
             Err(error) => return vec![unusable(&error)],
         };
@@ -44,14 +44,14 @@ impl RedisClient {
     }
 
     /// Adds the server and the database to the settings that all processes must share. Writes nothing.
-    pub async fn add_place(&self, mut facts: ProcessFacts) -> ProcessFacts {
+    pub async fn add_location(&self, mut facts: ProcessFacts) -> ProcessFacts {
         let servers = self.0.get();
         let server = async {
             let mut found = servers.find().await.ok().filter(|found| found.server.mode != RedisMode::Cluster)?;
             let run: String = info(&mut found.connection).await.ok()?.get("run_id")?;
             Some(("the Redis server".to_owned(), format!("run_id {run:.8}")))
         };
-        facts.settings.insert(REDIS_DATABASE.to_owned(), servers.place().1.to_string());
+        facts.settings.insert(REDIS_DATABASE.to_owned(), servers.location().1.to_string());
         facts.settings.extend(server.await);
         facts
     }

@@ -49,11 +49,11 @@ impl ConnectionLike for Connection {
 /// Sends the commands of each key, which is their first argument, in order, and those of all keys at the same time.
 async fn by_key(cluster: &ClusterConnection, pipeline: &Pipeline) -> RedisResult<Vec<Value>> {
     let mut parts: HashMap<&[u8], (Pipeline, Vec<usize>)> = HashMap::new();
-    for (place, command) in pipeline.cmd_iter().enumerate() {
+    for (location, command) in pipeline.cmd_iter().enumerate() {
         let key = if let Some(Arg::Simple(key)) = command.args_iter().nth(1) { key } else { &[] };
         let (part, places) = parts.entry(key).or_default();
         part.add_command(command.clone());
-        places.push(place);
+        places.push(location);
     }
     let mut sent = Vec::new();
     for (part, places) in parts.into_values() {
@@ -62,7 +62,7 @@ async fn by_key(cluster: &ClusterConnection, pipeline: &Pipeline) -> RedisResult
     }
     let mut answers = vec![Value::Nil; pipeline.len()];
     for (values, places) in try_join_all(sent).await? {
-        places.into_iter().zip(values).for_each(|(place, value)| answers[place] = value);
+        places.into_iter().zip(values).for_each(|(location, value)| answers[location] = value);
     }
     Ok(answers)
 }

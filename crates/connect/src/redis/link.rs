@@ -8,7 +8,7 @@ use std::{io, sync::Arc, time::Duration};
 use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult};
 use tokio::{
     sync::{Mutex, watch},
-    time::{Instant, sleep, timeout},
+    time::{self, Instant, sleep},
 };
 
 use super::{RedisClient, connection::Connection, servers::CONNECT_TIMEOUT};
@@ -30,12 +30,12 @@ enum Request<'a> {
 }
 
 impl RedisLink {
-    /// For callers that need Redis. A request connects if necessary, and its `patience` applies to each attempt.
+    /// For callers that need Redis. A request connects if necessary, and its `timeout` applies to each attempt.
     pub fn required(client: RedisClient) -> Self {
         Self { client, is_optional: false, open: watch::Sender::new(None), connecting: Mutex::new(()) }
     }
 
-    /// For callers that can do without Redis. A request takes at most its `patience`, and fails at once while there is
+    /// For callers that can do without Redis. A request takes at most its `timeout`, and fails at once while there is
     /// no connection. Run [`keep_connected`](Self::keep_connected) beside it.
     pub fn optional(client: RedisClient) -> Self {
         Self { is_optional: true, ..Self::required(client) }
@@ -57,19 +57,19 @@ impl RedisLink {
         }
     }
 
-    pub async fn command<T: FromRedisValue>(&self, command: &Cmd, patience: Duration) -> RedisResult<T> {
-        self.send(Request::Command(command), patience).await
+    pub async fn command<T: FromRedisValue>(&self, command: &Cmd, timeout: Duration) -> RedisResult<T> {
+        self.send(Request::Command(command), timeout).await
     }
 
     /// Commands of one key run in order. A transaction must keep to one hash tag.
-    pub async fn pipeline<T: FromRedisValue>(&self, pipeline: &Pipeline, patience: Duration) -> RedisResult<T> {
-        self.send(Request::Pipeline(pipeline), patience).await
+    pub async fn pipeline<T: FromRedisValue>(&self, pipeline: &Pipeline, timeout: Duration) -> RedisResult<T> {
+        self.send(Request::Pipeline(pipeline), timeout).await
     }
 
-    async fn send<T: FromRedisValue>(&self, request: Request<'_>, patience: Duration) -> RedisResult<T> {
+    async fn send<T: FromRedisValue>(&self, request: Request<'_>, timeout: Duration) -> RedisResult<T> {
         let started = Instant::now();
         match self.kept() {
-            Some(kept) => match self.attempt(&kept, request, patience).await {
+            Some(kept) => match self.attempt(&kept, request, timeout).await {
                 Err(error) if self.is_optional && error.is_timeout() => return Err(error),
                 Err(error) if needs_new_connection(&error) => {}
                 outcome => return outcome,
@@ -78,20 +78,24 @@ impl RedisLink {
             None => {}
         }
         // Boxed: connecting is rare, and its future is large.
-        let anew = Box::pin(async { self.attempt(&self.connect().await?, request, patience).await });
-        if self.is_optional { within(patience.saturating_sub(started.elapsed()), anew).await } else { anew.await }
+        let reconnected = Box::pin(async { self.attempt(&self.connect().await?, request, timeout).await });
+        if self.is_optional {
+            within(timeout.saturating_sub(started.elapsed()), reconnected).await
+        } else {
+            reconnected.await
+        }
     }
 
     async fn attempt<T: FromRedisValue>(
         &self,
         used: &Arc<Connection>,
         request: Request<'_>,
-        patience: Duration,
+        timeout: Duration,
     ) -> RedisResult<T> {
         let mut connection = Connection::clone(used);
         let outcome: RedisResult<T> = match request {
-            Request::Command(command) => within(patience, command.query_async(&mut connection)).await,
-            Request::Pipeline(pipeline) => within(patience, pipeline.query_async(&mut connection)).await,
+            Request::Command(command) => within(timeout, command.query_async(&mut connection)).await,
+            Request::Pipeline(pipeline) => within(timeout, pipeline.query_async(&mut connection)).await,
         };
         if outcome.as_ref().is_err_and(needs_new_connection) {
             // Another request may have replaced it already.
@@ -121,5 +125,5 @@ fn needs_new_connection(error: &RedisError) -> bool {
 }
 
 pub(super) async fn within<T>(limit: Duration, work: impl Future<Output = RedisResult<T>>) -> RedisResult<T> {
-    timeout(limit, work).await.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut).into()))
+    time::timeout(limit, work).await.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut).into()))
 }

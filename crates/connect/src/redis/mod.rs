@@ -37,9 +37,9 @@ pub fn redis_client(config: &RedisConfig) -> Result<RedisClient, Unusable> {
 }
 
 impl RedisClient {
-    /// Begins to list all keys. Each request may take `patience`.
-    pub async fn scan(&self, patience: Duration) -> RedisResult<KeyScan> {
-        KeyScan::begin(&self.0.get(), patience).await
+    /// Begins to list all keys. Each request may take `timeout`.
+    pub async fn scan(&self, timeout: Duration) -> RedisResult<KeyScan> {
+        KeyScan::begin(&self.0.get(), timeout).await
     }
 
     /// Takes changed passwords for new connections, once Redis accepts them.
@@ -53,7 +53,7 @@ impl RedisClient {
             }
             let servers = Servers::new(&wanted)?;
             // Open connections stay, so the process would use two servers at once.
-            if servers.place() != live.get().place() {
+            if servers.location() != live.get().location() {
                 return Err(Unusable::value("redis.url", "changing the server or database requires a restart"));
             }
             runtime.block_on(servers.find()).map_err(|error| Unusable::value("redis.url", error))?;

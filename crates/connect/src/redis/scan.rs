@@ -10,7 +10,7 @@ use redis::{Cmd, FromRedisValue, RedisResult, Value, aio::MultiplexedConnection,
 use super::{
     link::within,
     server::{RedisMode, unusable},
-    servers::{Found, Servers, at, open},
+    servers::{FoundServer, Servers, at, open},
 };
 
 const KEYS_AT_ONCE: usize = 1000;
@@ -22,13 +22,13 @@ pub struct KeyScan {
     slots: Option<Vec<String>>,
     /// The primary that is being read, and its cursor.
     position: (usize, u64),
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl KeyScan {
-    pub(super) async fn begin(servers: &Servers, patience: Duration) -> RedisResult<Self> {
-        let Found { connection, info, server } = servers.find().await?;
-        let mut scan = Self { primaries: vec![connection], slots: None, position: (0, 0), patience };
+    pub(super) async fn begin(servers: &Servers, timeout: Duration) -> RedisResult<Self> {
+        let FoundServer { connection, info, server } = servers.find().await?;
+        let mut scan = Self { primaries: vec![connection], slots: None, position: (0, 0), timeout };
         if server.mode != RedisMode::Cluster {
             return Ok(scan);
         }
@@ -38,7 +38,7 @@ impl KeyScan {
         for (host, port) in addresses {
             // A node without peers does not know its own address.
             let primary = if host.is_empty() { info.clone() } else { at(&info, &host, port) };
-            scan.primaries.push(within(patience, open(primary)).await?);
+            scan.primaries.push(within(timeout, open(primary)).await?);
         }
         scan.slots = Some(scan.settled_slots().await?);
         Ok(scan)
@@ -69,7 +69,7 @@ impl KeyScan {
     }
 
     async fn ask<T: FromRedisValue>(&mut self, primary: usize, command: &Cmd) -> RedisResult<T> {
-        within(self.patience, command.query_async(&mut self.primaries[primary])).await
+        within(self.timeout, command.query_async(&mut self.primaries[primary])).await
     }
 }
 

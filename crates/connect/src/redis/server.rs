@@ -46,8 +46,8 @@ pub(super) struct Hello {
 impl Hello {
     /// Every user may say `HELLO`, but it is newer than some servers that must be refused. A proxy may know neither.
     pub async fn ask(connection: &mut MultiplexedConnection) -> RedisResult<Self> {
-        if let Ok(said) = redis::cmd("HELLO").arg(2).query_async::<HashMap<String, Value>>(connection).await {
-            let text = |field| from_redis_value_ref(said.get(field)?).ok();
+        if let Ok(hello) = redis::cmd("HELLO").arg(2).query_async::<HashMap<String, Value>>(connection).await {
+            let text = |field| from_redis_value_ref(hello.get(field)?).ok();
             return Ok(Self {
                 product: text("server"),
                 version: text("version"),

@@ -32,7 +32,7 @@ pub(super) struct Servers {
 }
 
 /// A primary, or any node of a cluster.
-pub(super) struct Found {
+pub(super) struct FoundServer {
     pub connection: MultiplexedConnection,
     pub info: ConnectionInfo,
     pub server: RedisServer,
@@ -63,18 +63,18 @@ impl Servers {
     }
 
     /// The server and database of `redis.url`.
-    pub fn place(&self) -> (String, i64) {
+    pub fn location(&self) -> (String, i64) {
         (self.seeds[0].addr().to_string(), self.seeds[0].redis_settings().db())
     }
 
     /// Asks all seeds at once, so that a silent one costs no time.
-    pub async fn find(&self) -> RedisResult<Found> {
+    pub async fn find(&self) -> RedisResult<FoundServer> {
         Ok(select_ok(self.seeds.iter().map(|seed| self.find_from(seed).boxed())).await?.0)
     }
 
     /// Its requests have no timeouts: the link has its own.
     pub async fn connect(&self) -> RedisResult<Connection> {
-        let Found { connection, info, server } = self.find().await?;
+        let FoundServer { connection, info, server } = self.find().await?;
         if server.mode != RedisMode::Cluster {
             return Ok(Connection::Single(connection));
         }
@@ -90,11 +90,11 @@ impl Servers {
         Ok(Connection::Cluster(within(3 * CONNECT_TIMEOUT, cluster.build()?.get_async_connection()).await?))
     }
 
-    async fn find_from(&self, seed: &ConnectionInfo) -> RedisResult<Found> {
+    async fn find_from(&self, seed: &ConnectionInfo) -> RedisResult<FoundServer> {
         let Some(name) = &self.master_name else { return within(CONNECT_TIMEOUT, greet(seed.clone())).await };
         let primary = within(CONNECT_TIMEOUT, self.ask_sentinel(seed, name)).await?;
         let found = within(CONNECT_TIMEOUT, greet(primary)).await?;
-        Ok(Found { server: RedisServer { mode: RedisMode::Sentinel, ..found.server }, ..found })
+        Ok(FoundServer { server: RedisServer { mode: RedisMode::Sentinel, ..found.server }, ..found })
     }
 
     async fn ask_sentinel(&self, seed: &ConnectionInfo, name: &str) -> RedisResult<ConnectionInfo> {
@@ -113,10 +113,10 @@ impl Servers {
     }
 }
 
-async fn greet(info: ConnectionInfo) -> RedisResult<Found> {
+async fn greet(info: ConnectionInfo) -> RedisResult<FoundServer> {
     let mut connection = open(info.clone()).await?;
     let server = Hello::ask(&mut connection).await?.accept(info.addr().to_string())?;
-    Ok(Found { connection, info, server })
+    Ok(FoundServer { connection, info, server })
 }
 
 pub(super) async fn open(info: ConnectionInfo) -> RedisResult<MultiplexedConnection> {

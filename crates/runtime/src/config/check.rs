@@ -350,7 +350,7 @@ impl Check<'_> {
         if unread.any(|it| it.key == key || it.key == format!("{key}.secret")) {
             return Ok(());
         }
-        Err(ConfigError { place: self.tree.place_of(key).clone(), problem })
+        Err(ConfigError { origin: self.tree.origin_of(key).clone(), problem })
     }
 }
 

@@ -7,13 +7,13 @@ use std::{
 
 use serde::de;
 
-use super::tree::Place;
+use super::tree::ValueOrigin;
 
 /// An invalid configuration.
 #[derive(Debug, thiserror::Error)]
-#[error("{place}: {problem}")]
+#[error("{origin}: {problem}")]
 pub struct ConfigError {
-    pub place: Place,
+    pub origin: ValueOrigin,
     pub problem: Problem,
 }
 
@@ -79,17 +79,17 @@ impl fmt::Display for Shown<'_> {
 /// An error from serde. The location and the dotted key are added as it propagates.
 #[derive(Debug)]
 pub(super) struct ReadError {
-    pub place: Option<Place>,
+    pub origin: Option<ValueOrigin>,
     pub problem: Problem,
 }
 
 impl ReadError {
     /// Sets the error's location, unless a deeper value already has.
-    pub fn at(mut self, place: &Place, path: &str) -> Self {
-        if self.place.is_some() {
+    pub fn at(mut self, origin: &ValueOrigin, path: &str) -> Self {
+        if self.origin.is_some() {
             return self;
         }
-        self.place = Some(place.clone());
+        self.origin = Some(origin.clone());
         match &mut self.problem {
             Problem::UnknownKey { section, .. } | Problem::MissingKey { section, .. } => *section = section_name(path),
             Problem::WrongType { key, .. } | Problem::OutOfRange { key, .. } | Problem::Invalid { key, .. } => {
@@ -115,23 +115,23 @@ impl std::error::Error for ReadError {}
 
 impl de::Error for ReadError {
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Self { place: None, problem: Problem::Invalid { key: String::new(), reason: message.to_string() } }
+        Self { origin: None, problem: Problem::Invalid { key: String::new(), reason: message.to_string() } }
     }
 
     fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
         let problem =
             Problem::WrongType { key: String::new(), found: show(found), expected: plain(&expected.to_string()) };
-        Self { place: None, problem }
+        Self { origin: None, problem }
     }
 
     fn invalid_value(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
         let problem =
             Problem::OutOfRange { key: String::new(), found: show(found), expected: plain(&expected.to_string()) };
-        Self { place: None, problem }
+        Self { origin: None, problem }
     }
 
     fn unknown_field(field: &str, allowed: &'static [&'static str]) -> Self {
-        Self { place: None, problem: Problem::UnknownKey { key: field.to_owned(), section: String::new(), allowed } }
+        Self { origin: None, problem: Problem::UnknownKey { key: field.to_owned(), section: String::new(), allowed } }
     }
 
     fn unknown_variant(variant: &str, allowed: &'static [&'static str]) -> Self {
@@ -140,11 +140,11 @@ impl de::Error for ReadError {
             found: format!("{variant:?}"),
             expected: format!("one of: {}", allowed.join(", ")),
         };
-        Self { place: None, problem }
+        Self { origin: None, problem }
     }
 
     fn missing_field(key: &'static str) -> Self {
-        Self { place: None, problem: Problem::MissingKey { key, section: String::new() } }
+        Self { origin: None, problem: Problem::MissingKey { key, section: String::new() } }
     }
 }
 

@@ -48,7 +48,7 @@ pub use sections::{ConversationsConfig, DeskConfig, JoinConfig, RoleHolders};
 pub use sections::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use sections::{KindRetention, RetentionConfig};
 pub use sections::{ReceiverConfig, WebhookReceiver};
-pub use tree::Place;
+pub use tree::ValueOrigin;
 pub use values::{
     Address, Domain, InvalidAddress, InvalidDomain, InvalidHash, InvalidMediaRange, InvalidNetwork,
     InvalidWebhookSecret, MediaRange, Network, Secret, Sha256Hash, WebhookSecret,
@@ -74,14 +74,14 @@ fn refuse_misspelt(tree: &Node, name: &str, folder: &Path) -> Result<(), ConfigE
     let is_key = match Config::deserialize(Reader::new(&trial)) {
         Ok(_) => true,
         Err(error) => {
-            let is_of_it = error.place == Some(Place::Variable(right.clone()));
+            let is_of_it = error.origin == Some(ValueOrigin::Variable(right.clone()));
             is_of_it && !matches!(error.problem, Problem::UnknownKey { .. })
         }
     };
     if !is_key {
         return Ok(());
     }
-    Err(ConfigError { place: Place::Variable(name.to_owned()), problem: Problem::OneUnderscore(right) })
+    Err(ConfigError { origin: ValueOrigin::Variable(name.to_owned()), problem: Problem::OneUnderscore(right) })
 }
 
 /// `cluster.toml`, complete and checked.
@@ -159,7 +159,7 @@ pub(crate) struct Source {
 impl Source {
     pub fn load(&self) -> Result<Config, ConfigError> {
         let text = fs::read_to_string(&self.file).map_err(|error| ConfigError {
-            place: Place::File(self.file.as_path().into()),
+            origin: ValueOrigin::File(self.file.as_path().into()),
             problem: Problem::Unreadable(error.to_string()),
         })?;
         let config = Config::read(&text, &self.file, self.variables.clone(), &self.sets)?;
@@ -211,7 +211,7 @@ impl Config {
         }
         let files = secret_files::fill(&mut tree, folder)?;
         let mut config = Self::deserialize(Reader::new(&tree)).map_err(|error| ConfigError {
-            place: error.place.unwrap_or_else(|| Place::File(file.clone())),
+            origin: error.origin.unwrap_or_else(|| ValueOrigin::File(file.clone())),
             problem: error.problem,
         })?;
         config.secret_files = files;
@@ -240,7 +240,7 @@ impl Config {
     }
 
     /// Whether webhooks are sent for this event.
-    pub fn tells_of(&self, event: WebhookEvent) -> bool {
+    pub fn has_webhook_for(&self, event: WebhookEvent) -> bool {
         self.webhook_receivers().any(|receiver| receiver.events.contains(&event))
     }
 

@@ -10,7 +10,7 @@ use serde::{
 
 use super::{
     error::ReadError,
-    tree::{Node, Place, Value},
+    tree::{Node, Value, ValueOrigin},
 };
 
 pub(super) struct Reader<'a> {
@@ -30,7 +30,7 @@ impl<'a> Reader<'a> {
     }
 
     fn located<T>(&self, outcome: Result<T, ReadError>) -> Result<T, ReadError> {
-        outcome.map_err(|error| error.at(&self.node.place, &self.path))
+        outcome.map_err(|error| error.at(&self.node.origin, &self.path))
     }
 
     fn visit<'de, V: Visitor<'de>>(&self, visitor: V) -> Result<V::Value, ReadError> {
@@ -119,7 +119,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
             .split(',')
             .map(str::trim)
             .filter(|item| !item.is_empty())
-            .map(|item| Node { place: self.node.place.clone(), value: Value::Untyped(item.to_owned()) })
+            .map(|item| Node { origin: self.node.origin.clone(), value: Value::Untyped(item.to_owned()) })
             .collect();
         let outcome = visitor.visit_seq(ArrayReader { items: items.iter(), path: &self.path });
         self.located(outcome)
@@ -143,14 +143,14 @@ impl<'de> MapAccess<'de> for TableReader<'_> {
         let Some((key, node)) = self.entries.next() else { return Ok(None) };
         let path = if self.section.is_empty() { key.clone() } else { format!("{}.{key}", self.section) };
         self.value = Some(Reader { node, path });
-        seed.deserialize(KeyReader { key, place: &node.place, section: self.section }).map(Some)
+        seed.deserialize(KeyReader { key, origin: &node.origin, section: self.section }).map(Some)
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, ReadError> {
         match self.value.take() {
             Some(reader) => {
                 let (node, path) = (reader.node, reader.path.clone());
-                seed.deserialize(reader).map_err(|error| error.at(&node.place, &path))
+                seed.deserialize(reader).map_err(|error| error.at(&node.origin, &path))
             }
             None => Err(de::Error::custom("a value without a key")),
         }
@@ -172,7 +172,7 @@ impl<'de> SeqAccess<'de> for ArrayReader<'_> {
 
 struct KeyReader<'a> {
     key: &'a str,
-    place: &'a Place,
+    origin: &'a ValueOrigin,
     section: &'a str,
 }
 
@@ -180,7 +180,7 @@ impl<'de> Deserializer<'de> for KeyReader<'_> {
     type Error = ReadError;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
-        visitor.visit_str(self.key).map_err(|error: ReadError| error.at(self.place, self.section))
+        visitor.visit_str(self.key).map_err(|error: ReadError| error.at(self.origin, self.section))
     }
 
     /// The number of a store, a node or a router.
@@ -195,7 +195,7 @@ impl<'de> Deserializer<'de> for KeyReader<'_> {
                     _ => "an id from 1 to 4294967295",
                 };
                 let error: ReadError = de::Error::invalid_value(Unexpected::Str(self.key), &want);
-                Err(error.at(self.place, self.section))
+                Err(error.at(self.origin, self.section))
             }
         }
     }

@@ -12,7 +12,7 @@ use std::{
 };
 
 use super::{
-    ConfigError, Place, Problem,
+    ConfigError, Problem, ValueOrigin,
     tree::{Node, Value},
 };
 
@@ -86,10 +86,10 @@ fn fill_key(
     name: &str,
     folder: &Path,
 ) -> Result<Option<SecretFile>, ConfigError> {
-    let Some(Node { place, value }) = table.remove(&format!("{name}_file")) else { return Ok(None) };
+    let Some(Node { origin, value }) = table.remove(&format!("{name}_file")) else { return Ok(None) };
     let key = format!("{above}{name}");
     let refuse = |reason: String| ConfigError {
-        place: place.clone(),
+        origin: origin.clone(),
         problem: Problem::Invalid { key: format!("{key}_file"), reason },
     };
     let file = match text(&value) {
@@ -98,10 +98,10 @@ fn fill_key(
         None => return Err(refuse("expected the path of a file".to_owned())),
     };
     if let Some(inline) = table.get(name).filter(|inline| text(&inline.value) != Some("")) {
-        if layer(&inline.place) == layer(&place) {
+        if layer(&inline.origin) == layer(&origin) {
             return Err(refuse(format!("{key} is also set; remove one of the two")));
         }
-        if layer(&inline.place) > layer(&place) {
+        if layer(&inline.origin) > layer(&origin) {
             return Ok(None);
         }
     }
@@ -109,7 +109,10 @@ fn fill_key(
         Ok(secret) => (secret, None),
         Err(error) => (String::new(), Some(error.to_string())),
     };
-    table.insert(name.to_owned(), Node { place: Place::File(file.as_path().into()), value: Value::Untyped(secret) });
+    table.insert(
+        name.to_owned(),
+        Node { origin: ValueOrigin::File(file.as_path().into()), value: Value::Untyped(secret) },
+    );
     Ok(Some(SecretFile { key, file, error }))
 }
 
@@ -121,11 +124,11 @@ fn text(value: &Value) -> Option<&str> {
 }
 
 /// A higher layer overrides a lower one.
-const fn layer(place: &Place) -> u8 {
-    match place {
-        Place::File(_) | Place::Line { .. } => 0,
-        Place::Variable(_) => 1,
-        Place::Flag(_) => 2,
+const fn layer(origin: &ValueOrigin) -> u8 {
+    match origin {
+        ValueOrigin::File(_) | ValueOrigin::Line { .. } => 0,
+        ValueOrigin::Variable(_) => 1,
+        ValueOrigin::Flag(_) => 2,
     }
 }
 

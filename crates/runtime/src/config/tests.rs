@@ -379,13 +379,16 @@ fn webhooks_want_an_address_a_secret_and_known_events() {
     const SECRET: &str = "webhooks.secret=whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
     const URL: &str = "webhooks.url=https://app.example/hooks";
     let config = read(SMALLEST, &[], &[URL, SECRET, "webhooks.events=user.first_seen"]).unwrap();
-    let told = WebhookEvent::DEFAULT.map(|event| config.tells_of(event));
-    assert_eq!(told, WebhookEvent::DEFAULT.map(|event| event == WebhookEvent::UserFirstSeen));
+    let sent = WebhookEvent::DEFAULT.map(|event| config.has_webhook_for(event));
+    assert_eq!(sent, WebhookEvent::DEFAULT.map(|event| event == WebhookEvent::UserFirstSeen));
     assert!(!format!("{config:?}").contains("MfKQ9"));
-    assert!(!read(SMALLEST, &[], &[URL, SECRET]).unwrap().tells_of(WebhookEvent::ReportCreated), "only if asked for");
+    assert!(
+        !read(SMALLEST, &[], &[URL, SECRET]).unwrap().has_webhook_for(WebhookEvent::ReportCreated),
+        "only if asked for"
+    );
     let without = [vec![], vec![SECRET], vec![URL, SECRET, "queue.enabled=false"]];
     for sets in without {
-        assert!(!read(SMALLEST, &[], &sets).unwrap().tells_of(WebhookEvent::MessageCreated), "{sets:?}");
+        assert!(!read(SMALLEST, &[], &sets).unwrap().has_webhook_for(WebhookEvent::MessageCreated), "{sets:?}");
     }
     for (sets, problem) in [
         (vec![URL], "webhooks.secret: not set"),

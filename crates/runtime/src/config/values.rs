@@ -210,8 +210,8 @@ impl TryFrom<String> for Sha256Hash {
             return Err(InvalidHash);
         }
         let mut bytes = [0; 32];
-        for (place, byte) in bytes.iter_mut().enumerate() {
-            *byte = u8::from_str_radix(&text[2 * place..2 * place + 2], 16).map_err(|_| InvalidHash)?;
+        for (origin, byte) in bytes.iter_mut().enumerate() {
+            *byte = u8::from_str_radix(&text[2 * origin..2 * origin + 2], 16).map_err(|_| InvalidHash)?;
         }
         Ok(Self(bytes))
     }

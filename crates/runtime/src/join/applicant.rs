@@ -14,7 +14,7 @@ use tertulia_backoff::Backoff;
 use tertulia_shard_map::{NodeId, ProcessRole, RouterId, SecretHash, WorkerId};
 use tertulia_wire::cluster::{
     ProcessReport,
-    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, Members, NodeApplicant, Refused, Request},
+    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, JoinRefusal, Members, NodeApplicant, Request},
 };
 use tokio::time::sleep;
 
@@ -185,7 +185,7 @@ impl Joiner {
         let (mut retry, trouble, mut refused_since) = (RETRY, Recurring::default(), None);
         loop {
             let Err(error) = self.renew().await else { return Ok(()) };
-            let is_refused = matches!(error.downcast_ref(), Some(Refused::Never(_)));
+            let is_refused = matches!(error.downcast_ref(), Some(JoinRefusal::Never(_)));
             refused_since = refused_since.or_else(|| Some(Instant::now())).filter(|_| is_refused);
             if self.usable_keys().is_none() && refused_since.is_some_and(|since| since.elapsed() > REFUSED_FOR) {
                 return Err(Unusable::value("join", error).into());
@@ -328,8 +328,8 @@ fn folder(config: &Config) -> PathBuf {
 /// A node's refusal says more than another's silence.
 fn weight_of(error: &anyhow::Error) -> u8 {
     match error.downcast_ref() {
-        Some(Refused::Never(_)) => 2,
-        Some(Refused::NotNow(_)) => 1,
+        Some(JoinRefusal::Never(_)) => 2,
+        Some(JoinRefusal::NotNow(_)) => 1,
         None => 0,
     }
 }

@@ -17,7 +17,7 @@ use rustls::{
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use tertulia_shard_map::{NodeId, ProcessRole};
-use tertulia_wire::cluster::join::{self, ANSWER_BYTES_MAX, Answer, Refused, Request};
+use tertulia_wire::cluster::join::{self, ANSWER_BYTES_MAX, Answer, JoinRefusal, Request};
 use tokio::{net::lookup_host, time::timeout};
 
 use super::{EXCHANGE_WITHIN, TokenText};
@@ -90,7 +90,7 @@ impl Contact {
                     bail!("unexpected answer")
                 };
                 let pinned = all.into_iter().find(|authority| token.pins(authority));
-                vec![Vec::from(pinned.ok_or_else(|| Refused::Never(OTHER_CA.to_owned()))?).into()]
+                vec![Vec::from(pinned.ok_or_else(|| JoinRefusal::Never(OTHER_CA.to_owned()))?).into()]
             }
         };
         let chain = rpc::chain_of(&contact.connection);
@@ -115,7 +115,7 @@ impl Contact {
             Some(ConnectionError::ConnectionClosed(close))
                 if close.error_code == TransportErrorCode::crypto(AlertDescription::CertificateRequired.into()) =>
             {
-                Refused::NotNow(NO_ISSUER.to_owned()).into()
+                JoinRefusal::NotNow(NO_ISSUER.to_owned()).into()
             }
             _ => error,
         })

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use futures_util::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use quinn::crypto::rustls::QuicServerConfig;
 use tertulia_shard_map::{ProcessRole, StoreId, StoreLocation};
-use tertulia_wire::cluster::join::{self, Answer, Members, Refused, Request};
+use tertulia_wire::cluster::join::{self, Answer, JoinRefusal, Members, Request};
 
 use super::server::serve;
 use crate::{
@@ -75,7 +75,9 @@ async fn is_chosen_by(incoming: quinn::Incoming, config: &Config, inspect: Optio
                 is_chosen.set(true);
                 Answer::BecomeFirst
             }
-            _ => Answer::Refused(Refused::NotNow("the node is in no cluster; tertuliactl init creates one".to_owned())),
+            _ => Answer::Refused(JoinRefusal::NotNow(
+                "the node is in no cluster; tertuliactl init creates one".to_owned(),
+            )),
         }
     };
     serve(&connection, &keys.authorities, config.tls.cluster.as_ref(), answer).await;

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use rustls_pki_types::CertificateDer;
-use tertulia_wire::cluster::join::{self, Answer, REQUEST_BYTES_MAX, Refused, Request};
+use tertulia_wire::cluster::join::{self, Answer, JoinRefusal, REQUEST_BYTES_MAX, Request};
 use tokio::time::timeout;
 
 use super::EXCHANGE_WITHIN;
@@ -27,7 +27,7 @@ pub async fn serve<F: Future<Output = Answer>>(
                     Answer::Authorities(authorities.iter().map(|it| Bytes::copy_from_slice(it)).collect())
                 }
                 Some(request) => answer(holder, request).await,
-                None => Answer::Refused(Refused::NotNow("this release does not support the request".to_owned())),
+                None => Answer::Refused(JoinRefusal::NotNow("this release does not support the request".to_owned())),
             };
             send.write_all(&join::encode(&answer)).await.ok()?;
             send.finish().ok()?;

@@ -15,8 +15,8 @@ use super::{
     CONNECT_TIMEOUT, CONNECTIONS_MAX, Class, JOINING_MAX, Service, close,
     counters::Counters,
     credentials::Credentials,
-    line::{In, Line, Out, Visitor, alpn_of},
     server::Server,
+    transport::{In, LocalConnection, Out, Transport, alpn_of},
 };
 use crate::{
     tasks::{Supervisor, TaskSpec},
@@ -44,15 +44,19 @@ pub(super) async fn accept(endpoint: quinn::Endpoint, acceptor: Arc<Acceptor>, s
 }
 
 /// Accepts connections from other roles of this process.
-pub(super) async fn receive(mut visitors: mpsc::Receiver<Visitor>, acceptor: Arc<Acceptor>, supervisor: Supervisor) {
-    while let Some(visitor) = visitors.recv().await {
+pub(super) async fn receive(
+    mut backlog: mpsc::Receiver<LocalConnection>,
+    acceptor: Arc<Acceptor>,
+    supervisor: Supervisor,
+) {
+    while let Some(local) = backlog.recv().await {
         // One that comes during a shutdown sees that its connection is dropped.
         if acceptor.server.stop.is_cancelled() {
             continue;
         }
         let acceptor = acceptor.clone();
         supervisor.spawn(TaskSpec::log_and_end("in-process connection"), async move {
-            acceptor.server.run(visitor).await;
+            acceptor.server.run(local).await;
             Ok(())
         });
     }
@@ -65,7 +69,7 @@ pub(super) struct Acceptor {
 }
 
 enum Arrival {
-    Member(Visitor),
+    Member(LocalConnection),
     Joining(quinn::Connection),
 }
 
@@ -97,7 +101,7 @@ impl Acceptor {
     async fn serve(&self, incoming: Incoming) {
         let address = incoming.remote_address();
         match timeout(CONNECT_TIMEOUT, self.welcome(incoming)).await.unwrap_or(Err(AcceptError::Timeout)) {
-            Ok(Arrival::Member(visitor)) => self.server.run(visitor).await,
+            Ok(Arrival::Member(local)) => self.server.run(local).await,
             Ok(Arrival::Joining(quic)) => self.admit(&quic).await,
             Err(error) => {
                 let error = anyhow::Error::from(error);
@@ -134,11 +138,11 @@ impl Acceptor {
             quic.close(close::PROTOCOL_ERROR, b"unknown traffic class");
             return Err(AcceptError::UnknownClass(class[0]));
         };
-        Ok(Arrival::Member(Visitor {
+        Ok(Arrival::Member(LocalConnection {
             peer,
             token,
             class,
-            line: Line::Quic(quic),
+            transport: Transport::Quic(quic),
             out: Out::Quic(send),
             into: In::Quic(recv),
         }))

@@ -20,8 +20,8 @@ use super::{
     close,
     counters::{Counters, Side},
     credentials::{Credentials, RenewError},
-    line::{In, Line, Neighbours, NobodyThere, Out},
     link::{self, Dismissals, Shared},
+    transport::{In, Neighbours, NotListening, Out, Transport},
 };
 use crate::{
     PeerName,
@@ -84,11 +84,11 @@ impl Endpoint {
             .map_err(socket_error)?;
         let local_address = quic.local_addr().map_err(socket_error)?;
         let dismissals = Dismissals::default();
-        let mut told = dismissals.subscribe();
+        let mut dismissal = dismissals.subscribe();
         let stop = supervisor.token();
         supervisor.spawn(TaskSpec::fatal("membership").abort_last(), async move {
             // Where the endpoint is gone, nobody will say it.
-            let Some(closed) = told.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else {
+            let Some(closed) = dismissal.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else {
                 return Ok(());
             };
             let reason = String::from_utf8_lossy(&closed.reason).into_owned();
@@ -143,10 +143,13 @@ impl Endpoint {
         let stop = self.stop.child_token();
         let shared = Arc::new(Shared::new(peer, class, inbox, self.client_counters.clone(), self.dismissals.clone()));
         let (keeping, keeper) = (shared.clone(), stop.clone().drop_guard());
-        let way =
-            Way { quic: self.quic.clone(), credentials: self.credentials.clone(), neighbours: self.neighbours.clone() };
+        let dialer = Dialer {
+            quic: self.quic.clone(),
+            credentials: self.credentials.clone(),
+            neighbours: self.neighbours.clone(),
+        };
         self.supervisor.spawn(TaskSpec::log_and_end(format!("rpc to {}", shared.peer())).abort_last(), async move {
-            link::keep(keeping, way, stop).await;
+            link::keep(keeping, dialer, stop).await;
             Ok(())
         });
         Client::new(shared, keeper)
@@ -157,7 +160,7 @@ impl Endpoint {
         self.credentials.serve(&self.quic);
         let counters = Counters::new(Side::Server, self.client_counters.network.clone());
         let acceptor = Arc::new(Acceptor::new(self.credentials.clone(), service, counters, self.supervisor.token()));
-        let receiving = accept::receive(self.neighbours.visitors(self.name), acceptor.clone(), self.supervisor.clone());
+        let receiving = accept::receive(self.neighbours.backlog(self.name), acceptor.clone(), self.supervisor.clone());
         let accepting = accept::accept(self.quic.clone(), acceptor, self.supervisor.clone());
         self.supervisor.spawn(TaskSpec::fatal("rpc accept").abort_last(), async move {
             accepting.await;
@@ -191,15 +194,15 @@ impl Endpoint {
 }
 
 /// Out to the peers.
-pub(super) struct Way {
+pub(super) struct Dialer {
     quic: quinn::Endpoint,
     credentials: Credentials,
     neighbours: Neighbours,
 }
 
-impl Way {
+impl Dialer {
     /// Connects through memory, or returns `None` if the peer is another process.
-    pub fn through_memory(&self, peer: PeerName, class: Class) -> Option<Result<(Line, Out, In), NobodyThere>> {
+    pub fn through_memory(&self, peer: PeerName, class: Class) -> Option<Result<(Transport, Out, In), NotListening>> {
         self.neighbours.connect(&self.credentials.identity(), peer, class)
     }
 

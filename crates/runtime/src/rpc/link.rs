@@ -26,10 +26,10 @@ use tokio_util::sync::CancellationToken;
 use super::{
     CALLS_IN_FLIGHT_MAX, CONNECT_TIMEOUT, CallError, Class, Inbox, LinkState, PeerAddress, QUEUE_BYTES_MAX, close,
     counters::Counters,
-    endpoint::Way,
-    line::{In, Line, NobodyThere, Out},
+    endpoint::Dialer,
     outbox::{Bound, Outbox, PushError},
     stream::{FrameReader, ReadFrameError, write_batches},
+    transport::{In, NotListening, Out, Transport},
 };
 use crate::PeerName;
 
@@ -67,7 +67,7 @@ pub(super) enum Phase {
 #[derive(Debug, thiserror::Error)]
 enum ConnectError {
     #[error(transparent)]
-    Nobody(#[from] NobodyThere),
+    Nobody(#[from] NotListening),
     #[error("cannot resolve the address")]
     Resolve(#[source] io::Error),
     #[error("the host name has no IP address")]
@@ -172,12 +172,12 @@ impl Shared {
 }
 
 /// Keeps the connection until `stop`.
-pub(super) async fn keep(shared: Arc<Shared>, way: Way, stop: CancellationToken) {
-    stop.run_until_cancelled(keep_for_ever(&shared, &way)).await;
+pub(super) async fn keep(shared: Arc<Shared>, dialer: Dialer, stop: CancellationToken) {
+    stop.run_until_cancelled(keep_for_ever(&shared, &dialer)).await;
     shared.enter(Phase::Unreachable);
 }
 
-async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
+async fn keep_for_ever(shared: &Arc<Shared>, dialer: &Dialer) {
     shared.wanted.notified().await;
     let mut address = shared.address.subscribe();
     let mut backoff = BACKOFF;
@@ -185,7 +185,7 @@ async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
     shared.enter(Phase::Connecting);
     loop {
         let target = address.borrow_and_update().clone();
-        let attempt = connect(shared, way, &target, generation + 1);
+        let attempt = connect(shared, dialer, &target, generation + 1);
         match timeout(CONNECT_TIMEOUT, attempt).await.unwrap_or(Err(ConnectError::Timeout)) {
             Ok(session) => {
                 generation += 1;
@@ -226,70 +226,75 @@ async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
     }
 }
 
-async fn connect(shared: &Arc<Shared>, way: &Way, address: &str, generation: u64) -> Result<Session, ConnectError> {
-    let (line, out, into) = open(shared, way, address).await?;
-    let first = match line.version() {
+async fn connect(
+    shared: &Arc<Shared>,
+    dialer: &Dialer,
+    address: &str,
+    generation: u64,
+) -> Result<Session, ConnectError> {
+    let (transport, out, into) = open(shared, dialer, address).await?;
+    let first = match transport.version() {
         Version::V1 | Version::V2 => Call::Ping,
         Version::V3 | Version::V4 => {
             Call::Introduce(Introduction { version: env!("CARGO_PKG_VERSION").to_owned(), level: LEVEL })
         }
     };
-    let session = Session::start(shared, line, out, into, generation);
+    let session = Session::start(shared, transport, out, into, generation);
     let answered = async { session.link.send(first, None)?.await };
     let answer = tokio::select! {
         answer = answered => answer,
-        lost = session.line.closed() => return Err(lost.into()),
+        lost = session.transport.closed() => return Err(lost.into()),
     };
     match answer {
         Ok(Answer::Ping | Answer::Introduce) => Ok(session),
         Ok(_) => Err(ConnectError::Refused(CallError::Closed)),
-        Err(error) => Err(session.line.close_reason().map_or(ConnectError::Refused(error), ConnectError::Connect)),
+        Err(error) => Err(session.transport.close_reason().map_or(ConnectError::Refused(error), ConnectError::Connect)),
     }
 }
 
-async fn open(shared: &Shared, way: &Way, address: &str) -> Result<(Line, Out, In), ConnectError> {
-    if let Some(opened) = way.through_memory(shared.name, shared.class) {
+async fn open(shared: &Shared, dialer: &Dialer, address: &str) -> Result<(Transport, Out, In), ConnectError> {
+    if let Some(opened) = dialer.through_memory(shared.name, shared.class) {
         return Ok(opened?);
     }
     let address = lookup_host(address).await.map_err(ConnectError::Resolve)?.next().ok_or(ConnectError::NoAddress)?;
-    let connection = way.connect(address, shared.name)?.await?;
+    let connection = dialer.connect(address, shared.name)?.await?;
     let (mut send, recv) = connection.open_bi().await?;
     send.write_all(&[shared.class as u8]).await?;
-    Ok((Line::Quic(connection), Out::Quic(send), In::Quic(recv)))
+    Ok((Transport::Quic(connection), Out::Quic(send), In::Quic(recv)))
 }
 
 /// One connection and its two tasks. Dropping it ends them and fails what is in flight.
 struct Session {
-    line: Line,
+    transport: Transport,
     link: Arc<Link>,
     tasks: JoinSet<Result<(), ReadFrameError>>,
 }
 
 impl Session {
-    fn start(shared: &Arc<Shared>, line: Line, mut out: Out, into: In, generation: u64) -> Self {
+    fn start(shared: &Arc<Shared>, transport: Transport, mut out: Out, into: In, generation: u64) -> Self {
         let link = Arc::new(Link {
             generation,
-            outbox: Outbox::new(QUEUE_BYTES_MAX, line.version()),
+            outbox: Outbox::new(QUEUE_BYTES_MAX, transport.version()),
             pending: Mutex::new(Pending { calls: HashMap::new(), next_id: 0, closed: false }),
         });
         let mut tasks = JoinSet::new();
         let writing = link.clone();
         tasks.spawn(async move { Ok(write_batches(&writing.outbox, &mut out).await?) });
         tasks.spawn(read_answers(shared.clone(), link.clone(), into));
-        Self { line, link, tasks }
+        Self { transport, link, tasks }
     }
 
     /// Until the connection is lost; says why.
     async fn run(mut self, shared: &Shared) -> anyhow::Error {
         let ended = tokio::select! {
             ended = self.tasks.join_next() => ended,
-            never = shared.counters.network.watch(shared.name, self.line.quic()) => match never {},
+            never = shared.counters.network.watch(shared.name, self.transport.quic()) => match never {},
         };
         let reason = match ended {
             Some(Ok(Ok(()))) | None => anyhow::anyhow!("the peer ended the stream"),
             Some(Ok(Err(ReadFrameError::Codec(error)))) => {
                 let text = format!("bad frame: {error}");
-                self.line.close(close::PROTOCOL_ERROR, text.as_bytes());
+                self.transport.close(close::PROTOCOL_ERROR, text.as_bytes());
                 anyhow::Error::from(error)
             }
             Some(Ok(Err(error))) => anyhow::Error::from(error),
@@ -299,7 +304,7 @@ impl Session {
             }
             Some(Err(join)) => anyhow::Error::from(join),
         };
-        match self.line.close_reason() {
+        match self.transport.close_reason() {
             Some(closed) => anyhow::Error::from(closed),
             None => reason,
         }
@@ -308,7 +313,7 @@ impl Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        self.line.close(close::ENDED, b"ended");
+        self.transport.close(close::ENDED, b"ended");
         self.tasks.abort_all();
         self.link.fail_all();
     }

@@ -22,12 +22,12 @@ mod client;
 mod counters;
 mod credentials;
 mod endpoint;
-mod line;
 mod link;
 mod network;
 mod outbox;
 mod server;
 mod stream;
+mod transport;
 
 pub use client::{CallError, CallOptions, Client, Inbox, LinkState, NoInbox, PeerAddress};
 
@@ -35,8 +35,8 @@ pub(crate) use accept::chain_of;
 pub use credentials::RenewError;
 pub(crate) use endpoint::transport;
 pub use endpoint::{BindError, Endpoint, EndpointConfig};
-pub use line::Neighbours;
 pub use server::{Connection, ConnectionId, NotifyError, Responder, Service};
+pub use transport::Neighbours;
 
 use std::time::Duration;
 

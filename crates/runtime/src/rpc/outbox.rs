@@ -193,20 +193,20 @@ mod tests {
     #[tokio::test]
     async fn what_can_wait_goes_with_the_next_write_or_after_a_moment() {
         let (outbox, start) = (Outbox::new(1024, Version::NEWEST), Instant::now());
-        let patient = Frame::Answer { id: 1, answer: Answer::Typing };
+        let deferrable = Frame::Answer { id: 1, answer: Answer::Typing };
         for _ in 0..2 {
-            outbox.push(&patient, Bound::Limited).unwrap();
+            outbox.push(&deferrable, Bound::Limited).unwrap();
             outbox.next_batch().await.unwrap();
         }
         assert!(start.elapsed() >= LINGER);
         outbox.state().lingers_until = Some(start + Duration::from_secs(3600));
-        outbox.push(&patient, Bound::Limited).unwrap();
+        outbox.push(&deferrable, Bound::Limited).unwrap();
         let (batch, ()) = tokio::join!(outbox.next_batch(), async {
             tokio::time::sleep(LINGER).await;
             outbox.push(&call(2), Bound::Limited).unwrap();
         });
         let mut batch = BytesMut::from(batch.unwrap());
-        assert_eq!([(); 2].map(|()| decode_frame(&mut batch).unwrap()), [Some(patient), Some(call(2))]);
+        assert_eq!([(); 2].map(|()| decode_frame(&mut batch).unwrap()), [Some(deferrable), Some(call(2))]);
     }
 
     #[tokio::test]

@@ -28,9 +28,9 @@ use tokio_util::sync::CancellationToken;
 use super::{
     CLOSE_DRAIN, Class, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX, close,
     counters::{CallEnd, Counters},
-    line::Visitor,
     outbox::{Bound, Outbox, PushError},
     stream::{FrameReader, ReadFrameError, write_batches},
+    transport::LocalConnection,
 };
 use crate::{Holder, PeerName};
 
@@ -225,8 +225,8 @@ pub(super) struct Server {
 
 impl Server {
     /// Serves one connection until it ends.
-    pub async fn run(&self, visitor: Visitor) {
-        let Visitor { peer, token, class, line, mut out, into } = visitor;
+    pub async fn run(&self, local: LocalConnection) {
+        let LocalConnection { peer, token, class, transport, mut out, into } = local;
         let connection = Connection {
             inner: Arc::new(Inner {
                 id: ConnectionId(self.last_id.fetch_add(1, Ordering::Relaxed) + 1),
@@ -234,7 +234,7 @@ impl Server {
                 token,
                 end: OnceLock::new(),
                 class,
-                outbox: Outbox::new(QUEUE_BYTES_MAX, line.version()),
+                outbox: Outbox::new(QUEUE_BYTES_MAX, transport.version()),
                 closing: CancellationToken::new(),
                 in_flight: AtomicUsize::new(0),
                 answered: Notify::new(),
@@ -282,18 +282,18 @@ impl Server {
                 },
                 _ = &mut writing => (close::ENDED, "broken".to_owned()),
                 () = overdue => (close::ENDED, "closed".to_owned()),
-                never = self.counters.network.watch(peer, line.quic()) => match never {},
+                never = self.counters.network.watch(peer, transport.quic()) => match never {},
             }
         };
-        if let Some(reason) = line.close_reason() {
+        if let Some(reason) = transport.close_reason() {
             connection.inner.end.get_or_init(|| reason);
         }
         drop(end);
-        if self.stop.is_cancelled() && line.close_reason().is_none() {
+        if self.stop.is_cancelled() && transport.close_reason().is_none() {
             let _unacknowledged = timeout(FLUSH_TIMEOUT, out.finish()).await;
         }
-        let lost = line.close_reason();
-        line.close(code, reason.as_bytes());
+        let lost = transport.close_reason();
+        transport.close(code, reason.as_bytes());
         drop(gauge);
         match lost {
             Some(lost) => {

@@ -5,8 +5,8 @@ use quinn::WriteError;
 use tertulia_wire::cluster::{CodecError, Dismissal, Frame, decode_frame};
 
 use super::{
-    line::{In, Out},
     outbox::Outbox,
+    transport::{In, Out},
 };
 
 /// Room for one read: many small frames at once.

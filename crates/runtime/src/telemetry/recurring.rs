@@ -9,7 +9,7 @@ use std::{
 };
 
 /// Between two lines while it lasts.
-const TOLD_AGAIN: Duration = Duration::from_secs(60);
+const REPORT_INTERVAL: Duration = Duration::from_secs(60);
 /// Without a failure for so long, a success ends it: others may still fail.
 const SETTLED: Duration = Duration::from_secs(5);
 
@@ -17,14 +17,14 @@ const SETTLED: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub struct Recurring {
     fails: AtomicBool,
-    course: Mutex<Option<Course>>,
+    streak: Mutex<Option<FailureStreak>>,
 }
 
 #[derive(Debug)]
-struct Course {
+struct FailureStreak {
     began: Instant,
     last: Instant,
-    told: Instant,
+    reported: Instant,
     failures: u64,
 }
 
@@ -40,15 +40,15 @@ impl Recurring {
     /// Records a failure, and returns a report if one is due.
     pub fn failed(&self, now: Instant) -> Option<Trouble> {
         self.fails.store(true, Ordering::Relaxed);
-        let mut course = self.course.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = course.is_none();
-        let course = course.get_or_insert(Course { began: now, last: now, told: now, failures: 0 });
-        (course.last, course.failures) = (now, course.failures + 1);
-        if !is_first && now.duration_since(course.told) < TOLD_AGAIN {
+        let mut streak = self.streak.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_first = streak.is_none();
+        let streak = streak.get_or_insert(FailureStreak { began: now, last: now, reported: now, failures: 0 });
+        (streak.last, streak.failures) = (now, streak.failures + 1);
+        if !is_first && now.duration_since(streak.reported) < REPORT_INTERVAL {
             return None;
         }
-        course.told = now;
-        Some(course.trouble())
+        streak.reported = now;
+        Some(streak.trouble())
     }
 
     /// Records a success, and returns a report if it ends a series of failures.
@@ -56,14 +56,14 @@ impl Recurring {
         if !self.fails.load(Ordering::Relaxed) {
             return None;
         }
-        let mut course = self.course.lock().unwrap_or_else(PoisonError::into_inner);
-        let over = course.take_if(|course| now.duration_since(course.last) >= SETTLED)?;
+        let mut streak = self.streak.lock().unwrap_or_else(PoisonError::into_inner);
+        let over = streak.take_if(|streak| now.duration_since(streak.last) >= SETTLED)?;
         self.fails.store(false, Ordering::Relaxed);
         Some(over.trouble())
     }
 }
 
-impl Course {
+impl FailureStreak {
     fn trouble(&self) -> Trouble {
         Trouble { failures: self.failures, seconds: self.last.duration_since(self.began).as_secs() }
     }
@@ -77,13 +77,13 @@ mod tests {
     fn two_minutes_of_failures_are_four_lines() {
         let (recurring, start) = (Recurring::default(), Instant::now());
         assert_eq!(recurring.worked(start), None);
-        let mut told = Vec::new();
+        let mut reported = Vec::new();
         for tenth in 0..1_250 {
             let now = start + Duration::from_millis(100 * tenth);
-            told.extend(recurring.failed(now));
+            reported.extend(recurring.failed(now));
             assert_eq!(recurring.worked(now), None, "others still fail");
         }
-        assert_eq!(told.iter().map(|it| it.seconds).collect::<Vec<_>>(), [0, 60, 120]);
+        assert_eq!(reported.iter().map(|it| it.seconds).collect::<Vec<_>>(), [0, 60, 120]);
         let over = start + Duration::from_secs(130);
         assert_eq!(recurring.worked(over), Some(Trouble { failures: 1_250, seconds: 124 }));
         assert_eq!(recurring.worked(over), None);

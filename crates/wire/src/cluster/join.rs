@@ -90,7 +90,7 @@ pub enum Answer {
         chain: Vec<Bytes>,
         members: Members,
     },
-    Refused(Refused),
+    Refused(JoinRefusal),
     /// From a node without an issuer, to a new node that has one.
     Admitted {
         id: NodeId,
@@ -137,7 +137,7 @@ pub struct Members {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum Refused {
+pub enum JoinRefusal {
     /// Another node, or the same one later, may agree.
     #[error("{0}")]
     NotNow(String),

@@ -98,7 +98,7 @@ mod tests {
     #[test]
     fn an_end_is_told_to_the_next_minute() {
         // Of Python's `datetime`.
-        for (ms, told) in [
+        for (ms, expected) in [
             (1_835_481_539_999, "2028-02-29 23:59 UTC"),
             (1_803_859_199_999, "2027-03-01 00:00 UTC"),
             (4_102_444_799_999, "2100-01-01 00:00 UTC"),
@@ -106,7 +106,7 @@ mod tests {
             (13_574_606_399_999, "2400-02-29 12:00 UTC"),
             (1_798_678_919_999, "2026-12-31 01:02 UTC"),
         ] {
-            assert_eq!(utc_minute(ms), told);
+            assert_eq!(utc_minute(ms), expected);
         }
         assert!(utc_minute(i64::MAX).starts_with("292278994-"));
     }

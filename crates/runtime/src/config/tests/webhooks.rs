@@ -13,11 +13,13 @@ fn a_named_receiver_has_its_own_events_and_takes_its_secret_from_the_environment
     let config = read(&file, &[SECRET], &[]).unwrap();
     let receivers: Vec<_> = config.webhook_receivers().map(|it| (it.name, it.url, it.secret.is_some())).collect();
     assert_eq!(receivers, [(Some("mail_2"), "https://mail.example", true)]);
-    assert!(config.tells_of(WebhookEvent::MessageUnread) && !config.tells_of(WebhookEvent::MessageCreated));
+    assert!(
+        config.has_webhook_for(WebhookEvent::MessageUnread) && !config.has_webhook_for(WebhookEvent::MessageCreated)
+    );
     assert_eq!(read(&file, &[SECRET], &["queue.enabled=false"]).unwrap().webhook_receivers().count(), 0);
 
     let unreadable = read(&file, &[], &["webhooks.receivers.mail_2.secret_file=missing"]).unwrap();
-    assert!(unreadable.tells_of(WebhookEvent::MessageUnread) && unreadable.require_secrets("webhooks").is_err());
+    assert!(unreadable.has_webhook_for(WebhookEvent::MessageUnread) && unreadable.require_secrets("webhooks").is_err());
 }
 
 #[test]

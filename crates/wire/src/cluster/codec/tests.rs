@@ -150,8 +150,8 @@ proptest! {
     fn what_an_older_version_does_not_know_is_left_out_for_it_and_nothing_else(frame in frame()) {
         for version in [Version::V1, Version::V2, Version::V3, Version::V4] {
             let older = frame.for_version(version);
-            let came = decode_frame(&mut encoded(&older)).unwrap();
-            prop_assert_eq!(came.as_ref(), Some(&older));
+            let received = decode_frame(&mut encoded(&older)).unwrap();
+            prop_assert_eq!(received.as_ref(), Some(&older));
             prop_assert_eq!(&older.for_version(version), &older);
             prop_assert!(encoded(&older).len() <= encoded(&frame).len());
         }

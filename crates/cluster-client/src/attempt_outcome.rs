@@ -55,7 +55,7 @@ impl HoldReason {
 
 /// What to do after an attempt.
 #[derive(Debug, PartialEq)]
-pub enum Verdict {
+pub enum AttemptOutcome {
     Answered(Answer),
     /// Try again. `newer` is a map version that is known to exist.
     Hold {
@@ -67,22 +67,24 @@ pub enum Verdict {
 }
 
 /// Classifies an attempt. `epoch` is that of the owner that was called.
-pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> Verdict {
-    let hold = |reason| Verdict::Hold { reason, newer: None };
+pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> AttemptOutcome {
+    let hold = |reason| AttemptOutcome::Hold { reason, newer: None };
     match outcome {
         // A deposed owner would be told nothing, and so would the session.
         Ok(Answer::Attach(attached)) if attached.epoch != epoch => hold(HoldReason::OtherEpoch),
-        Ok(answer) => Verdict::Answered(answer),
+        Ok(answer) => AttemptOutcome::Answered(answer),
         Err(CallError::Unreachable) => hold(HoldReason::Unreachable),
         Err(CallError::Closed) => hold(HoldReason::ConnectionLost),
         Err(CallError::Deadline) => hold(HoldReason::NoAnswer),
         Err(CallError::TooManyInFlight) => {
-            Verdict::Refused(Refusal::Overloaded { retry_after_ms: LINK_FULL_RETRY_AFTER_MS })
+            AttemptOutcome::Refused(Refusal::Overloaded { retry_after_ms: LINK_FULL_RETRY_AFTER_MS })
         }
-        Err(CallError::TooLarge) => Verdict::Refused(Refusal::Invalid("the request is too large".into())),
-        Err(CallError::Unexpected(_)) => Verdict::Refused(Refusal::Internal),
+        Err(CallError::TooLarge) => AttemptOutcome::Refused(Refusal::Invalid("the request is too large".into())),
+        Err(CallError::Unexpected(_)) => AttemptOutcome::Refused(Refusal::Internal),
         Err(CallError::Refused(refusal)) => match refusal {
-            Refusal::NotOwner { version } => Verdict::Hold { reason: HoldReason::NotOwner, newer: Some(version) },
+            Refusal::NotOwner { version } => {
+                AttemptOutcome::Hold { reason: HoldReason::NotOwner, newer: Some(version) }
+            }
             Refusal::NotServing | Refusal::NotInitialised => hold(HoldReason::NotServing),
             Refusal::StoreUnavailable => hold(HoldReason::StoreUnavailable),
             // A full queue is the client's to know at once: holding would only make it longer.
@@ -100,7 +102,7 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> Verdict {
             | Refusal::Invalid(_)
             | Refusal::NotLeader { .. }
             | Refusal::Forbidden
-            | Refusal::Internal => Verdict::Refused(refusal),
+            | Refusal::Internal => AttemptOutcome::Refused(refusal),
         },
     }
 }
@@ -122,7 +124,7 @@ mod tests {
     #[test]
     fn what_may_pass_is_held_and_what_will_not_is_told() {
         let reason = |error| match judge(Err(error), EPOCH) {
-            Verdict::Hold { reason, .. } => Some(reason),
+            AttemptOutcome::Hold { reason, .. } => Some(reason),
             _ => None,
         };
         let refused = |refusal| reason(CallError::Refused(refusal));
@@ -141,8 +143,8 @@ mod tests {
     #[test]
     fn a_wrong_owner_tells_of_a_newer_map() {
         let version = MapVersion::new(7);
-        let verdict = judge(Err(CallError::Refused(Refusal::NotOwner { version })), EPOCH);
-        assert_eq!(verdict, Verdict::Hold { reason: HoldReason::NotOwner, newer: Some(version) });
+        let attempt_outcome = judge(Err(CallError::Refused(Refusal::NotOwner { version })), EPOCH);
+        assert_eq!(attempt_outcome, AttemptOutcome::Hold { reason: HoldReason::NotOwner, newer: Some(version) });
     }
 
     #[test]
@@ -160,10 +162,10 @@ mod tests {
             let (rev, in_large_group) = (Rev::ZERO, false);
             judge(Ok(Answer::Attach(Attached { rev, in_large_group, profile, epoch })), EPOCH)
         };
-        assert!(matches!(attached(EPOCH), Verdict::Answered(Answer::Attach(_))));
+        assert!(matches!(attached(EPOCH), AttemptOutcome::Answered(Answer::Attach(_))));
         for other in [3, 5] {
-            let verdict = attached(Epoch::new(other));
-            assert_eq!(verdict, Verdict::Hold { reason: HoldReason::OtherEpoch, newer: None });
+            let attempt_outcome = attached(Epoch::new(other));
+            assert_eq!(attempt_outcome, AttemptOutcome::Hold { reason: HoldReason::OtherEpoch, newer: None });
         }
     }
 

@@ -26,19 +26,19 @@ const BATCHES: usize = 4;
 const VISITORS: usize = 64;
 
 /// One connection, as both of its sides have it.
-pub(super) enum Line {
+pub(super) enum Transport {
     Quic(quinn::Connection),
-    Memory(Arc<Ending>),
+    Memory(Arc<CloseState>),
 }
 
 /// How a connection through memory was closed.
 #[derive(Default)]
-pub(super) struct Ending {
+pub(super) struct CloseState {
     is_closed: CancellationToken,
     reason: OnceLock<ConnectionError>,
 }
 
-impl Line {
+impl Transport {
     /// The negotiated version. Without negotiation it is the first release's.
     pub fn version(&self) -> Version {
         let Self::Quic(connection) = self else { return Version::NEWEST };
@@ -137,21 +137,21 @@ impl In {
 /// The roles of this process that take connections.
 #[derive(Clone, Default)]
 pub struct Neighbours {
-    doors: Arc<HashMap<PeerName, Door>>,
+    listeners: Arc<HashMap<PeerName, LocalListener>>,
 }
 
-struct Door {
-    knock: mpsc::Sender<Visitor>,
+struct LocalListener {
+    connect: mpsc::Sender<LocalConnection>,
     /// Until the role begins to accept.
-    visitors: Mutex<Option<mpsc::Receiver<Visitor>>>,
+    backlog: Mutex<Option<mpsc::Receiver<LocalConnection>>>,
 }
 
 /// A role that connects to another.
-pub(super) struct Visitor {
+pub(super) struct LocalConnection {
     pub peer: PeerName,
     pub token: Option<JoinTokenId>,
     pub class: Class,
-    pub line: Line,
+    pub transport: Transport,
     pub out: Out,
     pub into: In,
 }
@@ -159,22 +159,22 @@ pub(super) struct Visitor {
 /// The role has ended, or is about to.
 #[derive(Debug, thiserror::Error)]
 #[error("the peer is not running in this process")]
-pub(super) struct NobodyThere;
+pub(super) struct NotListening;
 
 impl Neighbours {
     pub fn new(names: impl IntoIterator<Item = PeerName>) -> Self {
-        let door = |name| {
-            let (knock, visitors) = mpsc::channel(VISITORS);
-            (name, Door { knock, visitors: Mutex::new(Some(visitors)) })
+        let listener = |name| {
+            let (connect, backlog) = mpsc::channel(VISITORS);
+            (name, LocalListener { connect, backlog: Mutex::new(Some(backlog)) })
         };
-        Self { doors: Arc::new(names.into_iter().map(door).collect()) }
+        Self { listeners: Arc::new(names.into_iter().map(listener).collect()) }
     }
 
     /// Who comes to this role, to be asked for once. None does where it shares its process with nobody.
-    pub(super) fn visitors(&self, name: PeerName) -> mpsc::Receiver<Visitor> {
-        let waiting = self.doors.get(&name).and_then(|door| {
+    pub(super) fn backlog(&self, name: PeerName) -> mpsc::Receiver<LocalConnection> {
+        let waiting = self.listeners.get(&name).and_then(|listener| {
             // Nothing can panic while it is held.
-            door.visitors.lock().unwrap_or_else(PoisonError::into_inner).take()
+            listener.backlog.lock().unwrap_or_else(PoisonError::into_inner).take()
         });
         waiting.unwrap_or_else(|| mpsc::channel(1).1)
     }
@@ -185,26 +185,26 @@ impl Neighbours {
         from: &Identity,
         to: PeerName,
         class: Class,
-    ) -> Option<Result<(Line, Out, In), NobodyThere>> {
-        let door = self.doors.get(&to)?;
+    ) -> Option<Result<(Transport, Out, In), NotListening>> {
+        let listener = self.listeners.get(&to)?;
         let ((there, from_here), (here, from_there)) = (mpsc::channel(BATCHES), mpsc::channel(BATCHES));
-        let ending = Arc::new(Ending::default());
-        let line = Line::Memory(ending.clone());
-        let visitor = Visitor {
+        let ending = Arc::new(CloseState::default());
+        let transport = Transport::Memory(ending.clone());
+        let local = LocalConnection {
             peer: from.name(),
             token: from.token(),
             class,
-            line,
+            transport,
             out: Out::Memory(here),
             into: In::Memory(from_here),
         };
-        let opened = door.knock.try_send(visitor).map_err(|_| NobodyThere);
-        Some(opened.map(|()| (Line::Memory(ending), Out::Memory(there), In::Memory(from_there))))
+        let opened = listener.connect.try_send(local).map_err(|_| NotListening);
+        Some(opened.map(|()| (Transport::Memory(ending), Out::Memory(there), In::Memory(from_there))))
     }
 }
 
 impl fmt::Debug for Neighbours {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.doors.keys()).finish()
+        f.debug_set().entries(self.listeners.keys()).finish()
     }
 }

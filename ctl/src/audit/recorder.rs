@@ -51,17 +51,17 @@ pub fn act_of(mut command: &Command, mut given: &ArgMatches, reason: Option<Stri
     Act { from: host, detail: (!details.is_empty()).then(|| details.join(" ")), reason, ..act }
 }
 
-pub struct Witness {
+pub struct Recorder {
     /// `None` without the operator's certificate.
     nodes: Option<Nodes>,
     act: Act,
 }
 
-impl Witness {
+impl Recorder {
     pub async fn begin(config: &Config, act: Act) -> Self {
-        let witness = Self { nodes: Nodes::connect(config).ok(), act };
-        witness.tell(Outcome::Begun).await;
-        witness
+        let recorder = Self { nodes: Nodes::connect(config).ok(), act };
+        recorder.record(Outcome::Begun).await;
+        recorder
     }
 
     /// Warns if a command took effect without an entry. One that failed has said enough.
@@ -70,7 +70,7 @@ impl Witness {
         if outcome == Outcome::Ok && self.nodes.as_ref().is_some_and(|nodes| nodes.ids().next().is_none()) {
             self.nodes = complete(config.clone(), Passwords::Unneeded).await.and_then(|it| Nodes::connect(&it)).ok();
         }
-        if !self.tell(outcome).await && outcome == Outcome::Ok {
+        if !self.record(outcome).await && outcome == Outcome::Ok {
             eprintln!("tertuliactl: failed to record this command in the audit log: no node accepted the entry");
         }
         if let Some(nodes) = self.nodes {
@@ -79,7 +79,7 @@ impl Witness {
     }
 
     /// Returns whether the act is taken care of, which it also is in a cluster whose nodes have no audit log yet.
-    async fn tell(&self, outcome: Outcome) -> bool {
+    async fn record(&self, outcome: Outcome) -> bool {
         let Some(nodes) = &self.nodes else { return false };
         let note = call::audit::Note(stamp(Act { outcome, ..self.act.clone() }));
         let status = async |node| Ok::<_, CallError>((node, nodes.ask(node, call::Status, CALL_LIMIT).await?));
