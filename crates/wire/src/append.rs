@@ -18,7 +18,8 @@ use crate::{
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Append {
     pub conversation: ConversationId,
-    /// Set where the client named the other user: the owner verifies the derivation and creates the conversation.
+    /// Set if the client addressed a user. The owner checks that the conversation id matches the pair, and creates the
+    /// conversation.
     pub direct_peer: Option<UserId>,
     pub sender: UserId,
     pub authority: Authority,
@@ -40,7 +41,7 @@ impl Append {
         self.terms.get()?.thread
     }
 
-    /// For a group's creation.
+    /// The initial settings, if this append creates a group.
     pub fn first_settings(&self) -> Option<&SettingsChange> {
         self.terms.get()?.settings.get()
     }
@@ -53,7 +54,7 @@ impl Append {
         self.terms.get().is_some_and(|terms| terms.silent)
     }
 
-    /// Sets what moderation has decided, which needs the cluster's level for it.
+    /// Records moderation's decision, and raises the cluster level that the append needs.
     pub fn moderate(&mut self, treatment: Treatment) {
         self.terms.change(|terms| (terms.treatment, terms.level) = (Some(treatment), terms.level.max(SAFETY)));
     }
@@ -95,7 +96,7 @@ pub struct Terms {
     pub mentions_all: bool,
     /// Users who do not allow the sender to add them. This may differ between attempts, and is not part of the payload.
     pub unwilling: Vec<UserId>,
-    /// Since level 5, as the next. Both may differ between attempts.
+    /// Moderation's decision. Like `written`, it may differ between attempts, and needs level 5.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub treatment: Option<Treatment>,
     /// The body as the sender wrote it, if the action has a masked one. It is hashed, and not stored.
@@ -107,16 +108,17 @@ pub struct Terms {
     /// For joining: the creator of the invitation is disabled or under a sanction.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub inviter_is_barred: bool,
-    /// For what a moderator has released: when its sender wrote it.
+    /// For a held message that a moderator has released: when its sender wrote it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub held_at_ms: Option<i64>,
     /// The server acts in the sender's name. The owner sets it, since level 7.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub on_behalf: bool,
-    /// The message takes no `message_no`. Since level 8, as the next.
+    /// The message takes no `message_no`. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub silent: bool,
     /// The message is committed only while this is the conversation's `message_no`. It is not part of the payload.
+    /// Since level 8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_last_message_no: Option<MessageNo>,
     /// The settings that a group begins with. Since level 8.
@@ -133,18 +135,18 @@ pub struct Terms {
 /// What moderation has decided about an append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Treatment {
-    /// It is not committed. The retry of a committed one gets its first answer, and what the sender's rights do not allow gets its usual
-    /// refusal; the rest is `Refusal::Withheld`.
+    /// The append is not committed, and gets `Refusal::Withheld`. A retry of a committed append still gets its first
+    /// answer, and one that the sender has no right to make gets its usual refusal.
     Withheld,
-    /// Only its sender sees what it says.
+    /// The append is committed, but only its sender sees the content.
     Shadowed,
 }
 
 /// Whose rights an action uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Authority {
-    /// The sender's, who must be a member and have the role for it.
+    /// The sender's rights. The sender must be a member with a sufficient role.
     Member,
-    /// The app's back end's: membership, roles and blocks of the sender do not matter.
+    /// The rights of the app's back end. The sender's membership, role and blocks are not checked.
     App,
 }

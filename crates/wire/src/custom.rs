@@ -17,7 +17,8 @@ impl Custom {
         self.0 == "{}"
     }
 
-    /// Objects and lists within each other, this one included. Counted in the text: a parser would pass over what a repeated key hides.
+    /// The nesting depth, counting this object. It scans the text, because a parser would drop the first value of a
+    /// duplicate key.
     pub(crate) fn depth(&self) -> usize {
         let (mut depth, mut deepest, mut in_text) = (0, 0, false);
         let mut bytes = self.0.bytes();
@@ -62,7 +63,7 @@ impl Serialize for Custom {
 impl<'de> Deserialize<'de> for Custom {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         if !deserializer.is_human_readable() {
-            // Parsed again: what is held here must always be fit to be written.
+            // Validate the text again, so that serialising a `Custom` can never fail.
             return String::deserialize(deserializer)?.parse().map_err(D::Error::custom);
         }
         let mut json = Vec::new();

@@ -111,7 +111,7 @@ pub struct EventRecord {
     /// The message that an edit, a deletion or a reaction refers to; for a reply in a thread, the thread's first
     /// message.
     pub target: Option<Target>,
-    /// The effects of later events on a message, at the time of the read, and what few events have. `None` if there is nothing.
+    /// The effects of later events on a message, as of the read, and rarely set fields. `None` if all are empty.
     pub since: Option<Box<Since>>,
 }
 
@@ -199,7 +199,8 @@ impl EventRecord {
         self.kind == EventKind::Left && decode_group(&self.body).is_ok_and(|body| body.deleted)
     }
 
-    /// Whether it has the content of a message before `first_seq`, which a reader who begins there must not get.
+    /// Whether this event edits a message before `first_seq`. A reader whose history starts there must not see its
+    /// content.
     pub fn edits_before(&self, first_seq: Seq) -> bool {
         let kind = self.kind.behind_shadow().unwrap_or(self.kind);
         kind == EventKind::Edit && self.target.is_some_and(|message| message.seq < first_seq)
@@ -210,7 +211,7 @@ impl EventRecord {
 pub struct ReactionCount {
     pub emoji: String,
     pub count: u32,
-    /// Whether the reader's is among them.
+    /// Whether the reader has reacted with this emoji.
     pub mine: bool,
 }
 

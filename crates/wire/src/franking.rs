@@ -21,7 +21,7 @@ use crate::{
 };
 
 const LABEL: &[u8] = b"tertulia/franking/v1";
-/// Stands between the rest of a `nonce` and the commitment.
+/// Separates the rest of a `nonce` from the commitment.
 const MARK: &str = ".f1.";
 
 /// The content of an encrypted message, and the key that opens its commitment. It reveals no other message.
@@ -203,14 +203,14 @@ const fn check(field: &'static str, is_valid: bool) -> Result<(), InvalidDisclos
     if is_valid { Ok(()) } else { Err(InvalidDisclosure(field)) }
 }
 
-/// Without the key and the text.
+/// Omits the key and the text, to keep them out of logs.
 impl fmt::Debug for Disclosure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Disclosure").field("files", &self.files).finish_non_exhaustive()
     }
 }
 
-/// Without the key and the name.
+/// Omits the key and the name, to keep them out of logs.
 impl fmt::Debug for EncryptedFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("EncryptedFile").field("file", &self.file).finish_non_exhaustive()

@@ -129,7 +129,7 @@ impl From<Topic> for WebhookEvent {
 }
 
 impl WebhookEvent {
-    /// What a configuration without `webhooks.events` gets. It never grows: a receiver gets only what it was written for.
+    /// The default of `webhooks.events`. It never grows, so that an upgrade sends no unexpected events to a receiver.
     pub const DEFAULT: [Self; 3] = [Self::MessageCreated, Self::UserFirstSeen, Self::DeliveryFailed];
 }
 
@@ -140,7 +140,7 @@ pub enum WebhookJob {
         conversation: ConversationId,
         seq: Seq,
         event: EventId,
-        /// As of a [`PushJob`].
+        /// The event's trace. Absent if the job was rebuilt from the store.
         #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
         trace: Option<Trace>,
     },
@@ -162,7 +162,7 @@ pub enum WebhookJob {
         conversation: ConversationId,
         event: EventId,
         reason: String,
-        /// As of a [`PushJob`].
+        /// The event's trace. Absent if the job was rebuilt from the store.
         #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
         trace: Option<Trace>,
     },
@@ -185,13 +185,13 @@ pub enum WebhookJob {
         into: UserId,
         started_at_ms: i64,
     },
-    /// Any event but a new message. Since level 8, as the next.
+    /// Any event but a new message. Since level 8.
     Event {
         topic: Topic,
         conversation: ConversationId,
         seq: Seq,
         event: EventId,
-        /// As of a [`PushJob`].
+        /// The event's trace. Absent if the job was rebuilt from the store.
         #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
         trace: Option<Trace>,
     },
@@ -206,13 +206,13 @@ pub enum WebhookJob {
 /// A message or an edit that a router has refused or masked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScreenedMessage {
-    /// The same for every attempt to send it.
+    /// Identifies the message across the sender's retries.
     pub key: String,
     pub user: UserId,
     pub conversation: ConversationId,
-    /// `None` unless it is committed.
+    /// The message's event, if it was committed.
     pub event: Option<EventId>,
-    /// What decided: `list:` and a name, `new_user` or `hook`.
+    /// The rule that applied: `list:` and a name, `new_user` or `hook`.
     pub rule: String,
 }
 
@@ -311,7 +311,7 @@ pub fn decode_job<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JobError> {
     }
 }
 
-/// A worker of any release may take a job.
+/// Omits the trace's time, which workers of older releases cannot read.
 fn without_time<S: Serializer>(trace: &Option<Trace>, serializer: S) -> Result<S::Ok, S::Error> {
     trace.map(Trace::without_time).serialize(serializer)
 }
@@ -340,7 +340,7 @@ mod tests {
         }
     }
 
-    /// Queues hold jobs while the cluster is upgraded.
+    /// Jobs stay queued during an upgrade, so their encoding must not change.
     #[test]
     fn a_job_is_on_the_queue_what_it_was_in_version_1() {
         let zero = PushJob {
@@ -355,7 +355,7 @@ mod tests {
         assert!(bytes.windows(5).any(|it| it == b"\xa3seq\x03"));
         assert_eq!(decode_job(&bytes), Ok(zero), "one without a trace is a job too");
 
-        /// As workers of an older version know it.
+        /// The job as workers of an older release decode it.
         #[derive(Debug, PartialEq, Eq, Deserialize)]
         struct Older {
             user: UserId,

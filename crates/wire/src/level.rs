@@ -59,7 +59,7 @@ pub const TOPOLOGY: Level = Level::new(11);
 /// The level at which stores keep a copy of the topology, processes describe themselves, and workers recognise probes.
 pub const PROBES: Level = Level::new(12);
 
-/// The level at which a delivery to an idle session leaves a notification alone.
+/// The level at which a delivery to an idle session no longer suppresses the push notification.
 pub const IDLE_SESSIONS: Level = Level::new(13);
 
 /// The level at which a scheduled message keeps its `if_last_message_no`.

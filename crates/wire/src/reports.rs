@@ -1,6 +1,6 @@
 //! Reports, held messages and removals, as moderators and webhooks see them.
 //!
-//! These types cross between processes by position too, so none omits an empty field.
+//! The cluster protocol encodes these types by field position, so they must not skip empty fields.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -125,15 +125,15 @@ impl ReportOutcome {
     }
 }
 
-/// A report with all that is kept of it.
+/// A report with its comment, note and evidence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportRecord {
     pub summary: ReportSummary,
-    /// The reporter's. It is dropped with the evidence.
+    /// The reporter's comment. It is dropped with the evidence.
     pub comment: Option<String>,
-    /// The moderator's.
+    /// The moderator's note.
     pub note: Option<String>,
-    /// `None` once it is dropped.
+    /// `None` once the evidence has been dropped.
     pub evidence: Option<Evidence>,
 }
 
@@ -145,7 +145,7 @@ pub struct Evidence {
     pub particulars: Open<Particulars>,
 }
 
-/// Evidence that is no committed message. Apart from the group's fields, all of it is the reported user's.
+/// Evidence other than committed messages. Except for the group's fields, it is all the reported user's data.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Particulars {
@@ -156,7 +156,7 @@ pub struct Particulars {
     /// The content of an encrypted message according to the reporter, and what checking it has shown.
     pub disclosure: Option<Disclosure>,
     pub franking: Option<Franking>,
-    /// What releasing a held message appends.
+    /// The append to commit if the held message is released.
     pub held: Option<Append>,
 }
 

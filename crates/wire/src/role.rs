@@ -13,7 +13,7 @@ pub enum Role {
     Member = 0,
     /// Also renames, adds and removes members, and deletes others' messages.
     Admin = 1,
-    /// Also gives and takes roles. At least one as long as the group has members.
+    /// Also assigns roles. A group with members always has at least one owner.
     Owner = 2,
 }
 

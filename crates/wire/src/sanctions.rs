@@ -1,14 +1,15 @@
-//! What moderators have barred a user from. It is an open field of the profile, so it travels wherever `disabled` does.
+//! The sanctions that moderators have imposed on a user. They are stored and sent as part of the profile.
 //!
-//! A sanction that has ended stays in the list until its room is needed: moderators see it, and a late retry does not impose it
-//! again. `docs/moderate/moderation.md` has the rules as users see them.
+//! An ended sanction stays in the list until the list is full, so that moderators see it and a late retry does not
+//! impose it again. `docs/moderate/moderation.md` has the rules as users see them.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, SanctionId, UserId};
 
 use crate::errors::{ErrorReply, Moderation, ModerationKind};
 
-/// The sanctions that a profile keeps. At the limit the one that ended first makes room; if all are in force, a new one is refused.
+/// The most sanctions in a profile. At the limit the one that ended first is dropped; if all are in force, a new one is
+/// refused.
 pub const SANCTIONS_MAX: usize = 32;
 /// The longest reason for a sanction.
 pub const REASON_BYTES: usize = 500;
@@ -58,7 +59,7 @@ impl Sanction {
         self.lifted_at_ms.is_none() && self.until_ms.is_none_or(|until| now_ms < until)
     }
 
-    /// Whether both were asked for with the same words.
+    /// Whether both sanctions have the same kind, conversation, reason and end.
     pub fn has_terms_of(&self, other: &Self) -> bool {
         (self.kind, self.conversation_id, &self.reason, self.until_ms)
             == (other.kind, other.conversation_id, &other.reason, other.until_ms)
@@ -86,7 +87,7 @@ pub struct Sanctions(Vec<Sanction>);
 pub enum Writing<'a> {
     Free,
     Shadowed,
-    /// By this sanction, which of all that apply lasts longest.
+    /// The user may not write. This is the longest-lasting of the sanctions that apply.
     Barred(&'a Sanction),
 }
 
@@ -156,14 +157,14 @@ pub struct SanctionChange {
     pub step: SanctionStep,
 }
 
-/// Its time is the router's, and the same in every retry.
+/// Imposes or lifts a sanction. The router sets the time, which is the same in every retry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SanctionStep {
     Impose(#[serde(with = "named")] Sanction),
     Lift { id: SanctionId, at_ms: i64 },
 }
 
-/// Frames are positional, and a sanction omits fields: it travels as it is stored.
+/// Encodes a sanction with field names, because it skips empty fields, which a positional frame does not allow.
 mod named {
     use bytes::Bytes;
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};

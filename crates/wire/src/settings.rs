@@ -29,7 +29,7 @@ fields! {
         pinned: Vec<Pin>,
         /// The group's invitations, without their codes.
         invitations: Vec<Invitation>,
-        /// Whether timers here have ever been counted from reading.
+        /// Whether `disappear_from` has ever been `reading` in this conversation.
         had_read_timers: bool,
         /// Set if a merge of accounts has closed this direct conversation: the one that continues it.
         #[serde(skip_serializing_if = "Option::is_none")]
@@ -212,7 +212,7 @@ impl Continuation {
         Self { conversation_id: pair.id(key.filter(|_| one != other)), user_ids: [pair.lo(), pair.hi()] }
     }
 
-    /// `None` for a user who is neither of the two.
+    /// The other user of the pair, or `None` if `user` is not one of the two.
     pub fn peer_of(&self, user: UserId) -> Option<UserId> {
         let [lo, hi] = self.user_ids;
         self.user_ids.contains(&user).then_some(if lo == user { hi } else { lo })

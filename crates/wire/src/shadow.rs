@@ -1,8 +1,8 @@
-//! Events of a shadowed user (ADR 32). Each has a `seq`, and the body of an ordinary event, under a kind of its own: the ordinary
-//! number with the top bit set.
+//! Events of a shadow-banned user (ADR 32). Each has a `seq`, and the body of an ordinary event, under a kind of its
+//! own: the ordinary number with the top bit set.
 //!
-//! Whatever does not know these kinds passes them on as [`EventKind::Later`]: no reader decodes the body, and nothing counts, notifies
-//! or indexes them. So content shows only where [`EventRecord::reveal`] is called.
+//! Whatever does not know these kinds passes them on as [`EventKind::Later`]: no reader decodes the body, and nothing
+//! counts, notifies or indexes them. So content shows only where [`EventRecord::reveal`] is called.
 
 use crate::{EventKind, EventRecord, cluster::Reader};
 
@@ -15,7 +15,7 @@ impl EventKind {
         Self::from(u8::from(self) | SHADOWED)
     }
 
-    /// What a shadowed event is to its sender. `None` for all other kinds.
+    /// The ordinary kind that a shadowed kind hides. `None` for all other kinds.
     pub fn behind_shadow(self) -> Option<Self> {
         let Self::Later(_) = self else { return None };
         let kind = Self::from(u8::from(self) ^ SHADOWED);

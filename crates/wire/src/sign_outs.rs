@@ -1,4 +1,4 @@
-//! Which of a user's tokens are refused. It is an open field of the profile, so it travels wherever `disabled` does.
+//! Which of a user's tokens are refused. This state is stored and sent as part of the profile.
 //!
 //! Invariants: the cutoff never falls, and a sign-in leaves the list only if its token has expired or the cutoff covers
 //! it. So a token that was once refused is never accepted. `docs/reference/authentication.md` has the rules as users see them.
@@ -6,14 +6,14 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::SignInId;
 
-/// Sign-ins of one user that are refused by id. One more raises the cutoff instead.
+/// The most sign-ins of one user that are revoked by id. Beyond it, the cutoff time is raised instead.
 const REVOKED_MAX: usize = 64;
 
 /// What a token says about the sign-in that it belongs to. Times are on the issuer's clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignIn {
     pub id: SignInId,
-    /// `None` if the token does not say.
+    /// When the user signed in, if the token has that claim.
     pub began_at_ms: Option<i64>,
     pub renewal: Renewal,
 }
@@ -21,16 +21,16 @@ pub struct SignIn {
 /// What a refreshed token has in common with the one before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Renewal {
-    /// The id and `began_at_ms`.
+    /// A refreshed token keeps the sign-in's id and `began_at_ms`.
     KeepsTime,
-    /// Only the id: it seems to have begun later, and so can pass a cutoff.
+    /// A refreshed token keeps only the id. It gets a later time, so a cutoff alone may not refuse it.
     KeepsId,
-    /// Nothing: the id is that of one token.
+    /// A refreshed token looks like a new sign-in, because the id belongs to a single token.
     KeepsNothing { expires_at_ms: i64 },
 }
 
 impl SignIn {
-    /// One of which only the id is known.
+    /// A sign-in of which only the id is known.
     pub const fn unknown(id: SignInId) -> Self {
         Self { id, began_at_ms: None, renewal: Renewal::KeepsId }
     }
@@ -66,7 +66,7 @@ impl SignOuts {
         self.has_revoked(sign_in.id) || (!is_spared && self.cuts_off(sign_in.began_at_ms))
     }
 
-    /// Whether the cutoff applies to something of this time.
+    /// Whether the cutoff refuses a sign-in that began at this time.
     pub fn cuts_off(&self, began_at_ms: Option<i64>) -> bool {
         self.cutoff_ms.is_some_and(|cutoff| began_at_ms.is_none_or(|began| began <= cutoff))
     }
@@ -80,7 +80,8 @@ impl SignOuts {
         self.revoke_among(&[], sign_in, at_ms);
     }
 
-    /// Signs out one sign-in. If the list is full, those of `together` are the last to make room: a retry would add them again.
+    /// Signs out one sign-in. If the list is full, the entries in `together` are evicted last, because a retry would
+    /// add them again.
     fn revoke_among(&mut self, together: &[SignIn], sign_in: &SignIn, at_ms: i64) {
         self.spared.take_if(|spared| spared.id == sign_in.id);
         let is_covered = sign_in.renewal != Renewal::KeepsId && self.cuts_off(sign_in.began_at_ms);

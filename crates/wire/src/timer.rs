@@ -15,7 +15,7 @@ const RETENTION_DAYS_MAX: u32 = 36_500;
 pub struct Timer {
     /// The seconds until the message disappears.
     pub after_s: u32,
-    /// What starts that time.
+    /// What starts the timer.
     pub from: TimerStart,
 }
 
@@ -26,7 +26,8 @@ pub struct Timer {
 pub enum TimerStart {
     #[default]
     Sending,
-    /// On a device, its user's reading. On the server, the last member's.
+    /// The timer starts on a device when its user reads the message, and on the server when the last member has read
+    /// it.
     Reading,
 }
 

@@ -67,7 +67,7 @@ impl From<TraceId> for Trace {
 }
 
 impl Trace {
-    /// What older releases can read.
+    /// Drops the receive time, which older releases cannot read.
     #[must_use]
     pub const fn without_time(self) -> Self {
         Self { received_at_ms: None, ..self }
@@ -121,7 +121,7 @@ impl FromStr for TraceId {
     }
 }
 
-/// An id by itself, or a `traceparent`. Of one that is not sampled, the id is all that counts.
+/// Parses a trace id or a `traceparent`. An unsampled `traceparent` yields only its trace id.
 impl FromStr for Trace {
     type Err = InvalidTrace;
 
@@ -132,7 +132,7 @@ impl FromStr for Trace {
         let mut fields = text.split('-');
         let mut next = |digits| fields.next().and_then(|field| hex(field, digits)).ok_or(InvalidTrace);
         let (version, id, span, flags) = (next(2)?, next(32)?, next(16)?, next(2)?);
-        // Later versions may have more fields; ff is none.
+        // Versions after 00 may have more fields. Version ff is invalid.
         if version.eq_ignore_ascii_case("ff") || (version == "00" && fields.next().is_some()) {
             return Err(InvalidTrace);
         }
@@ -254,7 +254,7 @@ mod tests {
             let encoded = rmp_serde::to_vec(&trace).unwrap();
             assert_eq!((encoded[0], encoded[1], encoded.len()), (0xc4, bytes, usize::from(bytes) + 2));
             assert_eq!(rmp_serde::from_slice::<Trace>(&encoded).unwrap(), trace);
-            // Cut short, and with nothing but zeros.
+            // A truncated trace and an all-zero one are both rejected.
             assert!(rmp_serde::from_slice::<Trace>(&[&[0xc4, 15][..], &encoded[2..17]].concat()).is_err());
             assert!(rmp_serde::from_slice::<Trace>(&[&[0xc4, bytes][..], &vec![0; bytes.into()]].concat()).is_err());
         }

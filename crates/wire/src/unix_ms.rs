@@ -31,7 +31,7 @@ impl UnixMs {
         }
     }
 
-    /// The same for a field in which 0 means no time.
+    /// Like [`checked`](Self::checked), for a field in which 0 means no time.
     pub fn checked_or_zero(self, field: &str) -> Result<i64, ErrorReply> {
         if self.0 == 0 { Ok(0) } else { self.checked(field) }
     }

@@ -29,14 +29,14 @@ pub struct Word {
 /// A version of the normalisation. Stores keep its number with their index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Folding {
-    /// That of 0.2.0, whose nodes share the index during an upgrade.
+    /// The normalisation of release 0.2.0, whose nodes share the index during an upgrade.
     Lowercase = 1,
     /// See [`fold`].
     Unicode = 2,
 }
 
 impl Folding {
-    /// The newest that all nodes of a cluster know.
+    /// The newest normalisation that all nodes support at this level.
     pub fn at(level: Level) -> Self {
         if level >= UNICODE_FOLDING { Self::Unicode } else { Self::Lowercase }
     }
@@ -99,7 +99,8 @@ pub fn fold(text: &str) -> String {
     plain.nfc().collect()
 }
 
-/// What is invisible, and what many omit: accents, and the vowels of Hebrew and Arabic. In other scripts marks make another word.
+/// Whether search ignores the character: invisible ones, accents, and Hebrew and Arabic vowel marks. In other scripts,
+/// marks distinguish words.
 fn is_left_out(letter: char) -> bool {
     match letter {
         '\0'..='\x7f' => false,

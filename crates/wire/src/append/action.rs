@@ -28,7 +28,7 @@ pub enum Action {
         emoji: String,
         change: ReactionChange,
     },
-    /// A group of the sender, its owner, and these.
+    /// Creates a group with the sender as its owner.
     Create {
         name: String,
         users: Vec<UserId>,
@@ -52,12 +52,13 @@ pub enum Action {
     Join {
         code: Option<String>,
     },
-    /// A step of a merge. It ends with the event of its `temp_id`; in a group that follows one of another.
+    /// A step of merging two accounts. Its last event has its `temp_id`; in a group, an event with another `temp_id`
+    /// comes first.
     HandOver(Box<HandOver>),
     OpenDirect(Box<super::OpenDirect>),
     /// Ends all memberships, and removes the content. Only for the app.
     DeleteConversation,
-    /// Removes those who are members. If none is, its event is `Updated`.
+    /// Bans users, and removes those who are members. If none is a member, the event's kind is `Updated`.
     Ban {
         users: Vec<UserId>,
     },
@@ -72,7 +73,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// The command that asks for it, the kind of the event that it makes, and the level since which there is both.
+    /// The action's client command, the kind of event that it creates, and the cluster level that it needs.
     const fn description(&self) -> (&'static str, EventKind, Level) {
         match self {
             Self::Message { .. } => ("dm:send", EventKind::Message, Level::ZERO),
@@ -126,7 +127,7 @@ impl Action {
         }
     }
 
-    /// The message that has to be looked up before it is decided.
+    /// The message that the action refers to. The owner must look it up before it decides the action.
     pub fn message(&self) -> Option<EventId> {
         match self {
             Self::Edit { message, .. }
@@ -175,14 +176,15 @@ impl Action {
     }
 }
 
-/// Gives the place of `from` in a conversation to `into`. It changes nothing once `from` is no member.
+/// Transfers a membership from the user `from` to the user `into`. It changes nothing if `from` is no longer a member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HandOver {
     pub from: UserId,
     pub into: UserId,
     /// The higher read position in the two users' inbox rows. The owner knows only what they have marked.
     pub read: Seq,
-    /// Those whose blocks the continuing conversation has. If another member blocks, the answer is `Conflict`.
+    /// The users whose blocks were already copied to the continuing conversation. If any other member has a block, the
+    /// answer is `Conflict`.
     pub blocks_carried: Vec<UserId>,
 }
 

@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, UserId};
 use super::{Action, Append, Authority, server_temp_id};
 use crate::{Open, checks::check_text, errors::ErrorReply, limits::DIRECT_KEY_BYTES, settings::SettingsChange};
 
-/// In `changed` of the event that opens a direct conversation.
+/// The entry in an event's `changed` list that marks the opening of a direct conversation.
 pub const OPENED: &str = "opened";
 
 /// Opens a conversation that is new or deleted, and applies the settings in any case.
@@ -28,7 +28,7 @@ impl OpenDirect {
         self.pair.id(self.key.as_deref())
     }
 
-    /// Repeating it is harmless under any `temp_id`, and opening a deleted conversation again needs a new one.
+    /// Uses a random `temp_id`: opening is idempotent anyway, and reopening a deleted conversation needs a new id.
     pub fn into_append(self, random: u64) -> Append {
         Append {
             conversation: self.conversation(),
@@ -49,7 +49,8 @@ impl OpenDirect {
 }
 
 impl Append {
-    /// Sends it to the sender's direct conversation with this peer and key instead. Notes to oneself have no key.
+    /// Redirects the append to the sender's direct conversation with this peer and key instead. Notes to oneself have
+    /// no key.
     pub fn readdress(&mut self, peer: UserId, key: Option<&str>) {
         let key = key.filter(|_| peer != self.sender);
         self.conversation = DirectPair::new(self.sender, peer).id(key);

@@ -8,7 +8,8 @@ use super::Entry;
 
 const HASH_DIGITS: usize = 64;
 
-/// A line's number and hash, written as `12:9f86…`. Kept elsewhere, it vouches for the log up to that line.
+/// A line's number and hash, written as `12:9f86…`. A copy kept outside the cluster proves that the log is unchanged up
+/// to that line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Head {
     pub seq: u64,
@@ -54,7 +55,7 @@ pub enum Break {
     Lacking { seq: u64 },
 }
 
-/// Takes the lines of a log, oldest first.
+/// Verifies the lines of a log, which are passed to it oldest first.
 #[derive(Debug, Default)]
 pub struct Chain {
     expected: Option<Head>,
@@ -79,7 +80,7 @@ impl Chain {
             _ => {}
         }
         let head = Head::of(seq, line);
-        // The first line also vouches for the last one that was trimmed.
+        // The first line has the hash of the last trimmed line, so `expected` may name either.
         for known in [&before, &head] {
             if self.expected.take_if(|expected| expected.seq == known.seq).is_some_and(|expected| expected != *known) {
                 return Err(Break::Rewritten { seq: known.seq });

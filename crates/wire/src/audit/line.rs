@@ -1,4 +1,4 @@
-//! The JSON form of an act, and the search for it.
+//! The JSON lines of the audit log, and how a filter matches them.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ pub struct Entry {
     pub fields: Fields,
 }
 
-/// A line without its place in the chain, which the store adds in front. Ids are internal ones.
+/// A line without its number and previous hash, which the store prepends. User ids are the internal ones.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fields {
     pub at_ms: i64,
@@ -35,7 +35,7 @@ pub struct Fields {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     pub outcome: Outcome,
-    /// From here on, the lines below this number may be missing.
+    /// Set by a trim: the lines below this number may have been deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trims_before: Option<u64>,
 }

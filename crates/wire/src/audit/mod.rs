@@ -36,7 +36,7 @@ pub enum Actor {
     ApiKey(String),
     /// A person at the desk, as the identity provider names them.
     Staff(String),
-    /// The process that reports the act, by itself.
+    /// The reporting process, acting on its own.
     Cluster,
 }
 
@@ -55,12 +55,12 @@ impl fmt::Display for Actor {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// Recorded before it was done.
+    /// The action is about to start.
     Begun,
     Ok,
     Denied,
     Failed,
-    /// The caller went away. It may have taken effect.
+    /// The caller disconnected. The action may have taken effect.
     Abandoned,
 }
 
@@ -76,7 +76,7 @@ impl Outcome {
     }
 }
 
-/// Something that was done.
+/// An action to record in the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Act {
     pub actor: Actor,
@@ -157,14 +157,14 @@ pub enum Start {
     Before(Option<u64>),
 }
 
-/// A line must meet all that is given.
+/// A line matches if it meets every condition that is set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Filter {
     /// An actor as a line has it, or only its kind: `staff`.
     pub actor: Option<String>,
     /// The beginning of an action.
     pub action: Option<String>,
-    /// As `user` or as `on_behalf_of`.
+    /// Matches a line's `user` or `on_behalf_of`.
     pub user: Option<UserId>,
     pub conversation: Option<ConversationId>,
     pub since_ms: Option<i64>,

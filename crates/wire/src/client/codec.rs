@@ -164,7 +164,7 @@ fn in_json(format: Format, bytes: &[u8]) -> Cow<'_, [u8]> {
             let mut json = Vec::with_capacity(2 * bytes.len());
             let mut reader = rmp_serde::Deserializer::from_read_ref(bytes);
             reader.set_max_depth(msgpack::CLIENT_DEPTH_MAX.into());
-            // What JSON cannot hold cuts the text short, and is reported as such.
+            // A value that JSON cannot represent truncates the output, which the caller then reports as invalid.
             let _cut = serde_transcode::transcode(&mut reader, &mut serde_json::Serializer::new(&mut json));
             json.into()
         }
@@ -249,7 +249,7 @@ pub fn encode_without_reply(format: Format, command: &Command) -> Vec<u8> {
             buffer.extend_from_slice(b",\"no_reply\":true}");
         }
         Format::MessagePack => {
-            // The marker of so small a map holds its length.
+            // A small map has its length in its first byte, so this adds one entry.
             buffer[0] += 1;
             rmp::encode::write_str(&mut buffer, "no_reply").expect(ENCODES);
             rmp::encode::write_bool(&mut buffer, true).expect(ENCODES);

@@ -80,7 +80,7 @@ fn json_envelope(text: &str) -> Result<Envelope<'_>, FrameError> {
     }
     let envelope: JsonEnvelope<'_> = serde_json::from_str(text).map_err(FrameError::malformed)?;
     let (data, error) = (envelope.data.map(RawValue::get), envelope.error.map(RawValue::get));
-    // No trace has anything to escape.
+    // A valid trace id has no JSON escapes, so stripping the quotes is enough.
     let text = |value: &'_ RawValue| value.get().strip_prefix('"')?.strip_suffix('"')?.parse().ok();
     Ok(Envelope {
         id: envelope.id,

@@ -170,11 +170,11 @@ impl Event {
                 reactions.map(|r| Reactions { emoji: r.emoji.clone(), count: r.count, mine: r.mine }).collect();
         }
         match record.kind {
-            // Erased.
+            // The content was erased.
             EventKind::Message | EventKind::Edit if record.body.is_empty() => {}
             EventKind::Message | EventKind::Edit => event.set_content(decode_message(&record.body)?),
             EventKind::Delete | EventKind::Later(_) => {}
-            // Emptied: nothing is left to apply.
+            // The reaction was erased, so clients have nothing to apply.
             EventKind::Reaction if record.body.is_empty() => event.kind = ClientEventKind::Unknown,
             EventKind::Reaction => {
                 let reaction = decode_reaction(&record.body)?;

@@ -25,7 +25,7 @@ impl FrameBuilder {
         Self { format, max_bytes, envelopes: 0, buffer: Vec::new() }
     }
 
-    /// Makes room for envelopes of so many bytes, within the frame's bound.
+    /// Reserves space for `envelopes` envelopes of `bytes` in total, up to the frame's limit.
     pub fn reserve(&mut self, envelopes: usize, bytes: usize) {
         self.buffer.reserve((MESSAGE_PACK_HEAD_BYTES + bytes + envelopes).min(self.max_bytes));
     }
@@ -34,7 +34,6 @@ impl FrameBuilder {
         self.envelopes == 0
     }
 
-    /// How many envelopes it holds.
     pub fn len(&self) -> usize {
         self.envelopes
     }

@@ -12,14 +12,14 @@ use crate::level::{APP_USERS, SAFETY, SEARCH};
 pub(super) trait ReadPayload {
     type Error;
 
-    /// For a type without fields.
+    /// Handles a `type` that has no payload.
     fn bare(&mut self) -> Result<(), Self::Error>;
     fn payload<T: DeserializeOwned>(&mut self) -> Result<T, Self::Error>;
 }
 
 /// Writes an envelope of a type.
 pub(super) trait WritePayload {
-    /// For a type without fields.
+    /// Handles a `type` that has no payload.
     fn bare(&mut self, kind: &'static str);
     fn payload<T: Serialize>(&mut self, kind: &'static str, payload: &T);
 }
@@ -50,7 +50,7 @@ macro_rules! kinds {
         }
 
         impl $enum {
-            /// The `type` of each, in the order of the list.
+            /// The `type` of every variant, in declaration order.
             pub const TYPES: &'static [&'static str] = &[
                 $( $bare_name, )*
                 $( $(#[cfg(feature = $api)])? $name, )*
@@ -66,7 +66,7 @@ macro_rules! kinds {
                 }
             }
 
-            /// `None` where there is no such type.
+            /// Reads the payload of the type `kind`. Returns `None` for an unknown type.
             pub(super) fn read<R: ReadPayload>(kind: &str, reader: &mut R) -> Option<Result<Self, R::Error>> {
                 Some(match kind {
                     $( $bare_name => reader.bare().map(|()| Self::$bare), )*
@@ -190,9 +190,9 @@ commands! {
         Delete(DeleteMessage) = "dm:delete" once by temp_id about message_id,
         /// → `dm:ack`
         React(ReactToMessage) = "dm:react" once by temp_id about message_id,
-        /// The user's devices have the events up to here. → `dm:marked`
+        /// Marks events as delivered to the user's devices. → `dm:marked`
         Delivered(Mark) = "dm:delivered",
-        /// The user has seen the events up to here. → `dm:marked`
+        /// Marks events as read. → `dm:marked`
         Read(Mark) = "dm:read",
         /// → `ok`
         Typing(SetTyping) = "dm:typing",

@@ -20,7 +20,7 @@ pub fn settle(value: &mut Value) -> bool {
             let before = fields.len();
             fields.retain(|_, field| !field.is_null());
             let has_lost = fields.len() < before;
-            // An app's own object stays as it came.
+            // `custom` is the app's own data, and must stay unchanged.
             let ours = fields.iter_mut().filter(|(name, _)| *name != "custom");
             ours.fold(has_lost, |changed, (_, field)| settle(field) | changed)
         }

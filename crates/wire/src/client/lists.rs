@@ -63,7 +63,7 @@ pub struct Badge {
 pub struct ReactionsQuery {
     pub conversation_id: ConversationId,
     pub message_id: EventId,
-    /// Return only users who reacted with this.
+    /// Return only users who reacted with this emoji.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub emoji: Option<String>,
     /// The last user of the previous page.

@@ -44,7 +44,7 @@ pub struct Signal {
 #[serde(deny_unknown_fields)]
 pub struct AppendStream {
     pub conversation_id: ConversationId,
-    /// That of the later message.
+    /// The `temp_id` that the finished message will have.
     pub temp_id: String,
     /// The number of Unicode code points before `text`.
     pub offset: u32,

@@ -60,7 +60,7 @@ pub struct ConversationRow {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_seq: Option<Seq>,
     /// The event that deleted the conversation. Drop all events up to it, and the conversation while it equals
-    /// `left_seq`. It stays if the pair meets again.
+    /// `left_seq`. It stays if the two users start the conversation again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_seq: Option<Seq>,
     /// The `seq` of the newest event.

@@ -97,14 +97,14 @@ fields! {
         #[serde(skip_serializing_if = "SignOuts::is_empty")]
         #[cfg_attr(feature = "openapi", schema(value_type = Object))]
         sign_outs: SignOuts,
-        /// Never shown to a client. Since level 5, as the next.
+        /// Never shown to a client. Since level 5.
         #[serde(skip_serializing_if = "Sanctions::is_empty")]
         #[cfg_attr(feature = "openapi", schema(value_type = Object))]
         sanctions: Sanctions,
         /// When the profile was created. `None` if it was imported, or is older than level 5.
         #[serde(skip_serializing_if = "Option::is_none")]
         first_seen_ms: Option<i64>,
-        /// Never changes once it is set. Since level 6, as the next.
+        /// The account that this one was merged into. It never changes once set. Since level 6.
         #[serde(skip_serializing_if = "Option::is_none")]
         merged_into: Option<UserId>,
         /// The accounts that were merged into this one, directly or through others.

@@ -41,7 +41,7 @@ pub(super) fn assign(body: &mut MessageBody, placeholders: Vec<Option<String>>) 
 }
 
 impl Command {
-    /// Drops what a cluster of this level lacks and the command can do without.
+    /// Drops optional fields that a cluster at this level does not support.
     #[must_use]
     pub fn lowered_to(mut self, level: Level) -> Self {
         if level < MEDIA {

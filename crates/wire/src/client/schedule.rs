@@ -31,7 +31,7 @@ impl SetSchedule {
 #[serde(deny_unknown_fields)]
 pub struct CancelSchedule {
     pub conversation_id: ConversationId,
-    /// That of the scheduled message.
+    /// The scheduled message's `temp_id`.
     pub temp_id: String,
 }
 
@@ -73,7 +73,7 @@ pub struct ScheduledMessage {
     #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub media: Vec<Option<super::Media>>,
-    /// The message's `link`, likewise.
+    /// The message's `link`. Put it back into `message` to schedule the message again.
     #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<Box<super::Link>>,

@@ -331,7 +331,7 @@ impl ProfileQuery {
     }
 }
 
-/// Checks a reason that a user will be told.
+/// Checks a moderation reason that is shown to a user.
 pub fn check_told_reason(reason: &str) -> Result<(), ErrorReply> {
     check_text("reason", reason, REASON_BYTES)
 }

@@ -22,7 +22,7 @@ impl FromStr for ClientVersion {
 
     fn from_str(text: &str) -> Result<Self, InvalidVersion> {
         let counts = text.split(['-', '+', ' ']).next().unwrap_or_default();
-        // `parse` takes a sign.
+        // `parse` alone would accept a leading sign.
         let is_plain = counts.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
         let numbers: Result<Vec<u64>, ParseIntError> = counts.split('.').map(str::parse).collect();
         let Ok(mut numbers) = numbers.map_err(|_| ()).and_then(|numbers| if is_plain { Ok(numbers) } else { Err(()) })

@@ -16,7 +16,7 @@ const LENGTH_BYTES: usize = size_of::<u32>();
 /// After an error of [`decode_frame`] the stream is out of step and must be closed, save for [`CodecError::Unknown`].
 #[derive(Debug, thiserror::Error)]
 pub enum CodecError {
-    /// A whole frame with something in it that this release does not know. The stream goes on behind it.
+    /// A complete frame with content that this release does not know. Decoding can continue with the next frame.
     #[error("received {0} that this release does not support")]
     Unknown(UnknownFrame),
     #[error("frame too large: {bytes} bytes, at most {CLUSTER_FRAME_BYTES} are allowed")]
@@ -40,7 +40,7 @@ pub enum UnknownFrame {
     Notice,
 }
 
-/// A [`Frame`], whatever it is about.
+/// The outer shape of a [`Frame`], ignoring its payload.
 #[derive(Deserialize)]
 #[serde(rename = "Frame")]
 enum Outline {
@@ -50,7 +50,7 @@ enum Outline {
 }
 
 impl UnknownFrame {
-    /// `None` where the bytes are no frame at all.
+    /// Returns `None` if the bytes do not have the shape of a frame.
     fn of(bytes: &[u8]) -> Option<Self> {
         Some(match msgpack::read_arrays(bytes).ok()?.whole()? {
             Outline::Call(id, ..) => Self::Call { id },
@@ -84,7 +84,7 @@ pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Frame>, CodecError> {
     }
     let end = LENGTH_BYTES + bytes;
     if input.len() < end {
-        // At most one frame, and the reader fills it anyway: one allocation instead of several.
+        // Reserve the whole frame, whose size is bounded, to allocate only once.
         input.reserve(end - input.len());
         return Ok(None);
     }

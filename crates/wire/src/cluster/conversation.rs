@@ -62,7 +62,7 @@ pub enum BlockChange {
 pub enum Reader {
     /// A user, who must be a member now.
     Member(UserId),
-    /// The mailbox of a user, which may see what the user could see as a member, also if that is over.
+    /// A user's mailbox. It may read what the user could read as a member, even after the user has left.
     Mailbox(UserId),
     /// The app's back end, or a node on behalf of all members: sees everything.
     App,
@@ -102,7 +102,7 @@ pub enum ConversationView {
 pub enum GroupSize {
     /// Every event is delivered to every member's mailbox.
     Small,
-    /// Was above `fanout_limit` once: mailboxes ask.
+    /// The group has exceeded `fanout_limit`. Mailboxes subscribe to its events instead.
     Large,
 }
 

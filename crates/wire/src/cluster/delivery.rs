@@ -37,11 +37,11 @@ pub struct DeliverEvent {
     pub trace: Option<Trace>,
 }
 
-/// A member's watermarks, and whether the user has blocked the other of a direct conversation. Absolute: merged by max,
-/// but for the block, of which the newest counts.
+/// A member's watermarks, and whether they block the other user of a direct conversation. When two are merged, the
+/// higher watermarks and the newer block win.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeliverStanding {
-    /// In the same order as the slot's events.
+    /// Orders this entry among the slot's events.
     pub id: EventId,
     pub conversation: ConversationId,
     pub view: ConversationView,
@@ -64,8 +64,8 @@ pub struct Standing {
 pub struct DeliverStream {
     pub from: Slot,
     pub to: Slot,
-    /// The last entry sent on this stream and not yet acknowledged: what the receiver must have seen just before.
-    /// `None` where all that was sent is acknowledged.
+    /// The previous entry on this stream, by which the receiver detects a gap. `None` if all earlier entries are
+    /// acknowledged.
     pub previous: Option<EventId>,
     pub deliveries: Few<Delivery>,
 }
@@ -96,7 +96,8 @@ pub enum Membership {
 }
 
 impl Membership {
-    /// What an event is to a member who stays. Mailboxes remember `joined_seq` for a large group, whose events name no recipients.
+    /// The value for a recipient who remains a member. Mailboxes remember `joined_seq` for a large group, whose events
+    /// name no recipients.
     pub fn of_member(joined_seq: Seq, event: &EventRecord, size: GroupSize) -> Self {
         let has_become_large = size == GroupSize::Large && event.kind == EventKind::Joined;
         if has_become_large || event.edits_before(joined_seq) { Self::StaysSince(joined_seq) } else { Self::Stays }
@@ -123,7 +124,7 @@ impl Deliver {
 pub enum StreamResult {
     /// Every row that these entries touch is committed.
     Committed,
-    /// Nothing is promised: send again, to the slot's owner.
+    /// The entries may not have been applied. Resend them to the slot's current owner.
     Retry,
 }
 
@@ -143,7 +144,7 @@ pub struct Head {
     pub last_event_id: EventId,
     pub last_at_ms: i64,
     pub last_message_no: MessageNo,
-    /// Its newest update. Since level 2.
+    /// The event that last changed the group's settings. Since level 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings_seq: Option<Seq>,
 }
@@ -178,7 +179,7 @@ pub enum PushItem {
         conversation: ConversationId,
         kept: Open<Kept>,
     },
-    /// Ephemeral. Since level 8.
+    /// A signal or a part of a streamed message. It is not stored. Since level 8.
     Live(Box<super::LivePush>),
 }
 
@@ -195,7 +196,7 @@ pub struct CrowdBatch {
     pub items: Vec<PushItem>,
     /// The items' traces, in order.
     pub traces: Vec<Option<Trace>>,
-    /// No session is in two of them.
+    /// Each session is in at most one audience.
     pub audiences: Vec<Audience>,
 }
 

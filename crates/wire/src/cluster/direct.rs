@@ -1,4 +1,4 @@
-//! Who is a stranger to whom, where `conversations.users_open_direct` is off. Since level 8.
+//! Finds users who share no conversation, for clusters with `conversations.users_open_direct` off. Since level 8.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::UserId;
@@ -14,8 +14,8 @@ pub struct StrangersRead {
 /// What a user wants to do with another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Approach {
-    /// Needs a conversation of the user's that the other is or was in.
+    /// Looking the other user up. Allowed if the other is or was in one of the user's conversations.
     LookUp,
-    /// Needs a conversation that both are in, and that is not closed.
+    /// Contacting the other user. Allowed if both are in a conversation that is not closed.
     Reach,
 }

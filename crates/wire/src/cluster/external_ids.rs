@@ -1,15 +1,17 @@
-//! The users whose ids a call can bring into a store for the first time. If such an id is no ULID, its text is stored first.
+//! Finds the external (non-ULID) user ids that a call may store for the first time. Their original text must be stored
+//! first.
 
 use tertulia_shard_map::UserId;
 
 use super::{Action, Append};
 use crate::{MessageBody, decode_message};
 
-/// The most texts that one call stores or fetches.
+/// The most external ids that one call stores or fetches.
 pub const EXTERNAL_IDS_MAX: usize = 1024;
 
 impl Append {
-    /// The mapped ids that this append names. A caller that has its decoded `body` saves decoding it again.
+    /// The users with external ids that this append names. Pass the decoded `body`, if available, to avoid decoding it
+    /// again.
     pub fn mapped_users(&self, body: Option<&MessageBody>) -> Vec<UserId> {
         let mut users = mapped([self.sender].into_iter().chain(self.direct_peer));
         match (&self.action, body) {

@@ -7,7 +7,7 @@ use crate::EventRecord;
 
 /// The most records in one page.
 pub const FEED_PAGE_MAX: u32 = 1000;
-/// The most slots in one part, whose cursor must fit into a URL.
+/// The most slots in one partition of the feed, whose cursor must fit into a URL.
 pub const FEED_PART_SLOTS_MAX: u16 = 64;
 /// The longest wait of one call. A node cannot tell that its caller has stopped waiting.
 pub const FEED_WAIT_MS_MAX: u32 = 2000;
@@ -23,7 +23,7 @@ pub struct FeedPosition {
 }
 
 impl FeedPosition {
-    /// Before everything that was committed at or after this time.
+    /// The position before everything that was committed at or after this time.
     pub const fn before(ms: i64) -> Self {
         Self { event: EventId::from_u128((ms as u128) << RANDOM_BITS), note: ms.saturating_mul(1000) }
     }
@@ -41,7 +41,7 @@ pub struct FeedRead {
     /// The consumer must not miss an event that was committed from this time on.
     pub complete_from_ms: i64,
     pub limit: u32,
-    /// The page ends with the event whose body reaches this sum.
+    /// The page ends once its events' bodies add up to this size.
     pub bytes: u32,
 }
 
@@ -63,7 +63,7 @@ pub enum FeedEntry {
     Note { at_ms: i64, note: FeedNote },
 }
 
-/// What has happened without an event.
+/// A change that the feed reports, but that is not an event of a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FeedNote {
     Expired { conversation: ConversationId, message: EventId, seq: Seq },

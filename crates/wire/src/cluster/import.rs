@@ -1,4 +1,4 @@
-//! History from elsewhere, on its way from `tertuliactl import` to the owners of its slots. Since level 4.
+//! The calls with which `tertuliactl import` sends history to the owners of slots. Since level 4.
 //!
 //! An imported event is stored under an [`ImportKey`] in the place of a `temp_id`. The key makes a repetition harmless,
 //! lets later entries name a message, and marks the event as imported for as long as it is stored.
@@ -18,20 +18,20 @@ use crate::{
     sanctions::{Sanction, SanctionStep},
 };
 
-/// The most entries of one call. They are one commit, which live senders of the lane wait for.
+/// The most entries in one call. They are committed together, which delays other senders on the same lane.
 pub const IMPORT_ENTRIES_MAX: usize = 500;
 
-/// Begins the ids of the lines with which an export replaces the expired start of a conversation. A conversation that has other
-/// events skips them. Since level 7.
+/// An export replaces a conversation's expired first events with synthetic lines, whose ids have this prefix. Import
+/// skips them if the conversation has other events. Since level 7.
 pub const START_ID_PREFIX: &str = "tertulia:start:";
 
 /// Begins every key. No client can send it: a `temp_id` has no control characters.
 const MARKER: char = '\u{1}';
-/// What a key has room for, beside the marker and the kind.
+/// The longest id that fits in a key, after the marker and the kind.
 const ID_BYTES: usize = TEMP_ID_BYTES - 2;
 
-/// The marker, a letter for the kind of event, and the file's id. Each kind has ids of its own, as the tables that they
-/// come from had.
+/// An imported event's `temp_id`: the marker, a letter for its kind, and its id in the file. Different kinds may share
+/// an id, because they often come from different tables.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ImportKey(String);
 
@@ -46,7 +46,7 @@ impl ImportKey {
         }
     }
 
-    /// An id for what has none that fits: `#` and the first 16 bytes of SHA-256, in hex.
+    /// Replaces a missing or unusable id: `#` and the first 16 bytes of SHA-256, in hex.
     pub fn digest(bytes: &[u8]) -> String {
         let mut first = [0; 16];
         first.copy_from_slice(&Sha256::digest(bytes)[..16]);
@@ -62,8 +62,8 @@ impl ImportKey {
         &self.0
     }
 
-    /// An export names an event that was not imported by its event id, and a second line of that event by the id, a colon and
-    /// a word. This is that id, if the key can have one.
+    /// The event id in this key, if any. An export names a native event by its id, and a second line of that event by
+    /// `ID:word`.
     pub fn event_id(&self) -> Option<EventId> {
         Self::id_in(&self.0)?.split(':').next()?.parse().ok()
     }
@@ -75,7 +75,7 @@ impl ImportKey {
 }
 
 impl EventRecord {
-    /// Whether it is history from elsewhere, which is neither pushed nor notified of, and calls no webhook.
+    /// Whether the event was imported. Such an event causes no push, notification or webhook.
     pub fn is_imported(&self) -> bool {
         ImportKey::id_in(&self.temp_id).is_some()
     }
@@ -106,16 +106,16 @@ pub struct ImportEntry {
     pub fields: Open<ImportedEventFields>,
 }
 
-/// What the owner decides for a live event, and the file for an imported one. Since level 7.
+/// Fields that the owner sets for a live event, but that the file supplies for an imported one. Since level 7.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ImportedEventFields {
     pub timer: Option<Timer>,
     pub on_behalf: bool,
-    /// Since level 8.
+    /// The message takes no `message_no`, and is never unread. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub silent: bool,
-    /// For a mark: the user has also cleared what it covers. Since level 8.
+    /// For a read mark: the user has also cleared the history up to it. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub clears: bool,
 }
@@ -148,13 +148,14 @@ pub enum ImportAction {
         emoji: String,
         change: ReactionChange,
     },
-    /// The change itself has no pins.
+    /// A change of settings. Pins are given separately, because they name messages by key.
     Update {
         change: Open<ConversationChange>,
         pin: Option<MessageName>,
         unpin: Option<MessageName>,
     },
-    /// One that names no message: a group's creation, name, members or roles. Since level 7 also a merge, in any conversation.
+    /// An action that names no message: a group's creation, name, members or roles. Since level 7 also a merge, in any
+    /// conversation.
     Group(Action),
 }
 
@@ -170,7 +171,7 @@ pub struct ImportContent {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageName {
     pub key: ImportKey,
-    /// Where the caller knows it. Without it the owner tries the key with everybody who has written there.
+    /// The message's sender, if known. Otherwise the owner tries the key with every sender in the conversation.
     pub sender: Option<UserId>,
 }
 
@@ -179,7 +180,7 @@ impl ImportEntry {
         Self { conversation, user, what, fields: Open::default() }
     }
 
-    /// The lowest level that takes it.
+    /// The lowest cluster level that accepts this import.
     pub fn level(&self) -> Level {
         let of_action = match &self.what {
             Imported::Event { action, .. } => match action {
@@ -227,7 +228,7 @@ impl ImportEntry {
         names.into_iter().flatten()
     }
 
-    /// About what it takes in memory and in a store, in bytes.
+    /// The approximate size in memory and in a store, in bytes.
     pub fn weight(&self) -> usize {
         const ROW_BYTES: usize = 256;
         let Imported::Event { action, .. } = &self.what else { return ROW_BYTES };
@@ -241,12 +242,12 @@ impl ImportEntry {
     }
 }
 
-/// What became of an entry. The answer to an [`Import`] has one for each of its first entries, at least one; the caller
-/// sends the others again.
+/// The result of one entry. The answer to an [`Import`] covers one or more of its first entries; the caller resends the
+/// rest.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ImportOutcome {
     Taken,
-    /// Taken without its `reply_to` or its thread, because there is no such message.
+    /// Imported without its `reply_to` or its thread, because there is no such message.
     TakenUnlinked,
     /// It was imported before, or changes nothing.
     Known,
@@ -266,7 +267,7 @@ pub struct ImportProfile {
 }
 
 impl ImportProfile {
-    /// The lowest level that takes it.
+    /// The lowest cluster level that accepts this import.
     pub const fn level(&self) -> Level {
         if self.fields.is_empty() { APP_USERS } else { ON_BEHALF }
     }

@@ -16,20 +16,21 @@ use super::Check;
 pub const ALPN: &[u8] = b"tertulia-join/1";
 pub const REQUEST_BYTES_MAX: usize = 8 * 1024;
 pub const ANSWER_BYTES_MAX: usize = 256 * 1024;
-/// The ids that routers and workers choose for themselves. Configured ones are expected below.
+/// The ids that routers and workers choose for themselves. Ids in the configuration should be lower.
 pub const CHOSEN_IDS: std::ops::Range<u32> = 100_000_000..1_000_000_000;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
-    /// From anybody. A process that has only a token's hash of the CA needs its certificate to verify the node.
+    /// Requests the CA certificates. Anybody may ask: a join token has only their hash, which is not enough to verify
+    /// the node.
     Authorities,
-    /// From an operator or a node.
+    /// Lists the cluster's nodes. Only for operators and nodes.
     Members,
     /// From an operator, to a node that has no id yet: it becomes node 1, and waits for `Call::Found`.
     BecomeFirst,
     Certificate(CertificateRequest),
-    /// From an operator, also to a node that has no id yet: what is in this database? Without a location, the node's
-    /// configuration has it. Changes nothing.
+    /// Reports what a database contains, without changing it. Only for operators; the node need not have an id yet. The
+    /// location defaults to that in the node's configuration.
     InspectStore {
         store: StoreId,
         location: Option<StoreLocation>,
@@ -60,9 +61,10 @@ pub enum Applicant {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeApplicant {
-    /// Made before the first request, so a repeated request gets the same id. It entitles a member to its certificates.
+    /// Generated before the first request, so that a retry gets the same id. A member later proves its identity with
+    /// it.
     pub secret: JoinSecret,
-    /// The id that it has had. Such a node is never added again.
+    /// The node's id, if it has joined before. A node with an id is never added a second time.
     pub id: Option<NodeId>,
     pub address: String,
     pub home_store: Option<StoreId>,
@@ -81,7 +83,7 @@ impl fmt::Debug for JoinSecret {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// In DER.
+    /// The CA certificates, in DER.
     Authorities(Vec<Bytes>),
     Members(Members),
     BecomeFirst,
@@ -91,15 +93,15 @@ pub enum Answer {
         members: Members,
     },
     Refused(JoinRefusal),
-    /// From a node without an issuer, to a new node that has one.
+    /// Admission without a certificate: the answering node cannot issue one, but the new node can issue its own.
     Admitted {
         id: NodeId,
         members: Members,
     },
     Store {
-        /// If it has any, the store cannot be used.
+        /// The store can be used only if this is empty.
         problems: Vec<Check>,
-        /// `None` of a database that was never in a cluster.
+        /// `None` for a database that was never in a cluster.
         record: Option<Box<StoreRecord>>,
     },
 }
@@ -112,7 +114,7 @@ pub struct StoreRecord {
     pub slots: i32,
     /// `None` if only releases up to 0.2.0 have used the store.
     pub level: Option<Level>,
-    /// Nobody has written to it since it was taken over.
+    /// Whether no node has opened a lane in the store since the cluster took it over.
     pub is_unused: bool,
     /// Processes that still write.
     pub writers: Vec<String>,
@@ -128,7 +130,7 @@ pub struct Members {
     /// `None` before the cluster is initialised.
     pub slots: Option<SlotCount>,
     pub nodes: Vec<(NodeId, String)>,
-    /// `None` also from release 0.3.0.
+    /// `None` before the cluster is initialised, and from nodes of release 0.3.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ClusterId>,
     /// The newest start of each node. Empty from release 0.3.0.
@@ -138,7 +140,7 @@ pub struct Members {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum JoinRefusal {
-    /// Another node, or the same one later, may agree.
+    /// A temporary refusal: retry later, or ask another node.
     #[error("{0}")]
     NotNow(String),
     #[error("{0}")]

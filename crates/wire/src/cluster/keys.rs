@@ -61,9 +61,9 @@ pub struct PutKeyDevice {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClaimedKind {
-    /// Given out this once.
+    /// A key that is handed out only once.
     OneTime,
-    /// There were no one-time keys: others are given it too.
+    /// The device's reusable key, handed out when no one-time keys are left.
     Fallback,
 }
 
@@ -83,7 +83,7 @@ pub struct NewDeviceMessage {
     pub body: String,
 }
 
-/// Without the body.
+/// Omits the body, to keep it out of logs.
 impl fmt::Debug for NewDeviceMessage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NewDeviceMessage").field("id", &self.id).field("to", &self.to).finish_non_exhaustive()
@@ -111,7 +111,7 @@ pub struct DeviceMessageRecord {
     pub created_at_ms: i64,
 }
 
-/// Without the body.
+/// Omits the body, to keep it out of logs.
 impl fmt::Debug for DeviceMessageRecord {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("DeviceMessageRecord")
@@ -128,7 +128,7 @@ pub struct BackupEntry {
     pub body: String,
 }
 
-/// Without the body.
+/// Omits the body, to keep it out of logs.
 impl fmt::Debug for BackupEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("BackupEntry").field("id", &self.id).finish_non_exhaustive()
@@ -263,8 +263,8 @@ impl PutKeyDevice {
         if is_base64_of(&self.identity_key, CURVE_KEY_BYTES) { self.validate_lengths() } else { Ok(()) }
     }
 
-    /// A device with a key of Curve25519 has no others: clients stumble over a key that is too long. What devices of other kinds
-    /// have is theirs to know.
+    /// If the identity key is a Curve25519 key, the device's other keys must have that length too, because clients fail
+    /// on longer ones. Devices with other algorithms are not checked.
     fn validate_lengths(&self) -> Result<(), InvalidKeys> {
         length("signing_key", &self.signing_key, CURVE_KEY_BYTES)?;
         length("signature", &self.signature, ED25519_SIGNATURE_BYTES)?;
@@ -288,7 +288,7 @@ fn of_one_slot(map: &ShardMap, slot: Slot, mut users: impl Iterator<Item = UserI
     users.all(|user| map.slot_of_user(user) == slot).then_some(slot)
 }
 
-/// Base64, or JSON: nothing that looks like one thing and is another.
+/// Accepts only printable ASCII, which covers base64 and JSON and rules out look-alike characters.
 fn text(field: &'static str, text: &str, max_bytes: usize) -> Result<(), InvalidKeys> {
     let is_printable = text.bytes().all(|byte| matches!(byte, b' '..=b'~'));
     if !text.is_empty() && text.len() <= max_bytes && is_printable {

@@ -14,7 +14,7 @@ pub const LIST_ITEMS_MAX: usize = 1000;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ListAnswer {
-    /// The newest conversations, and the unread messages of all further ones.
+    /// The unread spans of the newest conversations, and the total unread count of the rest.
     Unread {
         spans: Vec<UnreadSpan>,
         further: u64,
@@ -34,7 +34,7 @@ pub struct UnreadSpan {
     pub read_seq: Seq,
     /// `None`: the end of the log, which the stored row of a large group does not know.
     pub last_seq: Option<Seq>,
-    /// As the row counts it.
+    /// The unread count according to the inbox row.
     pub unread: u64,
 }
 
@@ -64,7 +64,7 @@ pub struct PreviewRecord {
     pub fields: Open<PreviewFields>,
 }
 
-/// Since level 14.
+/// Further settings that a preview shows. Since level 14.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PreviewFields {
@@ -84,7 +84,7 @@ pub struct ReactionsRead {
     pub limit: u32,
 }
 
-/// A place in the list of all conversations or of all users. It stays valid when slots move.
+/// A cursor in the list of all conversations or of all users. It stays valid when slots move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct DirectoryPosition {
     pub slot: Slot,
@@ -108,7 +108,7 @@ impl DirectoryPosition {
     }
 }
 
-/// It may have fewer items than were asked for, or none, although more follow.
+/// A page may have fewer items than were asked for, or none, although more follow.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DirectoryPage<T> {
     pub items: Vec<T>,
@@ -118,7 +118,7 @@ pub struct DirectoryPage<T> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListedConversation {
     pub id: ConversationId,
-    /// As the app reads it. Of its settings it has only `type`, `key` and `closed`.
+    /// The conversation as the app's back end sees it, with only the settings `type`, `key` and `closed`.
     pub record: ConversationRecord,
     pub last_at_ms: i64,
 }

@@ -9,7 +9,7 @@ use crate::{
     client::{Signal, StreamDelta},
 };
 
-/// From a router to the owner of the conversation's slot.
+/// A signal or a stream operation, sent by a router to the owner of the conversation's slot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveCall {
     pub conversation: ConversationId,
@@ -40,7 +40,7 @@ pub struct StreamPart {
     pub if_last_message_no: Option<MessageNo>,
 }
 
-/// From the owner of a conversation's slot to the owners of the recipients' slots.
+/// Forwards a signal or a stream's delta from the conversation's owner to the owners of the recipients' slots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeliverLive {
     pub push: LivePush,

@@ -15,7 +15,7 @@ pub struct Attach {
     pub session: SessionId,
     /// Display name from the token, stored in the user's profile where that has no name of its own.
     pub name: Option<String>,
-    /// Since level 4. An attachment without it is not listed.
+    /// Shown in the user's list of sessions, which omits a session without details. Since level 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<Box<SessionDetails>>,
 }
@@ -80,7 +80,7 @@ pub struct InboxRows {
     pub unread_total: u64,
 }
 
-/// A mailbox's row for one conversation. Of a large group, what is stored is derived anew on read.
+/// A mailbox's row for one conversation. A large group's row is brought up to date on each read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InboxRow {
     pub conversation: ConversationId,
@@ -124,11 +124,11 @@ impl InboxRow {
     }
 }
 
-/// A row's open fields.
+/// The row's extensible fields, which have no columns of their own.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RowFields {
-    /// The newest update of the conversation.
+    /// The event that last changed the conversation's settings.
     pub settings_seq: Option<Seq>,
     pub kept: Option<Kept>,
     /// Whether a mute was ever set through `kept`. Until then, a mute stored beside the row applies, as before level 2.
@@ -136,10 +136,10 @@ pub struct RowFields {
     /// The newest messages after `read_seq` that were sent on the user's behalf. `read_message_no` counts them as read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sent_on_behalf: Vec<Seq>,
-    /// It is a direct conversation with a key. Since level 8, as the next.
+    /// Whether this is a direct conversation with a key. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_key: bool,
-    /// It is a direct conversation that is closed.
+    /// Set for a closed direct conversation, whose users no longer share presence through it. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hides_presence: bool,
     /// The conversation's latest deletion. Since level 8.
@@ -177,7 +177,7 @@ pub struct WhoAddsRead {
     pub users: Vec<UserId>,
 }
 
-/// `Nobody` also where the user has blocked the adder.
+/// Who may add one user to groups. It is `Nobody` if the user has blocked the adder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WhoAdds {
     pub user: UserId,

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::UserId;
 
-/// The accounts that can be merged into one, directly or through others. Each edit and deletion of that user lists them.
+/// The most accounts that can be merged into one, directly or through others. Each edit and deletion of that user lists
+/// them.
 pub const FORMER_IDS_MAX: usize = 64;
 
 /// What a merge changes in a profile.
@@ -11,7 +12,7 @@ pub const FORMER_IDS_MAX: usize = 64;
 pub enum MergedProfile {
     /// The user is disabled and signed out for good, and takes the name and avatar of `into`, where it has them.
     Retired { into: UserId, name: Option<String>, avatar_url: Option<String> },
-    /// What these users wrote is this one's.
+    /// The user becomes the author of what these merged accounts wrote.
     Adopts { former_ids: Vec<UserId> },
 }
 

@@ -21,7 +21,7 @@ pub struct MoveProgress {
     pub rows_total: u64,
     /// The amount of the source's WAL that has not reached the target.
     pub lag_bytes: Option<u64>,
-    /// Since this driver began.
+    /// The time since the current driver took on the move.
     pub elapsed_ms: u64,
     /// The estimated remaining copy time.
     pub left_ms: Option<u64>,

@@ -30,7 +30,7 @@ pub struct NewDevice {
     /// The push token. Anyone who has it can push to the device.
     pub token: String,
     pub app_version: String,
-    /// The sign-in that registers it, and with which it ends. Since level 4.
+    /// The sign-in that registers the device. Signing it out ends the registration. Since level 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sign_in: Option<Box<SignIn>>,
     /// Since level 9, and only with `sign_in`.
@@ -38,7 +38,7 @@ pub struct NewDevice {
     pub options: Open<DeviceOptions>,
 }
 
-/// Without the token.
+/// Omits the push token, which is a secret.
 impl std::fmt::Debug for NewDevice {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("NewDevice")
@@ -57,10 +57,10 @@ pub struct DeviceChange {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeviceWork {
-    /// Again, it is the same device.
+    /// Registering the same device again updates it.
     Register(NewDevice),
     Remove(DeviceId),
-    /// The push service does not know it any more. From workers.
+    /// Sent by a worker when the push service no longer knows the device.
     Deactivate(DeviceId),
 }
 
@@ -86,11 +86,11 @@ pub struct SetNotifications {
     pub preferences: Open<PushPreferences>,
 }
 
-/// `None` is what the user has not chosen, or does not change.
+/// A field is `None` if the user has not set it or, in a change, if it keeps its value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PushPreferences {
-    /// The zone of the quiet hours, which overrides their offset. Every change of them replaces it.
+    /// The time zone of the quiet hours, which overrides their UTC offset. Every change of the quiet hours replaces it.
     pub time_zone: Option<String>,
     pub previews: Option<bool>,
 }
@@ -154,7 +154,7 @@ pub enum Notification {
         devices: Vec<NotificationDevice>,
         /// All unread messages, muted ones too.
         badge: u64,
-        /// Since level 9.
+        /// Whether the notification must omit the message's content. Since level 9.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         hides_previews: bool,
     },
@@ -166,7 +166,7 @@ pub enum Notification {
 pub enum Unneeded {
     /// The message was read, acknowledged by a session, or already notified.
     Seen,
-    /// The user has none, or is disabled.
+    /// The user has no device, or is disabled.
     NoDevice,
     Muted,
     QuietHours,
@@ -216,13 +216,14 @@ pub struct NotificationDevice {
 }
 
 impl NotificationDevice {
-    /// Browsers never do: they punish a push that shows nothing.
+    /// Whether the device accepts pushes that withdraw a notification. Browsers never do: they penalise a push that
+    /// shows nothing.
     pub fn takes_withdrawals(&self) -> bool {
         self.platform != Platform::Web && self.options.get().is_some_and(|it| it.withdraw)
     }
 }
 
-/// Without the token.
+/// Omits the push token, which is a secret.
 impl std::fmt::Debug for NotificationDevice {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("NotificationDevice")

@@ -13,7 +13,7 @@ const _: () = assert!(crate::limits::DEVICES_MAX <= PUSH_ATTEMPTS_KEPT);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NotifyAnswer {
     Heading(ConversationHeading),
-    /// `connected` are those among them whose sign-in has a session.
+    /// The user's devices. `connected` lists those whose sign-in has an open session.
     Targets {
         devices: Vec<NotificationDevice>,
         connected: Vec<DeviceId>,
@@ -25,7 +25,7 @@ pub enum NotifyAnswer {
     FirstPending(Option<Seq>),
 }
 
-/// What templates know of a conversation.
+/// The details of a conversation that notification templates can use.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationHeading {
     /// `None` for a direct conversation.
@@ -35,7 +35,7 @@ pub struct ConversationHeading {
     pub subject: Open<ConversationSubject>,
 }
 
-/// What the back end has given a direct conversation; each may be empty. Since level 14.
+/// What a direct conversation is about, as set by the back end. Each field may be empty. Since level 14.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConversationSubject {
@@ -56,7 +56,7 @@ pub struct PushExplanation {
 pub struct PushAttempt {
     pub at_ms: i64,
     pub subject: PushSubject,
-    /// `None` if it ended before a device was chosen.
+    /// `None` if the attempt ended before a device was chosen.
     pub device: Option<DeviceId>,
     /// `docs/reference/notifications.md` lists them.
     pub outcome: String,
@@ -68,7 +68,7 @@ pub struct PushAttempt {
 pub enum PushSubject {
     Message(ConversationId, Seq),
     Withdrawal(ConversationId, Seq),
-    /// By the time at which the operator asked for it.
+    /// A test notification, identified by the time of the operator's request.
     Test(i64),
 }
 
@@ -92,7 +92,7 @@ impl PushSubject {
 impl PushAttempt {
     const TEXT_CHARS_MAX: usize = 200;
 
-    /// With texts that are short, and safe to print on a terminal.
+    /// Shortens the texts, and makes them safe to print on a terminal.
     #[must_use]
     pub fn bounded(self) -> Self {
         let cut = |text: String| -> String {

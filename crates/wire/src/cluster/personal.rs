@@ -13,7 +13,7 @@ use crate::{EventRecord, Open, reports::ReportRecord};
 /// The most users in one `PersonalCall::Repeat`, and in one page of `PersonalCall::Erasures`.
 pub const ERASURES_PAGE_MAX: usize = 1000;
 
-/// The report's entries for what routers remove. The other entries are named after tables.
+/// The keys in an erasure's report for data that routers remove. The other keys are names of tables.
 pub mod removed {
     pub const PROFILE: &str = "profile";
     pub const MESSAGES: &str = "messages";
@@ -28,12 +28,12 @@ pub mod removed {
     pub const DEAD_LETTERS: &str = "dead_letters";
 }
 
-/// Its number is stored.
+/// The discriminants are stored, so they must not change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PersonalJobKind {
     Erasure = 1,
     Export = 2,
-    /// Of the user who is merged into another. Since level 6.
+    /// The job belongs to the user who is merged into another. Since level 6.
     Merge = 3,
 }
 
@@ -89,7 +89,7 @@ pub struct JobProgress {
     pub percent: u8,
     /// Why the last attempt ended early.
     pub problem: Option<String>,
-    /// For an erasure: how many things were removed, by place.
+    /// For an erasure: the number of removed items, by table or other location.
     pub removed: BTreeMap<String, u64>,
     /// Whether the erasure is in the bucket's list, from which it is repeated after a restore.
     pub survives_restore: bool,
@@ -119,7 +119,7 @@ pub struct ExportPart {
     pub url: String,
 }
 
-/// Without the URL.
+/// Omits the URL, which grants access to the data.
 impl std::fmt::Debug for ExportPart {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("ExportPart").field("size_bytes", &self.size_bytes).finish_non_exhaustive()
@@ -133,7 +133,7 @@ pub enum AfterSave {
     Ended,
 }
 
-/// An entry of the list that restores do not roll back.
+/// An entry in the bucket's list of erasures, which survives a restore of the stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListedErasure {
     pub user: UserId,
@@ -145,9 +145,9 @@ pub struct ListedErasure {
 pub enum ErasedRows {
     /// In the user's slot: devices, keys, scheduled messages, the export, and the text of the id.
     Own,
-    /// What others have of the user in any slot.
+    /// Data about the user in other users' rows of this slot.
     OfOthers(Slot),
-    /// What deletions have left of the user's events above `after`, up to `up_to`.
+    /// The data that remains of the user's deleted events, for `seq` above `after` and up to `up_to`.
     Derived { conversation: ConversationId, after: Seq, up_to: Seq },
     /// The user's value of a setting, in the update at `seq`. Since level 7.
     Setting { conversation: ConversationId, seq: Seq, setting: WrittenSetting },
@@ -164,19 +164,19 @@ pub enum PersonalAnswer {
         found: Vec<Involvement>,
         next: Option<ConversationId>,
     },
-    /// The stretch ends at `up_to`.
+    /// The events found in the scanned range, which ends at `up_to`.
     Events {
         events: Vec<EventRecord>,
         up_to: Seq,
         has_more: bool,
     },
     Reports(Vec<ReportRecord>),
-    /// How many rows, by table.
+    /// The number of removed rows, by table.
     Removed(BTreeMap<String, u64>),
     Parties(Vec<Party>),
 }
 
-/// What a user has to do with a conversation. The app and imports can write in the name of one who is no member.
+/// A user's relation to a conversation. Even a non-member may have events there, written by the app or an import.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Involvement {
     pub conversation: ConversationId,

@@ -1,4 +1,4 @@
-//! What processes tell nodes about themselves, and the checks behind `tertuliactl doctor`.
+//! What processes report to nodes about themselves, and the checks behind `tertuliactl doctor`.
 //!
 //! Routers and workers are not in the shard map. A node knows them, in memory, for as long as they are connected.
 
@@ -26,7 +26,7 @@ pub enum ProcessAnswer {
 pub struct ProcessReport {
     /// `host:port` of a node's cluster port or a router's client port, as other machines reach it.
     pub address: Option<String>,
-    /// The same of the port with its metrics.
+    /// `host:port` of the process's metrics.
     pub metrics_address: Option<String>,
     /// Its Unix time when it sent the report.
     pub clock_ms: i64,
@@ -36,11 +36,11 @@ pub struct ProcessReport {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessFacts {
     pub uptime_s: u64,
-    /// `None` of a worker.
+    /// The number of sessions. `None` for a worker.
     pub sessions: Option<u64>,
     /// Settings that must be the same in all processes that report them. None is secret.
     pub settings: BTreeMap<String, String>,
-    /// What it has found wrong in its ordinary work. A problem keeps people from chatting.
+    /// Faults that the process has met in its normal work. One with the severity `Problem` keeps people from chatting.
     pub troubles: Vec<Check>,
 }
 
@@ -49,7 +49,7 @@ pub struct ProcessEntry {
     /// Such as `router-2`.
     pub name: String,
     pub report: ProcessReport,
-    /// `None` if it has not answered in time.
+    /// `None` if the process has not answered in time.
     pub facts: Option<ProcessFacts>,
 }
 
@@ -57,7 +57,7 @@ pub struct ProcessEntry {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveredState {
     pub map: ShardMap,
-    /// The highest Raft term and log index among them.
+    /// The highest Raft term and log index among the remaining nodes.
     pub term: u64,
     pub index: u64,
 }
@@ -98,8 +98,8 @@ pub enum CheckScope {
         source: StoreId,
         target: StoreId,
     },
-    /// Whether anything blocks a store's writes, which is a problem, or a queue, which is a warning. Writes nothing. Since level
-    /// 12, as the next two.
+    /// Whether anything blocks a store's writes, which is a problem, or a queue, which is a warning. Writes nothing.
+    /// This scope and the following ones need level 12.
     Serving,
     /// Commits in each store, and sends a probe through each queue to a worker.
     Probe,
@@ -114,11 +114,11 @@ pub struct Check {
     /// Such as `store 2`, `Redis` or `bucket`.
     pub subject: String,
     pub text: String,
-    /// The command or the step that mends it.
+    /// The command or step that fixes the problem.
     pub fix: Option<String>,
 }
 
-/// The worst comes first.
+/// Ordered from worst to best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
@@ -145,8 +145,8 @@ impl Check {
         Self { severity: Severity::Problem, ..Self::warning(subject, text, fix) }
     }
 
-    /// The worst comes first. A subject is called sound once, and only if nothing is wrong with it. What a router has found
-    /// beside the nodes is not repeated.
+    /// Sorts checks, worst first, and removes duplicates. A subject keeps one passing check, and only if none of its
+    /// checks failed.
     pub fn tidy(mut checks: Vec<Self>) -> Vec<Self> {
         checks.sort();
         checks.dedup_by(|later, kept| later.subject == kept.subject && later.text.starts_with(&kept.text));

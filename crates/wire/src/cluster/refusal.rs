@@ -1,4 +1,4 @@
-//! Why a node refuses a call, and what a client is told.
+//! Why a node refuses a call, and the error that the client gets.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{MapVersion, MessageNo, NodeId};
@@ -8,10 +8,10 @@ use crate::errors::ErrorCode;
 /// Why a call was not carried out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// Ask the owner that a map of at least this version names.
+    /// The node does not own the slot. Retry with a shard map of at least this version.
     #[error("not the owner of the slot (map version {version})")]
     NotOwner { version: MapVersion },
-    /// The owner, but still loading or re-fencing; retry shortly.
+    /// The node owns the slot, but is still loading or re-fencing; retry shortly.
     #[error("the owner is not serving the slot yet")]
     NotServing,
     #[error("overloaded: a queue is full")]
@@ -25,7 +25,7 @@ pub enum Refusal {
     /// One of the two users of the direct conversation has blocked the other.
     #[error("blocked")]
     Blocked,
-    /// A member, but not of a role that may do this; or a user who is disabled.
+    /// The member's role does not allow this, or the user is disabled.
     #[error("not allowed: {0}")]
     NotAllowed(String),
     #[error("no change: {0}")]
@@ -45,7 +45,7 @@ pub enum Refusal {
     /// The answer to [`Treatment::Withheld`]. Since level 5.
     #[error("withheld by moderation")]
     Withheld,
-    /// Since level 8, as the next.
+    /// The conversation's slow mode requires the sender to wait. Since level 8.
     #[error("the group is in slow mode")]
     SlowMode { retry_after_ms: u64 },
     #[error("`if_last_message_no` does not match: the newest `message_no` is {message_no}")]
@@ -55,12 +55,12 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Of plain content, where the setting `encrypted` is on.
+    /// The refusal of plain content in a conversation that requires encryption.
     pub fn not_encrypted() -> Self {
         Self::NotAllowed("the conversation requires encryption: it takes no plain text, files or drafts".into())
     }
 
-    /// The error of a command, and of a scheduled or held message, that is refused so.
+    /// The error code that clients get for this refusal.
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::NotFound => ErrorCode::NotFound,

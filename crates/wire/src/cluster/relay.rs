@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// Who gave a relayed command, and when.
+/// Who sent a relayed command, and when.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RelayOrigin {
     /// When the router received it; the same in every retry.

@@ -10,7 +10,7 @@ impl ReportCall {
     pub fn slot(&self, slots: SlotCount) -> Slot {
         match self {
             Self::Hold { append, .. } => slots.of_user(append.sender),
-            // Any node could answer.
+            // The list spans all slots and any node can read it, so the slot is arbitrary.
             Self::List(_) => Slot::new(0),
             Self::Get(report) | Self::Resolve(Resolve { report, .. }) => slots.of_report(*report),
             Self::Remove(Remove { user, .. }) | Self::Removals(user) => slots.of_user(*user),

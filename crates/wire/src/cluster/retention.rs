@@ -1,4 +1,5 @@
-//! Calls about files that have lost a message. Only routers reach the bucket, and only nodes know what messages name.
+//! Calls that clean up the files of removed messages. Only routers reach the bucket, and only nodes know which files
+//! are in use.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq, Slot};

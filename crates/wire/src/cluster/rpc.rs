@@ -20,7 +20,7 @@ pub enum Frame {
 /// The `id` of a call whose answer nobody reads. It is not answered, except by releases up to 0.3.0.
 pub const ONE_WAY: u64 = u64::MAX;
 
-/// How long an interest in a large conversation holds, in milliseconds.
+/// How long a node's subscription to a large group lasts, in milliseconds.
 pub const INTEREST_MS: u64 = 10_000;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -102,7 +102,7 @@ pub enum Answer {
 pub struct Founding {
     pub slots: SlotCount,
     pub stores: Vec<NewStore>,
-    /// It names no node. A store without a location in it must be in the node's configuration.
+    /// The topology, without nodes. A store that has no location here must be in the node's configuration.
     pub topology: Topology,
     /// Whether the stores hold the data of a former cluster.
     pub adopts: bool,
@@ -114,14 +114,14 @@ pub struct RaftMember {
     pub node: NodeId,
     /// `host:port`
     pub address: String,
-    /// Others only receive the log.
+    /// A non-voter only replicates the log.
     pub is_voter: bool,
 }
 
 /// A change of who takes part in Raft; one at a time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MembershipChange {
-    /// Sends it the log, and gives it a vote once it has that, unless five nodes vote already.
+    /// Adds the node as a learner, and promotes it once it has caught up, unless there are five voters already.
     Add {
         node: NodeId,
         address: String,
@@ -129,22 +129,23 @@ pub enum MembershipChange {
     Remove {
         node: NodeId,
     },
-    /// Has the leader write a snapshot, which it would do by itself after some changes.
+    /// Makes the leader write a snapshot now.
     Snapshot,
 }
 
-/// One-way, unacknowledged; lost with the connection, after which its receiver starts anew.
+/// A one-way message without acknowledgement. It may be lost with the connection, so receivers resynchronise after
+/// reconnecting.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Notice {
-    /// From a node, to those that watch the map.
+    /// A new shard map, from a node to its subscribers.
     Map(Box<ShardMap>),
     /// From a mailbox's owner to the router that holds the sessions.
     Push(PushBatch),
     /// From a node to a router or a worker, which then sends `ProcessCall::Findings`. Since level 11.
     Check,
-    /// The same for `ProcessCall::Facts`. Since level 12.
+    /// Asks a router or a worker to send `ProcessCall::Facts`. Since level 12.
     Describe,
-    /// As `Push`, but the router's other work goes first. Since level 17.
+    /// Pushes of a crowded room. The router gives them a lower priority than its other work. Since level 17.
     Crowd(CrowdBatch),
 }
 
@@ -210,7 +211,7 @@ pub struct NodeLoad {
     pub slots: Vec<SlotLoad>,
     /// All stores in its configuration.
     pub stores: Vec<StoreLoad>,
-    /// Age of the oldest event of its slots that a mailbox has not acknowledged; `None` where there is none.
+    /// Age of the oldest event of its slots that a mailbox has not acknowledged; `None` if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delivery_lag_ms: Option<u64>,
 }
@@ -227,8 +228,8 @@ pub struct SlotLoad {
 pub struct StoreLoad {
     pub store: StoreId,
     pub commits_per_s: f64,
-    /// Mean time of a commit; `None` where there was none.
+    /// The mean duration of a commit; `None` if there were no commits.
     pub commit_ms: Option<f64>,
-    /// What waits in the lanes now, or is being committed.
+    /// The size of the appends that are queued or being committed.
     pub queued_bytes: u64,
 }

@@ -55,7 +55,7 @@ pub enum Version {
 impl Version {
     pub const NEWEST: Self = Self::V4;
 
-    /// What was negotiated. `None` for what this build has not offered.
+    /// The version with this ALPN name, or `None` if this build does not support it.
     pub fn from_alpn(name: &[u8]) -> Option<Self> {
         match name {
             b"tertulia-cluster/1" => Some(Self::V1),

@@ -22,7 +22,7 @@ impl WrittenSetting {
         #[cfg(feature = "v0_4")]
         Self::AppData,
     ];
-    /// Those that go with the user who set them. A group keeps its description, like its name.
+    /// The settings that are cleared when the user who set them is erased. A group keeps its description and name.
     pub const ERASED: &[Self] = &[
         Self::PictureUrl,
         Self::Custom,
@@ -40,12 +40,12 @@ impl WrittenSetting {
         }
     }
 
-    /// Whether an update's `changed` names it.
+    /// Whether an update's `changed` list has this setting.
     pub fn is_among(self, changed: &[String]) -> bool {
         changed.iter().any(|name| name == self.name())
     }
 
-    /// The change that empties it.
+    /// The change that clears this setting.
     pub fn clearing(self) -> SettingsChange {
         let none = SettingsChange::default();
         match self {

@@ -21,7 +21,7 @@ pub struct Media {
     /// Base64 of up to 64 levels from 0 to 255. It makes the file a voice message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waveform: Option<String>,
-    /// The index of the video that this picture stands for.
+    /// The index of the video whose thumbnail this picture is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thumbnail_of: Option<u32>,
 }

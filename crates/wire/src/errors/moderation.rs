@@ -1,4 +1,5 @@
-//! What a user is told when moderation stops a command. It is a detail of the error `forbidden`, which every client treats as final.
+//! The explanation that a user gets when moderation stops a command. It is a detail of the error `forbidden`, which
+//! every client treats as final.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::ConversationId;
@@ -74,7 +75,7 @@ impl From<Moderation> for ErrorReply {
     }
 }
 
-/// Rounded up. Years are counted from 1 March 2000, so that a leap day comes last.
+/// Formats a time, rounded up to the minute. Years are counted from 1 March 2000, so that a leap day comes last.
 fn utc_minute(unix_ms: i64) -> String {
     let minutes = unix_ms.saturating_add(59_999).div_euclid(60_000);
     let (mut day, mut year) = (minutes.div_euclid(1_440) - 11_017, 2000);
@@ -97,7 +98,7 @@ mod tests {
 
     #[test]
     fn an_end_is_told_to_the_next_minute() {
-        // Of Python's `datetime`.
+        // The expected values come from Python's `datetime`.
         for (ms, expected) in [
             (1_835_481_539_999, "2028-02-29 23:59 UTC"),
             (1_803_859_199_999, "2027-03-01 00:00 UTC"),

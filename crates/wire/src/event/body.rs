@@ -48,10 +48,10 @@ pub struct GroupBody {
     /// Set if a merge of two accounts has made this change. Since level 6.
     #[serde(rename = "m", default, skip_serializing_if = "Option::is_none")]
     pub succession: Option<Succession>,
-    /// For joining members who may read the past: their first event. Since level 8, as the next.
+    /// For joining members who may read the past: their first event. Since level 8.
     #[serde(rename = "f", default, skip_serializing_if = "Option::is_none")]
     pub first_seq: Option<Seq>,
-    /// With this `Left` the conversation is deleted, and all memberships end.
+    /// With this `Left` the conversation is deleted, and all memberships end. Since level 8.
     #[serde(rename = "d", default, skip_serializing_if = "std::ops::Not::not")]
     pub deleted: bool,
 }
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
     use crate::{Attachment, Encrypted};
 
-    /// These bytes are in the stores, under hashes made of them: neither may ever change.
+    /// Stores hold these bytes and hashes of them, so the encoding must never change.
     fn is_stored_as(body: &MessageBody, golden: &[u8]) {
         assert_eq!(encode_message(body).escape_ascii().to_string(), golden.escape_ascii().to_string());
         assert_eq!(decode_message(golden).unwrap(), *body);

@@ -78,7 +78,7 @@ fn sizes_are_bounded() {
     assert_eq!(with("a".repeat(CONTENT_BYTES + 1), Vec::new()), Err(InvalidDisclosure("content")));
     let files = vec![disclosure().files.remove(0); ATTACHMENTS_MAX + 1];
     assert_eq!(with(String::new(), files), Err(InvalidDisclosure("files")));
-    // HMAC would take this for the same key.
+    // HMAC pads keys with zeros, so it would treat this longer key as the same one.
     let padded = BASE64_STANDARD_NO_PAD.encode([[7; 32], [0; 32]].concat());
     assert_eq!(Disclosure { key: padded, ..disclosure() }.validate(), Err(InvalidDisclosure("key")));
 }

@@ -6,7 +6,7 @@ use super::{
     inline, joined,
 };
 
-/// Of quotes and lists. Deeper markers stay as typed.
+/// The deepest nesting of quotes and lists. Deeper markers stay as typed.
 const DEPTH_MAX: usize = 5;
 const LANGUAGE_BYTES_MAX: usize = 20;
 
@@ -43,7 +43,7 @@ fn show_as_bullets(nodes: &mut [Node], markers: &[&str]) {
 
 #[derive(Default)]
 struct Parser {
-    /// The items without a number.
+    /// The number of bulleted list items.
     bullets: usize,
     has_amounts: bool,
 }
@@ -51,7 +51,7 @@ struct Parser {
 impl Parser {
     fn blocks(&mut self, lines: &[&str], depth: usize) -> Vec<Node> {
         let (mut blocks, mut paragraph) = (Vec::new(), Vec::new());
-        // After a fence that is never closed none is looked for, which keeps the time linear.
+        // After an unclosed code fence, stop looking for fences. This keeps the time linear.
         let mut has_fences = true;
         let mut at = 0;
         while at < lines.len() {
@@ -139,13 +139,13 @@ fn split_item(line: &str) -> Option<(&str, &str)> {
     Some((&line[..line.len() - rest.len()], after_spaces(rest)?))
 }
 
-/// After `-` or `>` it makes these a sign.
+/// Whether the text starts with an amount. A `-` or `>` before an amount is a mathematical sign, not markup.
 fn is_amount(text: &str) -> bool {
     text.trim_start_matches([' ', '*', '_', '~', '`', '.', ','])
         .starts_with(|letter: char| letter.is_numeric() || matches!(letter, '$' | '£' | '¥' | '\u{20a0}'..='\u{20bf}'))
 }
 
-/// A bold paragraph. One `#` can also mean "number", as in `# of guests` or `# 1`.
+/// Parses a heading, which is shown as a bold paragraph. One `#` can also mean "number", as in `# of guests` or `# 1`.
 fn heading(lines: &[&str], at: usize) -> Option<Found> {
     let level = lines[at].bytes().take_while(|byte| *byte == b'#').count();
     let title =

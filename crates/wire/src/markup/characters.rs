@@ -9,7 +9,8 @@ pub fn is_blank(text: &str) -> bool {
     text.chars().all(is_space)
 }
 
-/// Thai, Lao, Burmese, Khmer, Japanese and Chinese, and Korean, which attaches particles to words.
+/// Scripts without spaces between words: Thai, Lao, Burmese, Khmer, Japanese and Chinese. Korean counts too, because it
+/// attaches particles to words.
 pub const fn is_unspaced(letter: char) -> bool {
     matches!(
         letter as u32,
@@ -32,17 +33,17 @@ pub fn is_word(letter: char) -> bool {
         || matches!(letter as u32, 0x300..=0x36f | 0x900..=0x963 | 0x970..=0xdff | 0x200c)
 }
 
-/// Of a word that ends only at a space or at punctuation.
+/// Whether this is a word character of a script that separates words with spaces.
 pub fn is_spaced_word(letter: char) -> bool {
     is_word(letter) && !is_unspaced(letter)
 }
 
-/// Without the characters that override the direction of writing, or end an isolation.
+/// Removes Unicode's bidirectional override and isolate characters.
 pub fn without_controls(text: &str) -> String {
     text.chars().filter(|letter| !matches!(*letter as u32, 0x202a..=0x202e | 0x2066..=0x2069)).collect()
 }
 
-/// A text that reads as spaces beyond both of its ends.
+/// The characters of a text. Reading past either end returns a space.
 pub struct Letters(pub Vec<char>);
 
 impl Letters {

@@ -94,7 +94,7 @@ struct Opener {
 #[derive(Default)]
 struct Pairing {
     nodes: Vec<Node>,
-    /// At most one of each mark, which bounds the depth and the time.
+    /// The unclosed marks. There is at most one of each kind, which bounds the depth and the time.
     open: Vec<Opener>,
 }
 

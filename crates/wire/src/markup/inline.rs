@@ -26,7 +26,7 @@ pub fn parse(text: &str) -> Vec<Node> {
             }
             '`' => {
                 end = end_of_run(&line, at, "`");
-                // People also type it as an apostrophe.
+                // People also type a backtick as an apostrophe, so one directly after a word opens no code span.
                 if let Some(&closing) = partners.get(&at).filter(|_| before != '\\' && !is_spaced_word(before)) {
                     let (code, after) = (line.slice(end, closing), closing + end - at);
                     let is_in_word = is_spaced_word(line.before(closing)) && is_spaced_word(line.at(after));

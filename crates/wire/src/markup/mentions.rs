@@ -10,7 +10,7 @@ use super::{
 
 pub struct Names<'a> {
     by_lowercase: HashMap<String, &'a str>,
-    /// In characters.
+    /// The lengths of the names, in characters.
     lengths: BTreeSet<usize>,
 }
 

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{Node, Tag, parse, plain_text};
 
-/// In the notation of `client/vectors/README.md`.
+/// Formats nodes in the notation of `client/vectors/README.md`.
 fn outline(nodes: &[Node]) -> String {
     let of = |node: &Node| {
         let Node::Element(tag, children) = node else { return node.text() };

@@ -17,7 +17,7 @@ fn section(heading: &str) -> &'static str {
     text.split("\n## ").next().unwrap()
 }
 
-/// The rows of the tables in a text whose first cell is one name in backticks or a number: its cells.
+/// The cells of each table row whose first cell is a name in backticks or a number.
 fn rows(text: &'static str) -> Vec<Vec<&'static str>> {
     let cells = |line: &'static str| line.trim_matches('|').split(" | ").map(str::trim).collect::<Vec<_>>();
     let lines =

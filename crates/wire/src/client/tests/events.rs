@@ -40,7 +40,7 @@ fn what_was_deleted_has_no_content_but_keeps_its_place() {
     stored.since = Some(Box::new(Since { deleted_at_ms: Some(9), ..Since::default() }));
     let event = Event::from_record(&stored).unwrap();
     assert_eq!((event.seq, event.content, event.deleted_at_ms), (Seq::new(3), None, Some(9)));
-    // An edit of it, erased along with it.
+    // An edit whose content was erased together with its message.
     let edit = Event::from_record(&record(EventKind::Edit, Vec::new())).unwrap();
     assert_eq!((edit.kind, edit.content, edit.message_seq), (ClientEventKind::Edit, None, Some(Seq::new(1))));
 }

@@ -7,7 +7,7 @@ fn commands(format: Format) -> impl Iterator<Item = Vec<u8>> {
     samples::commands().into_iter().map(move |command| encode_commands(format, &[(1, &command)])).chain([batch])
 }
 
-/// Whatever is accepted means the same once it is passed on, as relayed commands are.
+/// Checks that accepted commands survive encoding and decoding again, as relayed commands must.
 fn takes(format: Format, frame: &[u8]) -> bool {
     let decoded = decode_commands(format, frame).unwrap_or_default();
     for command in decoded.iter().filter_map(|it| it.command.as_ref().ok()) {

@@ -1,8 +1,8 @@
-//! One of each command, reply and push, as it is written: golden, and material for the other tests.
+//! One encoded sample of each command, reply and push, for the golden tests and others.
 
 use super::*;
 
-/// Each with as many of its fields as can be there together.
+/// Each sample sets as many fields as can occur together.
 const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"ping"}"#,
     r#"{"id":7,"type":"hello","data":{"token":"t","client":{"platform":"ios","version":"1"},"rev":3}}"#,

@@ -24,7 +24,7 @@ pub mod audit {
     calls! {
         /// A node also checks that the caller may report each act's actor.
         pub enum AuditCall in Call::Audit {
-            /// To the owner of [`SLOT`](crate::audit::SLOT), as the next two. Answered once committed.
+            /// Answered after the commit. Like `Read` and `Trim`, it goes to the owner of [`SLOT`](crate::audit::SLOT).
             Append(acts: Vec<Stamped> as Append) -> AuditAnswer::Done
                 => { from: EVERYBODY, level: SAFETY, rate: None, users: [] }
             Read(read: AuditRead) -> AuditAnswer::Page(AuditPage)
@@ -32,7 +32,8 @@ pub mod audit {
             /// Records the act and deletes a portion of the lines below `before`. Repeat it until the answer is `Done`.
             Trim { by: Stamped, before: u64 } -> AuditAnswer
                 => { from: OPERATORS, level: SAFETY, rate: None, users: [] }
-            /// To any node, which appends it as soon as it can: operators also act while the log's store is down.
+            /// Queues an entry on any node, which appends it when it can. Operators also act while the log's store is
+            /// down.
             Note(act: Stamped as Note) -> AuditAnswer::Done
                 => { from: OPERATORS, level: SAFETY, rate: None, users: [] }
         }
@@ -45,7 +46,7 @@ pub mod feed {
     family_answers!(Answer::Feed(Box<FeedAnswer>));
 
     calls! {
-        /// To the owners of slots.
+        /// Reads of the event feed, sent to the owners of slots.
         pub enum FeedCall in Call::Feed {
             /// Which of these slots may have something new. Answered from memory, once there is one or after `wait_ms`.
             Changed { slots: Vec<(Slot, FeedPosition)>, wait_ms: u32 } -> FeedAnswer::Changed(Vec<Slot>)
@@ -76,7 +77,7 @@ pub mod keys {
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             BackupHeader { user: UserId } -> KeysFound::BackupHeader(Option<String>)
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
-            /// In order of the ids, those above `after`.
+            /// A page of backup entries with ids above `after`, in id order.
             BackupEntries { user: UserId, after: Option<String>, limit: u32 }
                 -> KeysFound::BackupEntries { entries: Vec<BackupEntry>, has_more: bool }
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
@@ -90,19 +91,19 @@ pub mod keys {
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             RemoveDevice(device: DeviceAddress as RemoveDevice) -> KeysWritten::RemoveDevice
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
-            /// A key of each device. Repeating it takes another of each.
+            /// Claims one key of each device. It is not idempotent: a retry claims further keys.
             Claim { slot: Slot, devices: Vec<DeviceAddress> } -> KeysWritten::Claim(Vec<ClaimedKey>)
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             Send { slot: Slot, sender: UserId, messages: Vec<NewDeviceMessage> } -> KeysWritten::Send(Vec<SentToDevice>)
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
-            /// The device has everything up to there.
+            /// Acknowledges a device's queued messages up to a position.
             Acknowledge { to: DeviceAddress, up_to: QueuePosition } -> KeysWritten::Acknowledge
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             PutBackupHeader { user: UserId, body: String } -> KeysWritten::PutBackupHeader
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             PutBackupEntries { user: UserId, entries: Vec<BackupEntry> } -> KeysWritten::PutBackupEntries
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
-            /// The header, and some of the entries above `after`.
+            /// Clears the backup's header, and one batch of the entries above `after`.
             EmptyBackup { user: UserId, after: Option<String> } -> KeysWritten::EmptyBackup { next: Option<String> }
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             /// As `Claim`, for a user who may not take all one-time keys of a device. Below level 1 routers send `Claim`.
@@ -119,7 +120,7 @@ pub mod keys {
     }
 }
 
-/// A router counts the command that makes these as one read.
+/// These calls have no rate limit of their own: a router counts the client's command as one read.
 pub mod list {
     use super::*;
 
@@ -140,10 +141,11 @@ pub mod list {
                 => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
             Online { reader: Reader, users: Vec<UserId> } -> ListAnswer::Online(Vec<UserId>)
                 => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
-            /// To the owner of the conversation's slot.
+            /// A page of a group's bans, from the owner of the conversation's slot.
             Bans { read: MembersRead } -> ListAnswer::Bans(BanPage)
                 => { from: ROUTERS, level: BANS, rate: None, users: [] }
-            /// To the owner of the position's slot, which reads all stores. So does the next.
+            /// A page of all users. Like the list of conversations, it goes to the owner of the position's slot, which
+            /// reads all stores.
             Users { from: DirectoryPosition, limit: u32 } -> ListAnswer::Users(DirectoryPage<ProfileRecord>)
                 => { from: ROUTERS, level: DIRECTORY, rate: None, users: [] }
             Conversations { from: DirectoryPosition, limit: u32, of_type: Option<String> }
@@ -159,12 +161,12 @@ pub mod notify {
     family_answers!(Answer::Notify(Box<NotifyAnswer>));
 
     calls! {
-        /// To the owner of the user's slot, unless it says otherwise.
+        /// Calls about push notifications. They go to the owner of the user's slot, unless noted.
         pub enum NotifyCall in Call::Notify {
             /// To the owner of the conversation's slot.
             Heading { user: UserId, conversation: ConversationId } -> NotifyAnswer::Heading(ConversationHeading)
                 => { from: WORKERS, level: MOBILE, rate: None, users: [] }
-            /// As the `ListCall` of this name, and so is the next.
+            /// The same as `ListCall::Unread`.
             Unread { user: UserId } -> ListAnswer::Unread { spans: Vec<UnreadSpan>, further: u64 }
                 => { from: WORKERS, level: MOBILE, rate: None, users: [] }
             Counts { user: UserId, spans: Vec<UnreadSpan> } -> ListAnswer::Previews(Vec<PreviewRecord>)
@@ -172,10 +174,10 @@ pub mod notify {
             /// The devices for a withdrawal or a test.
             Targets { user: UserId } -> NotifyAnswer::Targets { devices: Vec<NotificationDevice>, connected: Vec<DeviceId> }
                 => { from: WORKERS, level: MOBILE, rate: None, users: [] }
-            /// Answered before it is committed, and dropped under load.
+            /// Records push attempts. It is answered before the commit, and dropped under load.
             Record { user: UserId, attempts: Vec<PushAttempt> } -> NotifyAnswer::Recorded
                 => { from: WORKERS, level: MOBILE, rate: None, users: [] }
-            /// For an export.
+            /// The user's recorded push attempts, for an export of their data.
             Attempts { user: UserId } -> NotifyAnswer::Attempts(Vec<PushAttempt>)
                 => { from: ROUTERS, level: MOBILE, rate: None, users: [] }
             Explain { user: UserId } -> NotifyAnswer::Explained(PushExplanation)
@@ -198,7 +200,7 @@ pub mod personal {
             /// To any node: the slots that it serves and that have a job to claim.
             Due -> PersonalAnswer::Due(Vec<Slot>)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            /// To any node: the users whose ids' texts it has erased lately.
+            /// Asks any node for the users whose external ids it has erased recently.
             Erased -> PersonalAnswer::Erased(Vec<ListedErasure>)
                 => { from: ROUTERS | WORKERS, level: SAFETY, rate: None, users: [] }
             /// Starts a job, unless one of this kind is running. Answers the job.
@@ -216,11 +218,11 @@ pub mod personal {
             /// Leases a job that is due. `lease` is a random number.
             Claim { slot: Slot, lease: i64 } -> PersonalAnswer::Jobs(Vec<PersonalJob>)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            /// Answers the job; none if the lease is another's.
+            /// Saves a job's progress and returns the job, or nothing if another router holds the lease.
             Save { user: UserId, kind: PersonalJobKind, lease: i64, progress: Open<JobProgress>, next: AfterSave }
                 -> PersonalAnswer::Jobs(Vec<PersonalJob>)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            /// Starts again those erasures that the stores have lost, wholly or perhaps in part.
+            /// Restarts the erasures that the stores may have lost, wholly or in part.
             Repeat { slot: Slot, erasures: Vec<ListedErasure>, lost_at_ms: i64 } -> PersonalAnswer::Jobs(Vec<PersonalJob>)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
             /// Looks through a page of the slot's conversations for those that concern the user.
@@ -265,9 +267,9 @@ pub mod processes {
     family_answers!(Answer::Processes(Box<ProcessAnswer>));
 
     calls! {
-        /// To any node, whatever it owns. Since level 11, which the callers check.
+        /// Calls about processes, which any node answers. Callers check that the cluster has level 11.
         pub enum ProcessCall in Call::Processes {
-            /// To every node: on each connection, and once a minute.
+            /// A process reports itself to every node, when it connects and once a minute.
             Report(report: ProcessReport) -> ProcessAnswer::Report
                 => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: None, users: [] }
             /// In response to `Notice::Check`.
@@ -281,10 +283,10 @@ pub mod processes {
             /// Checks a store that is about to be added or to get another address.
             CheckLocation { store: StoreId, location: StoreLocation } -> ProcessAnswer::Checks(Vec<Check>)
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
-            /// In response to `Notice::Describe`. Since level 12, as the rest.
+            /// In response to `Notice::Describe`. This call and the following ones need level 12.
             Facts(facts: ProcessFacts) -> ProcessAnswer::Report
                 => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
-            /// The node itself, and if asked the routers and workers that are connected to it.
+            /// Describes the node itself, and if asked the routers and workers that are connected to it.
             Describe { with_others: bool } -> ProcessAnswer::Processes(Vec<ProcessEntry>)
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
             /// The map with which these nodes can continue without the others. Changes nothing.
@@ -319,13 +321,13 @@ pub mod reports {
             /// Refused with `NoChange` if the report has another outcome already.
             Resolve(resolve: Resolve) -> ReportAnswer::Summary(ReportSummary)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            /// Answered once it is certain to be carried out.
+            /// Starts deleting a user's messages in bulk. It is answered once the removal is sure to be carried out.
             Remove(remove: Remove) -> ReportAnswer::Removal(Removal)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [remove.user] }
             /// A user's newest removals.
             Removals(user: UserId as Removals) -> ReportAnswer::Removals(Vec<Removal>)
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            /// From the node that carries a removal out.
+            /// Lists a user's messages in a conversation, for the node that carries out a removal.
             Written(read: WrittenRead) -> ReportAnswer::Written(WrittenPage)
                 => { from: NODES, level: SAFETY, rate: None, users: [] }
         }
@@ -338,12 +340,12 @@ pub mod retention {
     family_answers!(Answer::Retention(RetentionAnswer));
 
     calls! {
-        /// To a node, about all slots that it serves.
+        /// Calls about the files of removed messages. Each covers all slots that the called node serves.
         pub enum RetentionCall in Call::Retention {
             /// Answered by `ReleasedFiles` or `StillLooking`.
             ReleasedFiles -> RetentionAnswer
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
-            /// The node may forget these: they are removed from the bucket, or in use.
+            /// Lets the node stop tracking these files: each was deleted from the bucket, or is still in use.
             SettleFiles(files: Vec<ReleasedFile> as SettleFiles) -> RetentionAnswer::SettleFiles
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
         }

@@ -44,7 +44,7 @@ macro_rules! calls {
                 }
             }
 
-            /// The mapped ids that this call may store. Other calls store only ids that one of these has brought.
+            /// The users with external (non-ULID) ids that this call may write to a store for the first time.
             pub fn mapped_users(&self) -> Vec<UserId> {
                 match self {
                     $(Self::$call $(($payload))? $({ $($field),+ })? => rule!(mapped_users $rules $($payload)?),)+

@@ -8,12 +8,12 @@ use crate::{
     cluster::{Append, Authority, FramedCommand, LiveAction, LiveCall, Reader, RelayOrigin, ScheduleChange},
 };
 
-/// What is done, as far as it is limited.
+/// A kind of action that has its own rate limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Action {
     /// `dm:send`
     Send,
-    /// `dm:send` of a new user, who is limited by both
+    /// `dm:send` of a new user. It also counts as `Send`
     NewUserSend,
     /// `dm:edit`, `dm:delete`, `dm:react`
     Change,
@@ -21,11 +21,11 @@ pub enum Action {
     Group,
     /// `profile:set`, `block`, `unblock`, and what concerns devices and notifications
     Account,
-    /// A file that is announced; only over REST
+    /// Starting an upload; only over REST
     Upload,
     /// Uploads, counted over a day.
     UploadOfDay,
-    /// What is written, asked and claimed of keys for end-to-end encryption; only over REST
+    /// Writing, querying or claiming keys for end-to-end encryption; only over REST
     Keys,
     /// A page of a conversation, of its members, of the list of conversations or of blocks. Each router counts these alone
     Read,
@@ -60,7 +60,7 @@ impl Action {
     }
 }
 
-/// What a call is counted as, and for whom.
+/// The limit that a call counts against, and whose counter it uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rate {
     PerUser(UserId, Action),
@@ -92,7 +92,7 @@ pub(super) fn of_append(append: &Append) -> Option<Rate> {
 pub(super) fn of_live(live: &LiveCall) -> Option<Rate> {
     let action = match &live.action {
         LiveAction::List => Action::Read,
-        // It looks like a new message to its readers.
+        // The start of a stream looks like a new message to readers, so it counts as a send.
         LiveAction::Append(part) if part.offset == 0 => Action::Send,
         _ => Action::Signal,
     };

@@ -44,7 +44,7 @@ calls! {
             => { from: OPERATORS, level: ANY, rate: None, users: [] }
         Status -> Answer::Status(Box<NodeStatus>) as "status"
             => { from: EVERYBODY, level: ANY, rate: None, users: [] }
-        /// How busy the node is. Nodes ask for their console, as they do for the next.
+        /// The node's load. Other nodes request it for their consoles.
         Load -> Answer::Load(Box<NodeLoad>) as "load"
             => { from: NODES | OPERATORS, level: ANY, rate: None, users: [] }
         /// The progress of moves. To the Raft leader, which drives them.
@@ -66,17 +66,17 @@ calls! {
             => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
         Members(read: MembersRead) -> Answer::Members(MembersPage) as "members"
             => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
-        /// Ephemeral: answered at once, promises nothing.
+        /// Answered at once. Delivery is best effort.
         Typing(typing: Typing) -> Answer::Typing as "typing"
             => { from: ROUTERS, level: ANY, rate: None, users: [] }
-        /// Also from mailboxes that have missed something.
+        /// Reads events for a client, or for a mailbox that has missed some.
         History(read: HistoryRead) -> Answer::History(HistoryEvents) as "history"
             => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: reads_of(read.reader), users: [] }
-        /// Of conversations in one slot.
+        /// Reads events of several conversations in one slot.
         HistoryBatch(read: HistoryBatchRead) -> Answer::HistoryBatch(Vec<HistoryOf>) as "history_batch"
             => { from: ROUTERS, level: ANY, rate: None, users: [] }
 
-        // To the owner of the user's slot.
+        // Attaches a session to its user's mailbox, on the owner of the user's slot.
         Attach(attach: Attach) -> Answer::Attach(Attached) as "attach"
             => { from: ROUTERS, level: ANY, rate: None, users: [attach.user] }
         Detach { user: UserId, session: SessionId } -> Answer::Detach as "detach"
@@ -88,7 +88,7 @@ calls! {
             => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
         Blocks(read: BlocksRead) -> Answer::Blocks(BlocksPage) as "blocks"
             => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
-        /// All of one slot.
+        /// The profiles of these users, who must all be in `slot`.
         Profiles { slot: Slot, users: Vec<UserId> } -> Answer::Profiles(Vec<ProfileRecord>) as "profiles"
             => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: None, users: [] }
         SetProfile(change: SetProfile) -> Answer::SetProfile(ProfileRecord) as "set_profile" => {
@@ -129,24 +129,25 @@ calls! {
         /// From a conversation slot's owner to the owners of its members' slots.
         Deliver(deliver: Deliver) -> Answer::Deliver(Vec<StreamResult>) as "deliver"
             => { from: NODES, level: ANY, rate: None, users: [] }
-        /// Typing, on the same way. Promises nothing.
+        /// Delivers a typing indicator along the same path as `Deliver`, best effort.
         DeliverTyping(typing: DeliverTyping) -> Answer::DeliverTyping as "deliver_typing"
             => { from: NODES, level: ANY, rate: None, users: [] }
         /// Requests announcements of new events for the next [`INTEREST_MS`]. From nodes with attached members to the owner
         /// of large conversations, all of which must be in that owner's slots.
         Interest(ids: Vec<ConversationId> as Interest) -> Answer::Interest(Vec<Option<Head>>) as "interest"
             => { from: NODES, level: ANY, rate: None, users: [] }
-        /// New events of large conversations, to nodes with an interest in them. Promises nothing: a node that misses one
-        /// notices by `seq`, at the latest with the next interest.
+        /// Announces new events of large groups to subscribed nodes, best effort. A node detects a missed event by its
+        /// `seq`, at the latest when it renews its `Interest`.
         Announce(events: Vec<Announcement> as Announce) -> Answer::Announce as "announce"
             => { from: NODES, level: ANY, rate: None, users: [] }
-        /// Where these conversations are now. All are of slots of the called node.
+        /// The newest event of each conversation. The called node must own their slots.
         Heads(ids: Vec<ConversationId> as Heads) -> Answer::Heads(Vec<Option<Head>>) as "heads"
             => { from: NODES, level: ANY, rate: None, users: [] }
-        /// From every node to all voters, on the connection of Raft: it is alive, and perhaps about to stop.
+        /// Reports that a node is alive, and whether it is stopping. Every node sends it to all voters, on the Raft
+        /// connection.
         Heartbeat {
             is_stopping: bool,
-            /// Stores of the map that it does not reach; `None` while it does not know. Since version 3.
+            /// The stores that the sender cannot reach; `None` until it knows. Since version 3.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             stores_away: Option<Vec<StoreId>>,
         } -> Answer::Heartbeat as "heartbeat"
@@ -161,7 +162,7 @@ calls! {
             => { from: ROUTERS | NODES, level: OPEN_FIELDS, rate: reads_of(read.history.reader), users: [] }
         Threads(read: ThreadsRead) -> Answer::Threads(Vec<ThreadRecord>) as "threads"
             => { from: ROUTERS, level: OPEN_FIELDS, rate: reads(read.user), users: [] }
-        /// Whether the user has made any event there.
+        /// Whether the user has created any event in the conversation.
         HasWritten { conversation: ConversationId, user: UserId } -> Answer::HasWritten(bool) as "has_written"
             => { from: ROUTERS, level: OPEN_FIELDS, rate: None, users: [] }
 
@@ -197,24 +198,24 @@ calls! {
             rate: rate::of_relayed(*user, command, origin.as_deref()),
             users: matches!(*command.0, Relayed::SignOut(_)).then_some(*user),
         }
-        /// Stores ids that are no ULIDs as the app wrote them: at most [`EXTERNAL_IDS_MAX`], all of one slot.
+        /// Stores the original text of external (non-ULID) user ids: at most [`EXTERNAL_IDS_MAX`], all in one slot.
         StoreUserTexts { slot: Slot, texts: Vec<String> } -> Answer::StoreUserTexts as "store_user_texts"
             => { from: ROUTERS | WORKERS | OPERATORS, level: APP_USERS, rate: None, users: [] }
-        /// The stored texts of these users, in any order.
+        /// The original text of these users' external ids, in any order.
         UserTexts { slot: Slot, users: Vec<UserId> } -> Answer::UserTexts(Vec<String>) as "user_texts"
             => { from: ROUTERS | WORKERS | OPERATORS, level: APP_USERS, rate: None, users: [] }
 
-        /// To the owner of the slot. Since level 4, as the next.
+        /// Imports history into a slot. Since level 4.
         Import(import: Box<Import>) -> Answer::Import(Vec<ImportOutcome>) as "import"
             => { from: OPERATORS, level: ANY, rate: None, users: [] }
-        /// To the owner of the user's slot.
+        /// Imports a profile into its user's slot. Since level 4.
         ImportProfile(profile: Box<ImportProfile>) -> Answer::SetProfile(ProfileRecord) as "import_profile"
             => { from: OPERATORS, level: ANY, rate: None, users: [] }
         Audit(call: Box<AuditCall>) as "audit" => family
         Reports(call: Box<ReportCall>) as "reports" => family
         Retention(call: RetentionCall) as "retention" => family
         Personal(call: Box<PersonalCall>) as "personal" => family
-        /// To the owner of the user's slot, as the next two.
+        /// Imposes or lifts a sanction, on the owner of the user's slot.
         Sanction(change: Box<SanctionChange>) -> Answer::SetProfile(ProfileRecord) as "sanction"
             => { from: ROUTERS, level: SAFETY, rate: None, users: [change.user] }
         CheckUnread(check: UnreadCheck) -> Answer::CheckUnread(StillUnread) as "check_unread"
@@ -237,7 +238,8 @@ calls! {
     }
 }
 
-/// Nodes admit other nodes. The rest of the topology says where passwords go and who may join, and is the operator's.
+/// Who may propose a change. Nodes may admit other nodes. The rest of the topology controls where passwords are sent
+/// and who may join, so only the operator may change it.
 fn proposers(change: &Change) -> Callers {
     use TopologyChange::{JoinNode, NodeStopping, SetZone};
     match change {

@@ -1,4 +1,4 @@
-//! Every shape that crosses between processes comes back as it was, and nothing that does not belong there does harm.
+//! Every frame survives a round trip, and malformed frames are rejected safely.
 
 mod fuzz;
 mod samples;
@@ -165,7 +165,7 @@ proptest! {
         let mut input = BytesMut::new();
         input.put_u32(body.len() as u32);
         input.extend_from_slice(&body);
-        // Whatever it says, it comes back, without a panic and without a large allocation.
+        // Any result is fine, as long as decoding neither panics nor allocates much.
         let _outcome = decode_frame(&mut input);
     }
 
@@ -244,7 +244,7 @@ fn a_list_that_claims_four_billion_items_is_refused() {
     assert!(matches!(decode_frame(&mut input), Err(CodecError::Malformed(_))));
 }
 
-/// What a later release could send: a call, an answer and a notice of kinds that are none here, and a known call with a field more.
+/// A later release may send unknown calls, answers and notices, or add a field to a known call.
 #[test]
 fn a_frame_that_nobody_knows_here_is_passed_over_and_the_next_one_read() {
     #[derive(serde::Serialize)]

@@ -7,7 +7,7 @@ use crate::cluster::{Frame, decode_frame, encode_frame};
 
 const LENGTH_BYTES: usize = 4;
 
-/// Inputs lack their length, which hardly any change would leave right.
+/// Inputs have no length prefix, because almost every mutation would invalidate it.
 #[test]
 fn fuzz_cluster_frames() {
     let calls = samples::calls().into_iter().map(|call| Frame::Call { id: 1, trace: None, call });

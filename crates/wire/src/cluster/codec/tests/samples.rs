@@ -1,4 +1,4 @@
-//! One of each call, answer and push: those whose fields vary least.
+//! Samples of each call, answer and push.
 
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DeviceMessageId, DirectPair, Epoch, EventId, KeyDeviceId, Level, MapVersion,
