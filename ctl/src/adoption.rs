@@ -1,7 +1,7 @@
 //! Finds all stores of a cluster that has lost its nodes, from the copies of the topology in them.
 //!
-//! A copy comes from a database, which whoever can write to it could have changed. So the operator confirms each address in it
-//! before a node sends a password there.
+//! Anyone with write access to a store could have changed its copy. So the operator confirms each address in it before
+//! a node sends a password there.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,8 @@ pub async fn find_stores(
     let mut copies = Vec::from_iter(record.topology);
     let known = |copies: &[TopologyCopy], id| TopologyCopy::newest(copies)?.locations.get(&id).cloned();
 
-    // Nobody confirms what the copy says of the stores that the operator has named, so no address is taken from it.
+    // The operator is not asked to confirm the stores that they named, so take no address or secret for those from the
+    // copy.
     let kept =
         known(&copies, first_id).map(|before| StoreLocation { password_secret: None, replication_dsn: None, ..before });
     let mut locations = BTreeMap::from([(first_id, first.over(kept.as_ref())?.context("give --dsn")?)]);

@@ -13,7 +13,7 @@ pub struct ApiKeyArgs {
     /// The key's name in the configuration: 1 to 64 characters of a-z, 0-9, _ and -
     #[arg(value_parser = name)]
     name: String,
-    /// Limit the key to a scope: conversations, messages, attachments or users, with :read or :write; can be repeated. Default: all
+    /// Limit the key to a scope, such as messages:write or users:read; can be repeated. Default: all
     #[arg(long = "scope", value_name = "SCOPE", value_delimiter = ',')]
     scopes: Vec<Scope>,
     /// When the key expires: 2030-06-30 (00:00 UTC) or 2030-06-30T12:00:00+02:00. Default: never

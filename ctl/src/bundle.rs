@@ -14,7 +14,7 @@ use crate::{doctor::Examination, processes::Process};
 const METRICS_LIMIT: Duration = Duration::from_secs(3);
 
 pub async fn write(file: &Path, found: &Examination) -> anyhow::Result<()> {
-    // No certificates: a machine may have none, and these requests need none.
+    // Load no CA certificates: the machine may have none, and these requests are plain HTTP.
     let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(METRICS_LIMIT).build()?;
     let scrape = async |process: &Process| {
         let url = format!("http://{}/metrics", process.metrics_address.as_ref()?);

@@ -17,17 +17,17 @@ use uuid::Uuid;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(6);
 const TRIES: u32 = 10;
 const PAUSE: Duration = Duration::from_secs(1);
-/// With the second setting, ending the command also ends the conversion and its pause.
+/// The connection check makes Postgres abort the conversion, and release its locks, if this command is interrupted.
 const OPTIONS: &str = "-c statement_timeout=0 -c client_connection_check_interval=1000";
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 const STATE: &str = "SELECT tables_are_shared(), pg_size_pretty(bytes) FROM store_identity, \
          (SELECT coalesce(sum(pg_table_size(t.relid)), 0)::int8 AS bytes \
           FROM unnest(array_remove(slot_parents(), 'event')) AS p, pg_partition_tree(p::regclass) t) size \
      WHERE cluster_id = $1 AND store_id = $2";
-/// The new tables are not visible before the commit, but their files count.
+/// Measures progress: the new tables are invisible until the commit, but their files add to the database's size.
 const DATABASE_BYTES: &str = "SELECT pg_database_size(current_database())";
 
-/// Returns what to tell the operator. `confirm` gets the consequences before anything is changed.
+/// Returns the message for the operator. `confirm` gets the consequences before anything is changed.
 pub async fn run(
     config: &Config,
     map: &ShardMap,

@@ -22,7 +22,7 @@ impl fmt::Display for CopyShortfall {
     }
 }
 
-/// Finds such stores, using the lowest count that any node reports.
+/// Finds the stores with too few copies, using the lowest count that any node reports.
 pub fn short<E>(config: &Config, statuses: &[(NodeId, Result<NodeStatus, E>)]) -> Vec<CopyShortfall> {
     let seen = || statuses.iter().filter_map(|(_, status)| status.as_ref().ok()).flat_map(|status| &status.stores);
     let found = |store| seen().filter(|seen| seen.store == store).filter_map(|seen| seen.copies).min();

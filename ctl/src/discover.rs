@@ -14,7 +14,8 @@ use tertulia_wire::cluster::join::{Answer, Members, Request};
 
 use crate::nodes::{Nodes, operator};
 
-/// After the first answer, so that one node's old map does not count and a dead node costs no time.
+/// How long to wait for more maps after the first, which may be stale. It is short, so that a dead node causes little
+/// delay.
 const OTHERS_WITHIN: Duration = Duration::from_millis(200);
 const NO_CLUSTER: &str = "no node at --join belongs to a cluster. If the cluster runs on other machines, name one of them in \
      --join. For a new cluster run tertuliactl init, and after the loss of all nodes tertuliactl init --adopt";
@@ -26,7 +27,8 @@ pub enum Passwords {
     Unneeded,
 }
 
-/// Fails only if the seeds are all there is, and none answers. Otherwise the command says which nodes are away.
+/// Adds the nodes and stores of the shard map. Fails only if no node is configured and no seed answers; otherwise the
+/// command itself reports unreachable nodes.
 pub async fn complete(mut config: Config, passwords: Passwords) -> anyhow::Result<Config> {
     if !config.join.seeds.is_empty() {
         match members(&config).await {
@@ -65,7 +67,7 @@ pub struct Seed {
     pub members: anyhow::Result<Members>,
 }
 
-/// Only the address is of use to this program.
+/// Adds a node of which only the cluster address matters; the other fields are placeholders.
 pub fn add_node(config: &mut Config, id: NodeId, address: &str) -> anyhow::Result<()> {
     let address = Address::try_from(address.to_owned())?;
     let (admin_address, home_store) = (address.clone(), StoreId::default());

@@ -1,7 +1,7 @@
-//! `tertuliactl doctor`: checks everything that the cluster depends on, and says how to mend what is missing.
+//! `tertuliactl doctor`: checks everything that the cluster depends on, and explains how to fix what is missing.
 //!
-//! Each process checks what it uses, with its own credentials and from its own machine. Only while no node answers does this
-//! program try the stores and Redis itself.
+//! Each process checks what it uses, with its own credentials and from its own machine. Only while no node answers does
+//! this program try the stores and Redis itself.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -156,7 +156,7 @@ pub async fn ask_each(
     join_all(asked.iter().map(ask)).await.into_iter().collect()
 }
 
-/// Names the nodes only for what some of them have not found.
+/// Merges the nodes' findings. A finding names its nodes only if not all of them report it.
 fn merge(by_node: BTreeMap<NodeId, Vec<Check>>) -> Vec<Check> {
     let (all, mut found) = (by_node.len(), BTreeMap::<Check, Vec<String>>::new());
     for (node, checks) in by_node {
@@ -192,7 +192,7 @@ fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) ->
     let silent: Vec<NodeId> = statuses.iter().filter(|(_, status)| status.is_err()).map(|(node, _)| *node).collect();
     let members = status.into_iter().flat_map(|status| &status.raft_members);
     let voters: Vec<NodeId> = members.filter(|it| it.is_voter).map(|it| it.node).collect();
-    // A leader that has lost its majority goes on naming itself.
+    // Count the voters too, because a leader that has lost its majority still reports itself as leader.
     let has_majority = 2 * voters.iter().filter(|node| !silent.contains(node)).count() > voters.len();
     let is_led = has_majority && status.is_some_and(|status| status.raft_leader.is_some());
     for (node, status) in statuses {
@@ -295,7 +295,7 @@ pub fn as_text(checks: &[Check]) -> String {
             Severity::Warning => "warning",
             Severity::Ok => "ok",
         };
-        // A String takes whatever is written.
+        // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{severity:<7}  {subject:<width$}  {what}");
         let _ = fix.iter().try_for_each(|fix| writeln!(text, "{:<7}  {:<width$}  fix: {fix}", "", ""));
     }

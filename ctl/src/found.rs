@@ -28,7 +28,7 @@ use crate::{
     nodes::operator,
 };
 
-/// A node that has just been started needs less.
+/// When to print a hint about an unreachable node. A node that is just starting answers sooner.
 const HINT_AFTER: Duration = Duration::from_secs(5);
 
 /// The one node to ask: a member of a cluster, or the node that is to be the first.
@@ -43,8 +43,8 @@ impl FirstSeed {
         self.members.slots.is_some()
     }
 
-    /// What the node finds in the database. The inner `None` is an empty one, and the outer a node of release 0.3.0, which cannot
-    /// be asked.
+    /// Has the node inspect a database. The inner `None` means an empty database; the outer means a node of release
+    /// 0.3.0, which lacks this request.
     pub async fn inspect(
         &self,
         store: StoreId,
@@ -61,7 +61,7 @@ impl FirstSeed {
         asked.await.with_context(|| self.address.to_string())
     }
 
-    /// A node keeps the id that it gets here, so it must not get one beside a cluster that still has the stores.
+    /// Fails if another cluster still uses the stores. It runs before the node gets its id, which cannot be undone.
     async fn refuse_stores_in_use(&self, founding: &Founding) -> anyhow::Result<()> {
         for id in founding.stores.iter().map(|store| store.id) {
             let Some(record) = self.inspect(id, founding.topology.locations.get(&id)).await?.flatten() else {
@@ -150,10 +150,10 @@ async fn first_seed(config: &Config) -> anyhow::Result<(SocketAddr, Members)> {
             Err(error) => silent.push((address, error)),
         }
     }
-    // The same choice each time: two first nodes could make two clusters.
+    // Always choose the same seed: two first nodes could create two clusters.
     answers.sort_by_key(|(address, members)| (members.slots.is_none(), members.own.is_none(), *address));
     let has_member = answers.first().is_some_and(|(_, members)| members.slots.is_some());
-    // One that does not answer might belong to a cluster. The default port may have been only a guess.
+    // A silent seed might belong to a cluster, so wait for it, unless its port was only a guess.
     let is_guess = |address: &SocketAddr| {
         let ports = [config.join.cluster_port, JoinConfig::CLUSTER_PORT];
         let is_other_port = |other: &SocketAddr| other.ip() == address.ip() && ports.contains(&other.port());
@@ -165,7 +165,7 @@ async fn first_seed(config: &Config) -> anyhow::Result<(SocketAddr, Members)> {
     answers.into_iter().next().context("there is no seed")
 }
 
-/// The inner error may pass.
+/// Asks the node to create the cluster. The inner error is temporary, and can be retried.
 async fn ask(config: &Config, founding: &Founding) -> anyhow::Result<Result<Initialisation, CallError>> {
     with_nodes(config, async |nodes| {
         let Some((node, status)) = nodes.statuses().await.pop() else { bail!("there is no node") };

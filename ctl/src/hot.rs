@@ -97,7 +97,7 @@ mod tests {
 
     use super::*;
 
-    /// So many slots of one event a second, and one of this rate.
+    /// `others` slots with one event a second, and one slot with `rate`.
     fn with_one_of(rate: f64, others: u16) -> Rates {
         let others = (1..=others).map(|slot| (Slot::new(slot), 1.0));
         others.chain([(Slot::new(0), rate)]).collect()

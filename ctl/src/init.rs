@@ -30,7 +30,6 @@ pub struct InitArgs {
     /// Adopt the stores, with all their data, of a cluster whose nodes have all lost their folders
     #[arg(long)]
     adopt: bool,
-    /// For nodes that were started with --join: the first store, or with --adopt any one of them
     #[command(flatten)]
     location: LocationArgs,
     /// With --adopt: a further store, if it has a new address or the others do not know it; can be repeated
@@ -43,7 +42,7 @@ pub struct InitArgs {
 
 /// The call waits for an election and for the first map to be applied.
 const INITIALISE_LIMIT: Duration = Duration::from_secs(15);
-/// The same, after adopting every store.
+/// Adopting takes longer than initialising, because the node first reads every store.
 pub const ADOPT_LIMIT: Duration = Duration::from_secs(60);
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -80,8 +79,8 @@ pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
     })
 }
 
-/// Configured nodes go by their own configuration, and take only `adopts` from the founding. An adoption has succeeded only once
-/// every slot is served.
+/// Configured nodes use their own configuration, and take only `adopts` from `founding`. An adoption has succeeded only
+/// once every slot is served.
 pub async fn create(config: &Config, founding: &Founding, wait: Duration) -> anyhow::Result<Initialisation> {
     let deadline = Instant::now() + wait;
     let outcome = match config.nodes.is_empty() {
@@ -121,7 +120,7 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
             }
             Survey::Empty { .. } => {
                 asked = true;
-                // Always the same node: two nodes asked at once could make two clusters.
+                // Always ask the same node: two nodes asked at once could make two clusters.
                 let made = match adopts {
                     true => nodes.ask(first, call::Adopt, ADOPT_LIMIT).await,
                     false => nodes.ask(first, call::Initialise, INITIALISE_LIMIT).await,
@@ -129,7 +128,7 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
                 match made {
                     Ok(cluster) => return Ok(Initialisation::Made(cluster)),
                     Err(CallError::Refused(refusal)) if !refusal.is_transient() => match survey(nodes).await {
-                        // By an earlier try, whose answer was lost.
+                        // An earlier attempt succeeded, but its answer was lost.
                         Survey::Initialised(cluster) => return Ok(Initialisation::Made(cluster)),
                         _ => bail!("node-{first} rejected the request: {refusal}"),
                     },

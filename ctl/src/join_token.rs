@@ -20,12 +20,12 @@ pub enum JoinTokenCommand {
     Create(CreateArgs),
     /// List the tokens that are not revoked
     List(OutputArgs),
-    /// Let no more processes join with a token; those that have joined go on
+    /// Let no more processes join with a token; those that have joined keep running
     Expire {
         /// The token's number
         id: u32,
     },
-    /// End a token, and stop every process that has joined with it
+    /// Revoke a token, and stop every process that has joined with it
     Revoke {
         /// The token's number
         id: u32,
@@ -39,10 +39,10 @@ pub enum JoinTokenCommand {
 pub struct CreateArgs {
     /// node, router or worker
     role: ProcessRole,
-    /// How long processes can join with it, such as 30m, 12h or 90d
+    /// How long processes can join with the token, such as 30m, 12h or 90d
     #[arg(long, value_name = "TIME", default_value = "24h", value_parser = lifetime)]
     expires_in: SignedDuration,
-    /// Let it never expire, for routers and workers that start at any time
+    /// Create a token that never expires, for routers and workers that start at any time
     #[arg(long, conflicts_with = "expires_in")]
     no_expiry: bool,
 }

@@ -92,7 +92,9 @@ enum Command {
 /// The commands that need a configuration.
 #[derive(Debug, Subcommand)]
 enum ClusterCommand {
-    /// Initialise a new cluster from the configured nodes, or those at --join; waits until the nodes are reachable
+    /// Initialise a new cluster from the configured nodes, or those at --join; waits until the nodes are reachable.
+    ///
+    /// For nodes that were started with --join, --dsn names the first store, or with --adopt any one of the stores.
     Init(init::InitArgs),
     /// Continue with the nodes that are left, after a majority of them is lost for good
     Recover(recover::RecoverArgs),
@@ -103,13 +105,18 @@ enum ClusterCommand {
     Doctor(doctor::DoctorArgs),
     /// Show the cluster every second: nodes, stores, moves and the busiest slots
     Top(top::TopArgs),
-    /// Show each slot's owner and store
+    /// Show each slot's owner and store.
+    ///
+    /// The table groups neighbouring slots. With --json, every slot is listed with its event rate.
     Map(OutputArgs),
     /// List the nodes, what each owns, and whether it answers
     Nodes(OutputArgs),
     /// List the stores, their slots and their home nodes; exit code 1 if one does not answer
     Stores(OutputArgs),
-    /// Show which slots should move or change owner, and why; exit code 1 if any should
+    /// Show which slots should move or change owner, and why; exit code 1 if any should.
+    ///
+    /// It also lists hot slots with their rate, node and store. They affect neither the plan, which only counts slots,
+    /// nor the exit code.
     Plan(OutputArgs),
     /// Add a configured, running node, and wait until it has its share of the slots
     Join(membership::JoinArgs),
@@ -127,13 +134,15 @@ enum ClusterCommand {
     /// Add, drain or remove a store, or set its address or weight
     #[command(subcommand)]
     Store(stores::StoreCommand),
-    /// Move slots to another store without downtime; exit code 1 if the move is aborted
+    /// Move slots to another store without downtime; exit code 1 if the move is aborted.
+    ///
+    /// A later rebalance may move the slots back, so prefer store weights.
     Move(moves::MoveArgs),
     /// Have the cluster move slots between stores as planned, a few at a time; exit code 1 if a move is aborted
     Rebalance(moves::RebalanceArgs),
-    /// Show the moves in progress
+    /// Show the moves in progress: bytes and rows copied and left, lag, time left and errors
     Moves(OutputArgs),
-    /// Abort a move that has not flipped yet; its slots stay where they are
+    /// Abort a move that has not switched to its target store yet; its slots stay where they are
     Abort(moves::AbortArgs),
     /// Check the invariants against the stores' data without changing it; exit code 1 on a violation, 3 if not
     /// everything could be read
@@ -167,7 +176,7 @@ enum ClusterCommand {
         /// Also create the issuer with which nodes admit processes, and a certificate with which each role can join
         #[arg(long)]
         issuer: bool,
-        /// Create them in this folder, and read no configuration
+        /// Create the files in this folder, and read no configuration
         #[arg(long, value_name = "FOLDER")]
         dir: Option<PathBuf>,
     },
@@ -229,7 +238,7 @@ pub fn main() -> ExitCode {
                 Ok(ExitCode::SUCCESS)
             }
             Command::Audit(command) => {
-                // Some need no configuration.
+                // Ignore errors here, because verifying an exported file needs no configuration.
                 let completed = async { complete(config()?, Passwords::Unneeded).await }.await.ok();
                 let config = || completed.clone().map_or_else(&config, Ok);
                 match command.is_audited() {

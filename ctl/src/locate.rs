@@ -28,7 +28,7 @@ pub const DEV_MARKER: &str = "dev-cluster";
 pub fn default_dev_folder() -> Option<PathBuf> {
     let absolute = |name| path_in(name).filter(|path| path.is_absolute());
     let home = || match rustix::process::geteuid().is_root() {
-        // PostgreSQL then runs as another user, who cannot enter root's home.
+        // For root, PostgreSQL runs as another user, who cannot enter root's home.
         true => Some("/var/lib".into()),
         false => Some(absolute("HOME")?.join(".local/share")),
     };

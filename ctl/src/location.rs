@@ -12,13 +12,13 @@ pub struct LocationArgs {
     /// The store's connection string, without a password; the shard map keeps it
     #[arg(long, value_name = "DSN", value_parser = dsn)]
     pub dsn: Option<String>,
-    /// The name of the file with its password, in cluster.secrets_dir on every node
+    /// The name of the file with the store's password, in cluster.secrets_dir on every node
     #[arg(long, value_name = "NAME", value_parser = secret)]
     password_secret: Option<String>,
     /// How the other stores reach this one while slots move, if not by --dsn
     #[arg(long, value_name = "DSN", value_parser = dsn)]
     replication_dsn: Option<String>,
-    /// 1 plus its synchronous standbys; tertuliactl status reports fewer
+    /// The expected copies of each commit: 1 plus the synchronous standbys; tertuliactl status reports a shortfall
     #[arg(long, value_name = "N")]
     copies: Option<NonZeroU32>,
     /// Whether standbys in the DSN serve reads
@@ -33,14 +33,14 @@ impl LocationArgs {
         Self { dsn: Some(dsn.to_owned()), password_secret, ..Self::default() }
     }
 
-    /// What is not given stays as it was. `None` if no flag is given and there is no location.
+    /// Applies the flags to an existing location. `None` if there is neither a flag nor a location.
     pub fn over(&self, before: Option<&StoreLocation>) -> anyhow::Result<Option<StoreLocation>> {
         let Some(dsn) = self.dsn.as_ref().or(before.map(|it| &it.dsn)) else {
             let texts = self.password_secret.as_ref().or(self.replication_dsn.as_ref());
             ensure!(texts.is_none() && self.copies.is_none() && self.standby_reads.is_none(), "these flags need --dsn");
             return Ok(None);
         };
-        // The former one leads to the former address.
+        // Drop the old replication DSN if the DSN changes, because it points to the old address.
         let kept_replication = before.filter(|it| it.dsn == *dsn).and_then(|it| it.replication_dsn.clone());
         Ok(Some(StoreLocation {
             dsn: dsn.clone(),
@@ -52,7 +52,7 @@ impl LocationArgs {
     }
 }
 
-/// Refused here, before the audit log records the command.
+/// Rejects a DSN with a password while parsing, before the audit log records the command.
 pub fn dsn(text: &str) -> anyhow::Result<String> {
     ensure!(!has_password(text)?, "it has a password: put that into a file on every node, and give --password-secret");
     Ok(text.to_owned())
@@ -62,7 +62,7 @@ fn secret(text: &str) -> Result<String, &'static str> {
     if is_label(text) { Ok(text.to_owned()) } else { Err("expected the name of a file, without a folder") }
 }
 
-/// `2=host=db user=chat`
+/// Parses text such as `2=host=db user=chat`
 pub fn store_and_dsn(text: &str) -> anyhow::Result<(StoreId, String)> {
     let parts = text.split_once('=').and_then(|(store, dsn)| Some((StoreId::new(store.trim().parse().ok()?), dsn)));
     let (store, text) = parts.context("expected a store's number, = and its DSN")?;

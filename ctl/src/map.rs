@@ -47,7 +47,7 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<()> {
 
 fn write_text(out: &mut dyn Write, map: &ShardMap, lines: &[SlotLine]) -> io::Result<()> {
     writeln!(out, "cluster {}   version {}   {} slots", map.cluster(), map.version(), lines.len())?;
-    // Neighbours that are alike share a line.
+    // Adjacent slots with the same placement share a line.
     let mut first = 0;
     for (index, line) in lines.iter().enumerate() {
         let alike = |next: &SlotLine| (next.store, next.owner, next.epoch) == (line.store, line.owner, line.epoch);
@@ -56,7 +56,7 @@ fn write_text(out: &mut dyn Write, map: &ShardMap, lines: &[SlotLine]) -> io::Re
         }
         let range = if first == index { format!("{index}") } else { format!("{first}-{index}") };
         let owner = line.owner.map_or_else(|| "nobody".to_owned(), |node| format!("node-{node}"));
-        // Of a range of which nobody says anything nothing is known: that is not 0.
+        // If no node reports a rate for the range, show it as unknown rather than 0.
         let known: Vec<f64> = lines[first..=index].iter().filter_map(|line| line.events_per_s).collect();
         let events = if known.is_empty() { "-".to_owned() } else { format!("{:.1}", known.iter().sum::<f64>()) };
         let (store, epoch) = (line.store, line.epoch);

@@ -93,7 +93,7 @@ pub async fn nodes(config: &Config, args: &OutputArgs) -> anyhow::Result<()> {
     })
 }
 
-/// Exit code 1 where a store does not answer.
+/// Exit code 1 if a store does not answer.
 pub async fn stores(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode> {
     let nodes = Nodes::connect(config)?;
     let (map, statuses) = (nodes.newest_map().await, nodes.statuses().await);
@@ -144,7 +144,7 @@ pub async fn plan_of(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitC
     let (planned, hot) = (plan_around(&map, &outages), hot_slots(&map, &rates));
     print(args, &as_json(&planned, &hot), |out| {
         writeln!(out, "{planned}")?;
-        // The plan counts slots, not what goes on in them.
+        // List hot slots separately, because the plan balances only the number of slots, not their load.
         hot.iter().try_for_each(|slot| writeln!(out, "{slot}"))
     })?;
     Ok(if planned.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -177,7 +177,7 @@ fn as_json(plan: &Plan, hot: &[BusySlot]) -> serde_json::Value {
 pub enum RaftCommand {
     /// List the members and their progress; exit code 1 if a voter does not answer
     Members(OutputArgs),
-    /// Make a configured node a member, and a voter unless five vote; tertuliactl join does this too
+    /// Add a configured node to Raft, as a voter unless there are five already; tertuliactl join does this too
     Add(RaftNodeArgs),
     /// Remove a node's vote; tertuliactl remove does this too
     Remove(RaftRemoveArgs),
@@ -187,12 +187,14 @@ pub enum RaftCommand {
 
 #[derive(Debug, Args)]
 pub struct RaftNodeArgs {
+    /// The node, such as node-2 or 2
     #[arg(value_parser = parse_node)]
     node: NodeId,
 }
 
 #[derive(Debug, Args)]
 pub struct RaftRemoveArgs {
+    /// The node, such as node-2 or 2
     #[arg(value_parser = parse_node)]
     node: NodeId,
     /// Do not ask for confirmation
@@ -237,7 +239,7 @@ async fn raft_members(config: &Config, args: &OutputArgs) -> anyhow::Result<Exit
     let statuses = nodes.statuses().await;
     nodes.close().await;
     let answered: Vec<NodeStatus> = statuses.into_iter().filter_map(|(_, status)| status.ok()).collect();
-    // Whoever has applied most knows the members best.
+    // The node with the highest applied index has the newest membership.
     let best = answered.iter().max_by_key(|status| status.raft_applied).context("no node is responding")?;
     let lines: Vec<RaftLine> = best
         .raft_members

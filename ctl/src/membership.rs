@@ -17,7 +17,7 @@ use crate::{nodes::Nodes, output, preflight, progress::Progress};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// `node-2` or `2`.
+/// Parses text such as `node-2` or `2`.
 pub fn parse_node(text: &str) -> Result<NodeId, String> {
     let number = text.strip_prefix("node-").unwrap_or(text);
     number.parse().map(NodeId::new).map_err(|_| "expected a node, such as node-2 or 2".to_owned())
@@ -49,9 +49,10 @@ pub struct JoinArgs {
 
 #[derive(Debug, Args)]
 pub struct DrainArgs {
+    /// The node, such as node-2 or 2
     #[arg(value_parser = parse_node)]
     node: NodeId,
-    /// Let it own slots again
+    /// Let the node own slots again
     #[arg(long)]
     undo: bool,
     #[command(flatten)]
@@ -60,9 +61,10 @@ pub struct DrainArgs {
 
 #[derive(Debug, Args)]
 pub struct WeightArgs {
+    /// The node, such as node-2 or 2
     #[arg(value_parser = parse_node)]
     node: NodeId,
-    /// Its share of the slots relative to the other nodes: 0.01 to 16
+    /// The node's share of the slots relative to the other nodes: 0.01 to 16
     #[arg(value_parser = parse_weight)]
     weight: Weight,
     #[command(flatten)]
@@ -71,9 +73,10 @@ pub struct WeightArgs {
 
 #[derive(Debug, Args)]
 pub struct RemoveArgs {
+    /// The node, such as node-2 or 2
     #[arg(value_parser = parse_node)]
     node: NodeId,
-    /// Drain it first
+    /// Drain the node first
     #[arg(long)]
     drain: bool,
     /// Do not ask for confirmation
@@ -85,9 +88,10 @@ pub struct RemoveArgs {
 
 #[derive(Debug, Args)]
 pub struct HomeArgs {
+    /// The node, such as node-2 or 2
     #[arg(value_parser = parse_node)]
     node: NodeId,
-    /// The number of the store whose slots it is to prefer
+    /// The number of the store whose slots the node should prefer
     store: u32,
     #[command(flatten)]
     watching: Watching,
@@ -103,7 +107,7 @@ pub async fn join(config: &Config, args: &JoinArgs) -> anyhow::Result<()> {
             let node = NewNode { id, address: address.clone(), home_store: entry.home_store, weight: entry.weight };
             nodes.propose(Change::AddNode(node)).await?;
         }
-        // It starts with the first map that it gets, which is by Raft.
+        // Add the node to Raft first: it starts only once Raft has sent it a shard map.
         nodes.change_membership(MembershipChange::Add { node: id, address: address.clone() }).await?;
         print_line(&format!("node-{id} is a Raft member"));
         until_balanced(nodes, &args.watching, id).await

@@ -24,7 +24,7 @@ pub struct Pace {
     /// The maximum number of concurrent moves
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=16))]
     at_most: u16,
-    /// The slots per move; they are sealed together, and take no writes for some tens of milliseconds
+    /// The slots per move; their writes pause together, for some tens of milliseconds
     #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(1..=1024))]
     slots_per_move: u16,
     /// How long to watch; moves that have started continue afterwards
@@ -51,7 +51,7 @@ pub struct AbortArgs {
     id: u64,
 }
 
-/// Exit code 1 where a move was aborted.
+/// Exit code 1 if a move was aborted.
 pub async fn move_slots(config: &Config, args: &MoveArgs) -> anyhow::Result<ExitCode> {
     let (wanted, target) = (parse_slots(&args.slots)?, StoreId::new(args.to));
     with_nodes(config, async |nodes| {
@@ -63,7 +63,7 @@ pub async fn move_slots(config: &Config, args: &MoveArgs) -> anyhow::Result<Exit
         let mut left = wanted.clone();
         carry_out(nodes, &args.pace, &args.output, |map, slots_max| {
             left.retain(|slot| map.slot(*slot).store != target);
-            // Those that are in a move already are none of this command's business.
+            // Slots that are already moving are skipped.
             next_move(map, &left, target, slots_max)
         })
         .await
@@ -116,7 +116,7 @@ pub async fn carry_out(
             continue;
         }
         if watch.is_idle() {
-            // One that stalled was begun again, unless that was the last of too many.
+            // Stalled moves were retried, so a stall counts as a failure only if the retries ran out.
             let (slots, failed) = (watch.slots_moved(), watch.aborted() + usize::from(stalls > 0));
             return watch.finish(output, slots, failed);
         }
@@ -140,8 +140,8 @@ pub async fn check_stores(
     doctor::refuse(checks)
 }
 
-/// Every node that owns slots must be connected to the target, because it may have to serve them there. One that is away and has
-/// none checks its stores when it returns.
+/// Every node that owns slots must be connected to the target, because it may have to serve them there. An unreachable
+/// node without slots checks its stores when it returns.
 pub async fn nodes_without_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -> Vec<Check> {
     let loads = nodes.loads().await;
     let check = |(node, _)| match loads.iter().find(|(id, _)| *id == node) {
@@ -167,10 +167,10 @@ async fn begin(nodes: &Nodes, new: NewMove) -> anyhow::Result<Option<(MoveId, Mo
     let begun = slots.first().and_then(|it| map.move_of(it.slot)).map(|(id, entry)| (id, entry.clone()));
     let has_changed = slots.iter().any(|it| map.slot(it.slot).epoch != it.expected_epoch);
     match (proposed, begun) {
-        // Where its answer was lost, it may have begun all the same.
+        // The map has the move, so it has begun even if the answer was lost.
         (_, Some(begun)) => Ok(Some(begun)),
         (Ok(()), None) => Ok(None),
-        // Another node owns one of them since.
+        // One of the slots has changed its owner, so plan again.
         (Err(_), None) if has_changed => Ok(None),
         (Err(error), None) => Err(error),
     }
@@ -231,7 +231,7 @@ pub async fn abort(config: &Config, args: &AbortArgs) -> anyhow::Result<()> {
     .await
 }
 
-/// `3,17,40-47`
+/// Parses text such as `3,17,40-47`
 pub fn parse_slots(text: &str) -> anyhow::Result<BTreeSet<Slot>> {
     let number = |text: &str| -> anyhow::Result<u16> {
         text.trim().parse().map_err(|_| anyhow::anyhow!("invalid slot {text:?}: expected a list such as 3,17,40-47"))

@@ -76,7 +76,7 @@ impl Nodes {
         }
     }
 
-    /// Follows the slot from owner to owner until one answers, and keeps `map` up to date on the way.
+    /// Calls the slot's owner. After a change of owner it updates `map` and retries.
     pub async fn ask_owner<R: Request>(&self, map: &mut ShardMap, slot: Slot, request: R) -> anyhow::Result<R::Answer> {
         Ok(R::read_answer(self.call_owner(map, slot, request.into_call()).await?)?)
     }
@@ -162,7 +162,8 @@ impl Nodes {
         self.ask(node, request, CHECK_LIMIT).await.with_context(|| format!("node-{node}"))
     }
 
-    /// The same for a command that watches work in progress. The work survives a stall or restart of the nodes, so the command waits for them.
+    /// The newest map, for a command that watches work in progress. The work survives a stall or restart of the nodes,
+    /// so the command waits for them.
     pub async fn next_map(&self) -> anyhow::Result<Box<ShardMap>> {
         let deadline = Instant::now() + SILENCE_LIMIT;
         loop {
@@ -188,7 +189,7 @@ impl Nodes {
         }
     }
 
-    /// The same for the topology, which nodes of an older release could not even read.
+    /// Proposes a change of the topology, after checking that the cluster's level supports it.
     pub async fn change_topology(&self, change: TopologyChange) -> anyhow::Result<()> {
         self.map_with_topology().await?;
         self.propose(change.into()).await
@@ -223,7 +224,7 @@ impl Nodes {
                 match self.call(id, call.clone(), limit).await {
                     Ok(answer) => return Ok(answer),
                     Err(error @ CallError::Refused(Refusal::Invalid(_) | Refusal::Forbidden)) => return Err(error),
-                    // Not the leader, or away: another may be.
+                    // This node is unreachable or not the leader, so try the next.
                     Err(error) => refusal = error,
                 }
             }
@@ -259,7 +260,7 @@ pub fn supporting(statuses: &Statuses, level: Level) -> Vec<NodeId> {
     able.into_iter().map(|status| status.node).collect()
 }
 
-/// `node-2, node-3`
+/// Formats as `node-2, node-3`
 pub fn names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     nodes.into_iter().map(|node| format!("node-{node}")).collect::<Vec<_>>().join(", ")
 }

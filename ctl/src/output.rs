@@ -12,7 +12,7 @@ pub fn print(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> anyhow::Re
     print_on(write).map(drop)
 }
 
-/// Writes one of several results, and says to stop if the pipe is closed.
+/// Writes one of several results, and returns `Break` if the pipe is closed.
 pub fn print_on(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> anyhow::Result<ControlFlow<()>> {
     print_to(io::stdout().lock(), write).context("cannot write to standard output")
 }
@@ -22,7 +22,7 @@ pub fn rounded(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
 }
 
-/// `1,234,567`
+/// Formats as `1,234,567`
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -38,7 +38,7 @@ pub fn grouped(number: u64) -> String {
 fn print_to(target: impl Write, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<ControlFlow<()>> {
     let mut buffered = BufWriter::new(target);
     let written = write(&mut buffered).and_then(|()| buffered.flush());
-    // What could not be written is not to be tried again when the buffer goes.
+    // Discard unwritten bytes, or dropping the buffer would try to write them again.
     let _ = buffered.into_parts();
     match written {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(ControlFlow::Break(())),

@@ -16,17 +16,18 @@ use tokio_postgres::{Client, config::TargetSessionAttrs, error::SqlState};
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Writers may be blocked for this long. Writes in flight usually take a few milliseconds.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(1_000);
-/// A command that freezes is cut off, and holds nobody up. One store is idle for as long as the lock of another is waited for.
+/// Postgres disconnects a frozen command after this time, which releases its locks. It exceeds `LOCK_TIMEOUT`, because
+/// one store idles while the command waits for another's lock.
 const IDLE_TIMEOUT: Duration = LOCK_TIMEOUT.saturating_mul(3);
 const TRIES: u32 = 10;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// Each write of a node locks its lane's row first.
+/// This blocks all writes, because each first locks a row of `lane`.
 const STOP_WRITES: &str = "BEGIN; LOCK TABLE lane IN EXCLUSIVE MODE";
 
 pub struct Paused<T> {
     pub result: T,
     pub lasted: Duration,
-    /// Still connected.
+    /// The connections, which stay open after the pause.
     pub stores: Vec<(StoreId, Client)>,
 }
 
@@ -39,7 +40,7 @@ pub async fn pause<T>(
     let options =
         format!("-c lock_timeout={lock_ms} -c statement_timeout=5000 -c idle_in_transaction_session_timeout={idle_ms}");
     for _ in 0..TRIES {
-        // A store may have cut off the try before.
+        // Reconnect for each attempt, because a store may have closed the previous connection.
         let stores = connect_all(config, &options).await?;
         let since = Instant::now();
         let execute_on_all = |sql| try_join_all(stores.iter().map(move |(_, client)| client.batch_execute(sql)));

@@ -68,7 +68,7 @@ pub struct EraseArgs {
     json: bool,
 }
 
-/// The audit log gives an argument by its pseudonym if its name has `user` in it.
+/// These fields must have `user` in their names: the audit log replaces such arguments with pseudonyms.
 #[derive(Debug, Args)]
 pub struct MergeArgs {
     /// The account to merge and close

@@ -15,7 +15,7 @@ pub async fn before_drain(nodes: &Nodes, map: &ShardMap, node: NodeId) -> anyhow
     doctor::refuse(orphans(map, &nodes.statuses().await, node))
 }
 
-/// The same, and unless a majority and an issuer remain.
+/// Fails unless the node's slots can get other owners, and a Raft majority and a certificate issuer remain.
 pub async fn before_remove(nodes: &Nodes, map: &ShardMap, node: NodeId) -> anyhow::Result<()> {
     let statuses = nodes.statuses().await;
     let mut checks = orphans(map, &statuses, node);

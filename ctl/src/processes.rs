@@ -16,7 +16,7 @@ use crate::nodes::{Nodes, Statuses, answering, supporting};
 
 /// Longer than a node waits for the other processes.
 const DESCRIBE_LIMIT: Duration = Duration::from_secs(5);
-/// Of the processes that have the same value.
+/// The most processes to name for one value of a setting.
 const NAMED_MAX: usize = 3;
 
 /// Processes of earlier releases have only the first three fields.
@@ -51,7 +51,7 @@ pub async fn list(nodes: &Nodes, statuses: &Statuses) -> Vec<Process> {
     merge(seen, entries)
 }
 
-/// Every node sees all processes, so each comes several times.
+/// Merges the nodes' lists, in which each process appears once per node.
 fn merge(seen: impl Iterator<Item = ProcessLevel>, entries: impl Iterator<Item = ProcessEntry>) -> Vec<Process> {
     let process = |ProcessLevel { name, version, level }| {
         (name.clone(), Process { process: name, version, level, ..Process::default() })

@@ -49,7 +49,7 @@ impl Progress {
 
     pub fn clear(&mut self) -> io::Result<()> {
         if self.is_terminal {
-            // Up to the first line shown, and nothing below it.
+            // Move the cursor up to the first progress line, and clear everything from there down.
             let lines = self.shown.len();
             if lines > 0 {
                 write!(io::stderr(), "\x1b[{lines}A\x1b[J")?;

@@ -74,7 +74,7 @@ pub async fn run(config: &Config, command: &PushCommand) -> anyhow::Result<ExitC
     done
 }
 
-/// Takes the way of any notification from the queue on, so that it tests the workers and their credentials.
+/// Queues a test notification like a real one, so that it tests the workers and their credentials.
 async fn test(config: &Config, nodes: &Nodes, map: &mut ShardMap, user: UserId) -> anyhow::Result<Vec<PushAttempt>> {
     ensure!(config.queue.enabled && config.push.enabled, "{}", reason("push_off"));
     config.require_secrets("redis")?;

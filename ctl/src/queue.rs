@@ -18,7 +18,9 @@ pub enum QueueCommand {
     List(ListArgs),
     /// Show the details of an unfinished job
     Show(JobArgs),
-    /// Retry dead letters
+    /// Retry dead letters.
+    ///
+    /// Each gets as many attempts as a new job. Users who have since seen the message are not notified.
     Retry(DeadLetterArgs),
     /// Delete dead letters
     Drop(DeadLetterArgs),
@@ -210,7 +212,7 @@ fn shown(letter: &JobLine) -> String {
     let mut text = format!("id            {id}\nstate         {state}\nattempts      {attempts}\n");
     text += &format!("enqueued      {first_ms} (Unix time in ms)\nlast attempt  {last_ms}\nerror         {error}\n");
     if let Some(Push { user, conversation, seq, event }) = job {
-        // A String takes whatever is written.
+        // Writing to a `String` cannot fail.
         let _ = writeln!(
             text,
             "user          {user}\nconversation  {conversation}\nseq           {seq}\nevent         {event}"

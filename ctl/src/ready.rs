@@ -68,7 +68,7 @@ async fn slots_are_served(config: &Config) -> anyhow::Result<()> {
 }
 
 async fn routers_are_ready(config: &Config) -> anyhow::Result<()> {
-    // No certificates: a machine may have none, and these requests need none.
+    // Load no CA certificates: the machine may have none, and these requests are plain HTTP.
     let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build()?;
     for router in config.routers.values() {
         let url = format!("http://{}{}", router.client_address, Probe::Ready.path());

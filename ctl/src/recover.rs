@@ -19,7 +19,7 @@ use crate::{
     ready::until_all_slots_are_served,
 };
 
-/// The node reads every store.
+/// Planning a recovery takes long, because the node reads every store.
 const PLAN_LIMIT: Duration = Duration::from_secs(60);
 const INSTALL_LIMIT: Duration = Duration::from_secs(10);
 
@@ -93,7 +93,7 @@ fn obstacles(map: &ShardMap, statuses: &Statuses, lost: &BTreeSet<NodeId>) -> Ve
 }
 
 async fn recover(nodes: &Nodes, survivors: &BTreeSet<NodeId>) -> anyhow::Result<()> {
-    // Anew, because the confirmation may have taken long.
+    // Fetch the statuses again, because the confirmation may have taken long.
     let statuses = nodes.statuses().await;
     let highest = |of: fn(&NodeStatus) -> u64| answering(&statuses).map(of).max().unwrap_or_default();
     let newest = answering(&statuses).max_by_key(|it| it.map_version).context("no node is responding")?.node;
@@ -102,7 +102,7 @@ async fn recover(nodes: &Nodes, survivors: &BTreeSet<NodeId>) -> anyhow::Result<
     let version = map.version();
     let state = RecoveredState { map, term: highest(|it| it.raft_term), index: highest(|it| it.raft_applied) };
     let installs = join_all(survivors.iter().map(|node| nodes.ask(*node, state.clone(), INSTALL_LIMIT))).await;
-    // One that has it brings it to the others.
+    // One success is enough: that node replicates the state to the others.
     if installs.iter().all(Result::is_err) {
         installs.into_iter().collect::<Result<(), _>>()?;
     }

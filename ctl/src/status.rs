@@ -29,7 +29,7 @@ struct Report {
     /// The stores whose acknowledged messages are on fewer machines than configured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     stores_short: Vec<CopyShortfall>,
-    /// As a node finds it. It does not count for `healthy`, because people can chat without it.
+    /// Redis's state, as a node sees it. It does not affect `healthy`, because people can chat without Redis.
     #[serde(skip_serializing_if = "Option::is_none")]
     redis: Option<Check>,
     /// The cluster's level; 0 if no node reports it.
@@ -113,7 +113,8 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
     Ok(if healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// What the text shows in lines of their own. So in JSON, `findings` has a problem whenever `healthy` is false.
+/// Turns the problems that the text output shows separately into findings, so that the JSON has one whenever `healthy`
+/// is false.
 fn findings_in(report: &Report) -> Vec<Check> {
     let of_node = |Line { node, error, state }: &Line| {
         let text = match state {
@@ -131,7 +132,7 @@ fn findings_in(report: &Report) -> Vec<Check> {
     report.nodes.iter().filter_map(of_node).chain(of_stores).collect()
 }
 
-/// For programs, also when no node can be found.
+/// Prints a JSON report when no node can be found, so that scripts always get JSON.
 pub fn print_unreachable(error: &anyhow::Error) -> anyhow::Result<()> {
     let findings = vec![Check::problem("cluster", format!("{error:#}"), RUN_DOCTOR)];
     let text = serde_json::to_string_pretty(&Report { findings, ..Report::default() })?;

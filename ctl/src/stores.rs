@@ -28,7 +28,7 @@ const OPENED_WITHIN: Duration = Duration::from_secs(6);
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 const OPENED_POLL: Duration = Duration::from_millis(200);
 const PRIMARY_WITHIN: Duration = Duration::from_secs(5);
-/// Differs between two places that take writes, even if one is a copy of the other.
+/// Identifies a running primary and its database. It differs even between a server and its copy.
 const PLACE: &str =
     "SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), current_schema())";
 
@@ -55,13 +55,13 @@ pub struct AddArgs {
     store: Option<u32>,
     #[command(flatten)]
     location: LocationArgs,
-    /// Its name; the default is db-N
+    /// The store's name; the default is db-N
     #[arg(long, requires = "dsn")]
     name: Option<String>,
-    /// Its share of the slots relative to the other stores: 0.01 to 16
+    /// The store's share of the slots relative to the other stores: 0.01 to 16
     #[arg(long, requires = "dsn", value_parser = parse_weight)]
     weight: Option<Weight>,
-    /// Give it its share of the slots, as tertuliactl rebalance does
+    /// Give the store its share of the slots, as tertuliactl rebalance does
     #[arg(long)]
     rebalance: bool,
     #[command(flatten)]
@@ -80,7 +80,7 @@ pub struct SetArgs {
 pub struct DrainArgs {
     /// The store's number
     store: u32,
-    /// Let it hold slots again
+    /// Let the store hold slots again
     #[arg(long)]
     undo: bool,
 }
@@ -89,7 +89,7 @@ pub struct DrainArgs {
 pub struct WeightArgs {
     /// The store's number
     store: u32,
-    /// Its share of the slots relative to the other stores: 0.01 to 16
+    /// The store's share of the slots relative to the other stores: 0.01 to 16
     #[arg(value_parser = parse_weight)]
     weight: Weight,
 }
@@ -149,7 +149,7 @@ pub fn default_name(id: StoreId) -> String {
 async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<ExitCode> {
     let map = nodes.newest_map().await?;
     let location = args.location.over(None)?;
-    // The same command again finds the store that it has added.
+    // Look for a store with this DSN, so that repeating the command adds no second one.
     let same =
         map.topology().locations.iter().find(|(_, known)| location.as_ref().is_some_and(|it| it.dsn == known.dsn));
     let id = args.store.map(StoreId::new).or(same.map(|(id, _)| *id)).unwrap_or_else(|| map.next_store_id());
@@ -163,7 +163,7 @@ async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<E
         doctor::refuse(checks)?;
         let store = NewStore { id, name, weight: args.weight.unwrap_or_default() };
         nodes.change_topology(TopologyChange::AddStore { store, location }).await?;
-        // Every node has just reached it, so on a busy machine only the wait can be too short.
+        // Every node has just reached the store, so a failure here most likely means a slow machine.
         let opened = until_open(nodes, id, REACHED_WITHIN).await;
         opened.with_context(|| format!("store {id} is added, but not in use yet; repeat this command"))?;
     } else {
@@ -208,14 +208,14 @@ async fn until_open(nodes: &Nodes, id: StoreId, limit: Duration) -> anyhow::Resu
     }
 }
 
-/// Every node that answers must be able to use it.
+/// Checks that every reachable node can use the store at this location.
 async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation) -> anyhow::Result<Vec<Check>> {
     nodes.map_with_topology().await?;
     let asked: Vec<NodeId> = nodes.checkers().await;
     Ok(doctor::findings(nodes, &asked, call::processes::CheckLocation { store, location: location.clone() }).await)
 }
 
-/// What the stores lack to give slots to a new one.
+/// Checks that the existing stores can be the sources of moves.
 async fn check_sources(nodes: &Nodes, map: &ShardMap) -> Vec<Check> {
     let asked = supporting(&nodes.statuses().await, PROBES);
     let sources = map.stores().map(|(id, _)| id).filter(|id| map.held_by(*id).next().is_some());
@@ -228,7 +228,8 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
     let name = &map.store(id).with_context(|| format!("the cluster has no store {id}"))?.name;
     let location = args.location.over(map.topology().locations.get(&id))?.context("give --dsn")?;
     doctor::refuse(check_location(nodes, id, &location).await?)?;
-    // Nodes switch one after the other, so two primaries would each get some of the writes.
+    // Refuse if both addresses lead to different live primaries: nodes switch one by one, so each would get some
+    // writes.
     let new = locate_store(name, &location, &config.cluster.secrets_dir)?;
     if let Some(old) = config.stores.get(&id)
         && let (Some(old), new) = tokio::join!(primary_of(old), primary_of(&new))

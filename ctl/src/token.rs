@@ -47,7 +47,7 @@ fn user(text: &str) -> Result<String, InvalidExternalId> {
 }
 
 pub fn mint(config: &Config, args: &TokenArgs) -> anyhow::Result<String> {
-    // Whoever can read the key of `tertuliactl pki` needs no development sign-in on the routers.
+    // Fall back on the key of `tertuliactl pki`, so that this works while the routers' development sign-in is off.
     let of_pki = Some(config.tls.dir.join(JWT_KEY_FILE)).filter(|file| file.exists());
     let Some(path) = &config.auth.dev_signing_key_file.clone().or(of_pki) else {
         return Err(Unusable::value(

@@ -93,7 +93,7 @@ pub fn run(config: &Config, args: &TraceArgs) -> anyhow::Result<()> {
     if lines.len() >= LINES_MAX {
         eprintln!("output truncated at {LINES_MAX} lines; some processes may be missing");
     }
-    // All in UTC, and in the same form.
+    // Timestamps are all in UTC and in one format, so they sort as text.
     lines.sort_by(|one, other| one.timestamp.cmp(&other.timestamp));
     output::print(|out| {
         if args.json {
@@ -148,7 +148,7 @@ impl Line {
         };
         let [timestamp, process, level, message] = ["timestamp", "process", "level", "message"].map(&mut text);
         fields.remove("target");
-        // What was under way when the line was written, and is of the same trace.
+        // Include the fields of the span in which the line was logged.
         if let Some(Value::Object(span)) = fields.remove("span") {
             fields.extend(span.into_iter().filter(|(name, _)| name != "name"));
         }
@@ -161,7 +161,7 @@ fn show(line: &Line, out: &mut dyn Write) -> io::Result<()> {
     let Line { timestamp, process, level, message, fields } = line;
     let time = timestamp.split_once('T').map_or(timestamp.as_str(), |(_, time)| time.trim_end_matches('Z'));
     write!(out, "{time} {process:8} ")?;
-    // Where a message is followed, all else stands out.
+    // A trace's lines are normally DEBUG, so show only other levels.
     if level != "DEBUG" {
         write!(out, "{level} ")?;
     }

@@ -1,4 +1,4 @@
-//! Calls with typed answers. These are thin shells, so that the retry loop is compiled only once.
+//! Calls with typed answers. These are thin wrappers, so that the retry loop is compiled only once.
 
 use std::time::Duration;
 
@@ -19,13 +19,13 @@ use crate::{AttemptOutcome, HoldReason, Key, Routes};
 /// Why the owner of a slot gave no answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Unanswered {
-    /// It may work later.
+    /// A temporary failure: a retry may succeed.
     Hold(HoldReason),
     Refused(Refusal),
 }
 
 impl Routes {
-    /// As [`hold`](Self::hold).
+    /// Like [`hold`](Self::hold), which retries until the deadline, but with a typed answer.
     pub async fn ask<R: Request>(
         &self,
         key: Key,
@@ -47,7 +47,7 @@ impl Routes {
         Box::pin(async move { self.hold(key, &call, deadline, trace).await.0 })
     }
 
-    /// As [`attempt`](Self::attempt).
+    /// Like [`attempt`](Self::attempt), which calls the owner once, but with a typed answer.
     pub async fn ask_once<R: Request>(
         &self,
         key: Key,

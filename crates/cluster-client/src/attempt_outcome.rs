@@ -8,10 +8,10 @@ use tertulia_shard_map::{Epoch, MapVersion};
 use tertulia_wire::cluster::{Answer, Refusal};
 
 const BACKOFF: Backoff = Backoff::from_millis(5, 250);
-/// What a client is told to wait where the connection to a node is full.
+/// The retry delay that a client gets when the send queue to a node is full.
 const LINK_FULL_RETRY_AFTER_MS: u64 = 200;
 
-/// Why a command is held: it could not be carried out now, and may be shortly.
+/// Why a command is held for a retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum HoldReason {
     NoMap,
@@ -21,7 +21,7 @@ pub enum HoldReason {
     ConnectionLost,
     /// No answer in time: the outcome is unknown.
     NoAnswer,
-    /// No answer before there was another owner: the outcome is unknown.
+    /// The slot's owner changed before it answered: the outcome is unknown.
     Moved,
     NotOwner,
     /// The owner answered with another epoch than the map's: it is deposed, or the map is stale.
@@ -62,7 +62,7 @@ pub enum AttemptOutcome {
         reason: HoldReason,
         newer: Option<MapVersion>,
     },
-    /// The client's to know.
+    /// A refusal to pass on to the client.
     Refused(Refusal),
 }
 
@@ -70,7 +70,7 @@ pub enum AttemptOutcome {
 pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> AttemptOutcome {
     let hold = |reason| AttemptOutcome::Hold { reason, newer: None };
     match outcome {
-        // A deposed owner would be told nothing, and so would the session.
+        // A deposed owner receives no deliveries, so a session attached to it would get no pushes.
         Ok(Answer::Attach(attached)) if attached.epoch != epoch => hold(HoldReason::OtherEpoch),
         Ok(answer) => AttemptOutcome::Answered(answer),
         Err(CallError::Unreachable) => hold(HoldReason::Unreachable),
@@ -87,7 +87,7 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> AttemptOutcome
             }
             Refusal::NotServing | Refusal::NotInitialised => hold(HoldReason::NotServing),
             Refusal::StoreUnavailable => hold(HoldReason::StoreUnavailable),
-            // A full queue is the client's to know at once: holding would only make it longer.
+            // Report overload to the client at once: retrying here would only add load.
             Refusal::Overloaded { .. }
             | Refusal::NotFound
             | Refusal::Conflict

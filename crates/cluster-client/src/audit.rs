@@ -1,4 +1,4 @@
-//! Finds the audit log for a router's or a worker's acts.
+//! Routes a router's or a worker's audit entries to the node that owns the audit log.
 
 use std::{sync::Arc, time::Duration};
 

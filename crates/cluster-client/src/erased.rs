@@ -1,4 +1,4 @@
-//! Asks all nodes about exports and erasures, and forgets the texts of erased users' ids.
+//! Asks all nodes about exports and erasures, and evicts erased users' external ids from this process's cache.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ const ASK_EVERY: Duration = Duration::from_secs(2);
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 
 impl Routes {
-    /// The answers of those nodes that give one in time.
+    /// Calls every node, and returns the answers that arrive in time.
     pub async fn ask_all_nodes<R: Request<Enum = PersonalCall> + Clone>(&self, request: R) -> Vec<R::Answer> {
         if self.level() < SAFETY {
             return Vec::new();
@@ -23,7 +23,8 @@ impl Routes {
         ask_each(nodes, request, ANSWER_WITHIN).await
     }
 
-    /// Runs for as long as it is polled. An id is forgotten once for each erasure: the app may enable the user again.
+    /// Keeps evicting erased users' external ids from the cache. Each erasure evicts only once, because the app may
+    /// enable the user again.
     pub async fn forget_erased(&self) {
         let mut known: Vec<ListedErasure> = Vec::new();
         loop {

@@ -1,6 +1,7 @@
-//! The texts of user ids that are no ULIDs: stored before a call that names them, and fetched before they are shown.
+//! An app's user ids need not be ULIDs. The original *text* of such an external id is stored before a call names the
+//! user, and fetched before the id is shown.
 //!
-//! Invariant: whatever a store holds of a user, the user's text was committed before it, unless it is erased.
+//! Invariant: a user's text is committed before any other data of that user, and stays until the user is erased.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -22,12 +23,12 @@ use super::{HoldReason, Key, Routes, Unanswered};
 
 /// How long a fetch waits for an owner: longer than a take-over.
 const FETCH_WITHIN: Duration = Duration::from_secs(2);
-/// A text is stored again after this time, in case its store has lost its newest commits.
+/// An external id is stored again after this time, in case its store has lost its newest commits.
 const BELIEVED_FOR: Duration = Duration::from_secs(600);
 const STORED_PER_GENERATION: usize = 131_072;
 const SLOTS_AT_ONCE: usize = 32;
 
-/// The users whose texts this process knows to be stored.
+/// The users whose external ids this process knows to be stored.
 pub struct StoredExternalIds {
     since: Mutex<Generations<UserId, Instant>>,
 }
@@ -39,7 +40,7 @@ impl Default for StoredExternalIds {
 }
 
 impl StoredExternalIds {
-    /// Those of these mapped users whose texts have to be stored before a call names them.
+    /// Returns the users whose external ids still have to be stored before a call names them.
     pub fn lacking(&self, mut users: Vec<UserId>) -> Vec<UserId> {
         if !users.is_empty() {
             let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);
@@ -48,7 +49,7 @@ impl StoredExternalIds {
         users
     }
 
-    /// Has the user's text stored again before the next call that names them.
+    /// Makes the next call that names this user store their external id again.
     pub fn forget(&self, user: UserId) {
         self.since.lock().unwrap_or_else(PoisonError::into_inner).remove(&user);
     }
@@ -60,7 +61,7 @@ impl StoredExternalIds {
 }
 
 impl Routes {
-    /// Runs `write`. If it names users whose texts this process lacks, fetches those and runs it again.
+    /// Runs `write`. If it names users whose external ids are not cached, fetches those and runs it again.
     pub async fn with_texts<T>(&self, write: impl Fn() -> T, trace: Option<Trace>) -> Result<T, Unanswered> {
         let (written, missing) = with_missing_texts(&write);
         if missing.is_empty() {
@@ -71,13 +72,13 @@ impl Routes {
         Ok(write())
     }
 
-    /// Lets this process remember the texts of these users. One that no store has is no error, and stays unknown. If an
-    /// owner does not answer, the texts of the other owners are still fetched.
+    /// Fetches these users' external ids into the process's cache. An id that is not stored is skipped. If one owner
+    /// does not answer, the others are still asked.
     pub async fn fetch_texts(&self, users: &[UserId], trace: Option<Trace>) -> Result<(), Unanswered> {
         let deadline = Instant::now() + FETCH_WITHIN;
         self.slot_by_slot(users, |slot, users| async move {
             let texts = self.ask_directly(slot, call::UserTexts { slot, users }, deadline, trace).await?;
-            // Reading a text is what makes the process remember it.
+            // Parsing an external id also adds it to the process's cache.
             let found: Vec<UserId> = texts.iter().filter_map(|text| UserId::of_text(text).ok()).collect();
             self.stored_texts().note(&found);
             Ok(())
@@ -98,13 +99,13 @@ impl Routes {
             let reason = if self.map().is_some() { HoldReason::Level } else { HoldReason::NoMap };
             return Err(Unanswered::Hold(reason));
         }
-        // Stand-ins, and texts that were forgotten while the call waited.
+        // Fetch the ids whose text is unknown here: it was never given, or was evicted while the call waited.
         let unknown: Vec<UserId> = users.iter().copied().filter(|user| user.known_text().is_none()).collect();
         self.fetch_texts(&unknown, trace).await?;
         self.slot_by_slot(users, |slot, users| async move {
             let (named, texts): (Vec<UserId>, Vec<String>) =
                 users.iter().filter_map(|user| Some((*user, user.known_text()?.to_string()))).unzip();
-            // An erased user has no text, but keeps a profile. Any other stand-in names nobody.
+            // An id without stored text is valid only for an erased user, who still has a profile.
             let stand_ins: Vec<UserId> = users.into_iter().filter(|user| !named.contains(user)).collect();
             if !stand_ins.is_empty() {
                 let found =
@@ -123,7 +124,7 @@ impl Routes {
         .await
     }
 
-    /// As [`ask`](Self::ask), without storing any text first.
+    /// As [`ask`](Self::ask), without storing external user ids first.
     async fn ask_directly<R: Request>(
         &self,
         slot: Slot,
@@ -134,7 +135,7 @@ impl Routes {
         self.retry(Key::Slot(slot), &request.into_call(), deadline, trace).await.0.answer_to::<R>()
     }
 
-    /// Does all the work, and returns one of its failures.
+    /// Runs `work` for the users of each slot. All of it runs even if some fails; one of the errors is returned.
     async fn slot_by_slot<F>(&self, users: &[UserId], work: impl Fn(Slot, Vec<UserId>) -> F) -> Result<(), Unanswered>
     where
         F: Future<Output = Result<(), Unanswered>>,

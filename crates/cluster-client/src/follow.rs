@@ -24,12 +24,12 @@ use tokio_util::sync::CancellationToken;
 use super::{Routes, routes::Table};
 use crate::metrics::{LINKS_UP, MAP_VERSION, MAPS_REFUSED};
 
-/// Nodes that are followed at the same time: news of a death must not wait until it is noticed that they were to come from
-/// the dead.
+/// How many nodes to subscribe to at once, so that map updates keep arriving when one of them dies.
 const FOLLOWED: usize = 3;
 const SUBSCRIBE_TIMEOUT: Duration = Duration::from_millis(1500);
 const RETRY_WAIT: Duration = Duration::from_millis(100);
-/// Nodes that have not sent a map of which another node spoke by then are left for others: they may be cut off.
+/// If a newer map is known to exist and the followed nodes have not sent it within this time, follow others: these may
+/// be partitioned.
 const BEHIND_TIMEOUT: Duration = Duration::from_millis(300);
 /// At most one log line about foreign maps in this time.
 const FOREIGN_LOG_EVERY: Duration = Duration::from_secs(10);
@@ -38,13 +38,13 @@ const FOREIGN_LOG_EVERY: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct Offers {
     newest: Arc<watch::Sender<BTreeMap<ClusterId, Arc<ShardMap>>>>,
-    /// Set off by a node that wants this process to run its checks.
+    /// Signalled when a node asks this process to run its checks.
     pub(crate) check_wanted: Arc<Notify>,
-    /// The same for its facts.
+    /// Signalled when a node asks this process to describe itself.
     pub(crate) facts_wanted: Arc<Notify>,
 }
 
-/// There is one, unless somebody's configuration is wrong.
+/// The most clusters whose maps are kept. More than one appears only if a configuration is wrong.
 const CLUSTERS_MAX: usize = 4;
 
 impl Offers {
@@ -76,7 +76,7 @@ impl Offers {
     }
 }
 
-/// For a process without sessions.
+/// The inbox of a process that has no sessions, and so receives no pushes.
 impl Inbox for Offers {
     fn notice(&self, _from: &PeerName, _generation: u64, notice: Notice) {
         match notice {
@@ -185,7 +185,7 @@ impl Follower {
         }
     }
 
-    /// Connected nodes that are to be followed besides those that are; others each turn.
+    /// Further connected nodes to subscribe to. `turn` rotates the choice.
     fn candidates(&self, turn: usize, followed: &BTreeSet<NodeId>) -> Vec<(NodeId, Client)> {
         let table = self.routes.table();
         let is_candidate =
@@ -242,7 +242,8 @@ impl Follower {
     }
 }
 
-/// Subscribes on one connection, and ends with it; the maps that come on it are offered by its [inbox](Inbox).
+/// Subscribes to a node's maps, and returns when the connection ends. The maps arrive through the connection's
+/// [`Inbox`].
 async fn follow(node: NodeId, client: &Client, have: MapVersion, offers: &Offers) {
     let mut state = client.watch_state();
     let LinkState::Up { generation } = *state.borrow() else { return };
@@ -252,7 +253,7 @@ async fn follow(node: NodeId, client: &Client, have: MapVersion, offers: &Offers
             if let Some(map) = map {
                 offers.offer(map);
             }
-            // Fails only where the client is gone.
+            // Fails only if the client was dropped.
             let _ended = state.wait_for(|now| *now != LinkState::Up { generation }).await;
         }
         Err(error) => {
@@ -262,7 +263,7 @@ async fn follow(node: NodeId, client: &Client, have: MapVersion, offers: &Offers
     }
 }
 
-/// Tells the routes of every change of one connection, until its client is dropped.
+/// Notifies the routes of every change of one connection, until its client is dropped.
 async fn watch_link(mut state: watch::Receiver<LinkState>, routes: &Routes) {
     let gauge = metrics::gauge!(LINKS_UP);
     let mut counted = false;

@@ -1,4 +1,4 @@
-//! Tells the nodes about this process, and asks them about the others.
+//! Reports this process to the nodes, and asks them about the other processes.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -55,7 +55,7 @@ pub struct Target {
     pub attachment: Attachment,
 }
 
-/// What keeps the router from serving every slot, or any.
+/// Which nodes this process cannot reach.
 #[derive(Debug, Default)]
 pub struct Health {
     pub has_map: bool,
@@ -68,7 +68,7 @@ pub struct Health {
 
 pub(super) struct Table {
     map: Option<Arc<ShardMap>>,
-    /// Since when it is the map.
+    /// When this map was installed.
     since: Instant,
     pub clients: BTreeMap<NodeId, Client>,
 }
@@ -105,11 +105,11 @@ impl Table {
 /// Readers' side of the routing table. Shared by all sessions.
 pub struct Routes {
     table: ArcSwap<Table>,
-    /// Grows whenever something that was held may succeed now: a newer map, or a connection that is up.
+    /// Incremented whenever a held command may now succeed: a newer map arrived, or a connection came up.
     changes: watch::Sender<u64>,
-    /// The newest map version that anybody spoke of.
+    /// The newest map version that a node has named in a refusal.
     newest_known: watch::Sender<MapVersion>,
-    /// Owners that are connected and cannot do their work.
+    /// Limits the log lines about owners that are connected but fail requests.
     disabled_owners: Recurring,
     stored_texts: Arc<StoredExternalIds>,
 }
@@ -213,10 +213,10 @@ impl Routes {
         }
     }
 
-    /// Waits until the key's target is another than `known`.
+    /// Waits until the key's target differs from `known`.
     async fn moves(&self, key: Key, known: Option<Attachment>) {
         let mut changes = self.changes();
-        // Fails only where the routes are gone, and they are borrowed here.
+        // `changed` cannot fail, because `self` holds the sender.
         while self.table.load().attachment(key) == known && changes.changed().await.is_ok() {}
     }
 
@@ -247,7 +247,7 @@ impl Routes {
         let left = deadline.saturating_duration_since(Instant::now());
         let options = CallOptions::within(left).traced(trace);
         let attempt_outcome = tokio::select! {
-            // The call first: callers rely on the order in which it is polled.
+            // Poll the call first: its first poll sends it, and callers rely on that order.
             biased;
             outcome = target.client.call(call, options) => judge(outcome, target.attachment.epoch),
             () = self.moves(key, Some(target.attachment)) => AttemptOutcome::Hold { reason: HoldReason::Moved, newer: None },
@@ -263,7 +263,7 @@ impl Routes {
         (attempt_outcome, Some(target.attachment))
     }
 
-    /// Has the log say when owners cannot do their work, and when they can again.
+    /// Logs when requests to owners start failing, and when they recover.
     fn log_attempt(&self, attempt_outcome: &AttemptOutcome, node: NodeId) {
         let now = std::time::Instant::now();
         match attempt_outcome {
@@ -281,7 +281,7 @@ impl Routes {
         }
     }
 
-    /// Retries until the verdict is final. At `deadline` it returns the last `Hold`. Unlike [`attempt`](Self::attempt),
+    /// Retries until the outcome is final. At `deadline` it returns the last `Hold`. Unlike [`attempt`](Self::attempt),
     /// it first stores the texts of the user ids that the call names.
     pub async fn hold(
         &self,
@@ -291,7 +291,7 @@ impl Routes {
         trace: Option<Trace>,
     ) -> (AttemptOutcome, Option<Attachment>) {
         let lacking = self.stored_texts.lacking(call.mapped_users());
-        // Boxed: the size of this future is paid for every read.
+        // Boxed, so that this rare path does not enlarge the future of every read.
         if !lacking.is_empty()
             && let Err(unanswered) = Box::pin(self.store_texts(&lacking, deadline, trace)).await
         {
@@ -300,7 +300,7 @@ impl Routes {
         self.retry(key, call, deadline, trace).await
     }
 
-    /// As [`hold`](Self::hold), without storing any text.
+    /// As [`hold`](Self::hold), without storing external user ids.
     pub async fn retry(
         &self,
         key: Key,

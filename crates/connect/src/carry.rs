@@ -26,8 +26,8 @@ where
     }
 }
 
-/// Comes between a commit and its answer: the standbys may not have it. By the place in Postgres's source, for the text is in the server's
-/// language.
+/// Whether this is Postgres's warning that a commit may not have reached the standbys. It is recognised by its source
+/// location, because its text is localised.
 fn is_unconfirmed(notice: &DbError) -> bool {
     notice.routine() == Some("SyncRepWaitForLSN")
 }

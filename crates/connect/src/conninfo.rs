@@ -49,7 +49,8 @@ impl Dsn {
         variables.into_iter().filter(|(_, value)| !value.is_empty()).collect()
     }
 
-    /// Has the password, but not `sslrootcert`, `sslcert` and `sslkey`: the other machine lacks their files.
+    /// A connection string for another machine. It has the password, but not `sslrootcert`, `sslcert` and `sslkey`,
+    /// whose files are local.
     pub fn conninfo(&self) -> String {
         let config = self.current();
         let sslmode = match config.options.mode {
@@ -63,7 +64,7 @@ impl Dsn {
             _ => "",
         };
         let wants_primary = config.get_target_session_attrs() == TargetSessionAttrs::ReadWrite;
-        // Copying a table is one long statement.
+        // Disable the statement timeout, because copying a table is one long statement.
         let options = config.given_options.as_ref().map(|given| format!("{given} -c statement_timeout=0"));
         let pairs = [
             ("host", list(config.get_hosts().iter().map(host))),

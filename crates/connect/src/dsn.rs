@@ -37,9 +37,10 @@ pub struct Dsn {
     schema_warning: Arc<Once>,
     tls: MakeRustlsConnect,
     newest: Newest,
-    /// Overrides `config`. All clones share it, as the next.
+    /// The current user and password, which override those in `config`. Shared by all clones.
     login: watch::Sender<Login>,
-    /// Overrides all but the caller's own settings.
+    /// The store's new address, if it has changed. It overrides all but the caller's own settings. Shared by all
+    /// clones.
     moved_to: watch::Sender<Option<Arc<Self>>>,
 }
 
@@ -49,7 +50,7 @@ struct Login {
     password: Option<Vec<u8>>,
 }
 
-/// Why a new connection string is not taken.
+/// Why a new connection string is rejected.
 #[derive(Debug, thiserror::Error)]
 pub enum LoginRefused {
     #[error(transparent)]
@@ -129,7 +130,8 @@ impl Dsn {
         Ok(true)
     }
 
-    /// Makes all clones use `text` from now on, and closes their connections. The caller answers for it being the same database.
+    /// Makes all clones use `text` from now on, and closes their connections. The caller must ensure that it is the
+    /// same database.
     pub fn move_to(&self, text: &str) -> Result<(), InvalidDsn> {
         let new = Self::parse(text)?;
         self.login.send_replace(new.login.borrow().clone());
@@ -200,7 +202,7 @@ impl Dsn {
         Ok((client, tokio::spawn(carry(connection))))
     }
 
-    /// Why connecting waits although a primary answers.
+    /// Why the last attempt to connect rejected a host that claims to be the primary.
     pub fn refusal(&self) -> Option<PrimaryRefused> {
         self.current().newest.refusal()
     }
@@ -231,7 +233,7 @@ impl Dsn {
         self.config.get_hosts().len() > 1 && self.config.get_target_session_attrs() == TargetSessionAttrs::ReadWrite
     }
 
-    /// Each host by itself.
+    /// One configuration for each host.
     fn hosts(&self, wanted: TargetSessionAttrs) -> Vec<Config> {
         (0..self.get_hosts().len()).map(|index| one_host(&self.config, index, wanted)).collect()
     }
@@ -263,7 +265,7 @@ fn read(text: &str) -> Result<(Config, TlsOptions), InvalidDsn> {
         SslMode::Prefer => config::SslMode::Prefer,
         SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => config::SslMode::Require,
     });
-    // A certificate is held against a name, which may be an address.
+    // TLS verifies the certificate against a host name. Without one, use the IP address.
     if config.get_hosts().is_empty() {
         for address in config.get_hostaddrs().to_vec() {
             config.host(address.to_string());
@@ -272,7 +274,7 @@ fn read(text: &str) -> Result<(Config, TlsOptions), InvalidDsn> {
     Ok((config, options))
 }
 
-/// All that is said of the one host, and of all of them.
+/// The configuration for the host at `index`, with the settings that all hosts share.
 fn one_host(all: &Config, index: usize, wanted: TargetSessionAttrs) -> Config {
     let mut one = Config::new();
     match &all.get_hosts()[index] {
@@ -307,7 +309,7 @@ fn one_host(all: &Config, index: usize, wanted: TargetSessionAttrs) -> Config {
     one
 }
 
-/// The settings that callers make, and that say nothing about a server.
+/// Copies the settings that callers add and that do not depend on the server.
 fn copy_own_settings(from: &Config, to: &mut Config) {
     if let Some(name) = from.get_application_name() {
         to.application_name(name);
@@ -335,7 +337,7 @@ fn end_on_move(carrying: JoinHandle<()>, mut moves: watch::Receiver<Option<Arc<D
     tokio::spawn(async move {
         tokio::select! {
             _ended = carrying => {}
-            // Not where the last `Dsn` was dropped: a client may outlive it.
+            // An error means that the last `Dsn` was dropped. Ignore it, because a client may outlive its `Dsn`.
             Ok(()) = moves.changed() => {}
         }
     })

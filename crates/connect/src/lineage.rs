@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-/// What a primary says about itself.
+/// The system identifier and timeline that a primary reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Identity {
     pub system: i64,
@@ -24,7 +24,7 @@ pub enum PrimaryRefused {
 
 #[derive(Default)]
 pub struct Lineage {
-    /// The system in use.
+    /// The system identifier of the primary in use.
     system: Option<i64>,
     /// The newest timeline of each system.
     timelines: BTreeMap<i64, u32>,
@@ -32,7 +32,7 @@ pub struct Lineage {
 }
 
 impl Lineage {
-    /// Returns whether the timeline is a new one.
+    /// Records a primary's timeline, and returns whether it is new.
     pub fn saw(&mut self, primary: Identity) -> bool {
         self.has_seen_store |= primary.has_store;
         let is_newer = primary.timeline > self.newest(primary.system);
@@ -47,7 +47,7 @@ impl Lineage {
         (!self.is_other_system(primary), primary.has_store, primary.system.cast_unsigned(), primary.timeline)
     }
 
-    /// Takes the best primary that answered into use.
+    /// Starts to use this primary, the best of those that answered, or returns why it must not be used.
     pub fn accept(&mut self, primary: Identity) -> Result<(), PrimaryRefused> {
         self.saw(primary);
         let newest = self.newest(primary.system);

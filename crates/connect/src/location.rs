@@ -8,7 +8,7 @@ use tertulia_shard_map::{StoreLocation, Weight};
 
 use crate::{Dsn, InvalidDsn, options::is_url};
 
-/// The store as if the configuration had a section for it.
+/// Builds a store's configuration from its location in the shard map and its password file.
 pub fn locate_store(name: &str, location: &StoreLocation, secrets_dir: &Path) -> Result<StoreConfig, Unusable> {
     if !location.is_valid() {
         return Err(Unusable::value(format!("the location of store {name}"), "a secret's name must not be a path"));
@@ -30,7 +30,7 @@ pub fn locate_store(name: &str, location: &StoreLocation, secrets_dir: &Path) ->
     })
 }
 
-/// Such a connection string must not get into the map.
+/// A connection string with a password must never be stored in the shard map.
 pub fn has_password(dsn: &str) -> Result<bool, InvalidDsn> {
     Ok(Dsn::inspect(dsn)?.get_password().is_some())
 }

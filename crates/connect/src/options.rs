@@ -7,11 +7,12 @@ use percent_encoding::percent_decode_str;
 /// `sslmode`, as libpq has it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum SslMode {
-    /// Nothing is said of TLS. libpq would try it; but a server's certificate may be one that TLS refuses here, and nobody has asked for it.
+    /// No `sslmode` is given, so TLS is off. libpq would try it, but rustls may reject a certificate that libpq
+    /// accepts.
     #[default]
     Unsaid,
     Disable,
-    /// `allow` as well: nobody who leaves it to the server minds where it offers TLS.
+    /// Uses TLS if the server offers it. `allow` is treated the same way.
     Prefer,
     Require,
     VerifyCa,
@@ -30,7 +31,7 @@ pub struct TlsOptions {
 pub enum Roots {
     #[default]
     None,
-    /// Those of the operating system.
+    /// The operating system's CA certificates.
     System,
     File(PathBuf),
 }
@@ -86,7 +87,7 @@ fn part_url(text: &str) -> Result<(String, Pairs), InvalidOption> {
     Ok((format!("{login}{start}{query}"), about_tls))
 }
 
-/// `key = value`, with blanks around the sign or without, and values in quotes where they have blanks.
+/// Splits the `key = value` form. Spaces around `=` are optional, and values with spaces are quoted.
 fn part_words(text: &str) -> Result<(String, Pairs), InvalidOption> {
     let (mut left, mut rest, mut about_tls) = (text.trim_start(), Vec::new(), Vec::new());
     while !left.is_empty() {
@@ -104,7 +105,7 @@ fn part_words(text: &str) -> Result<(String, Pairs), InvalidOption> {
     Ok((rest.join(" "), about_tls))
 }
 
-/// In bytes, as it is written.
+/// The length in bytes of the value at the start of `text`, including quotes and escapes.
 fn value_length(text: &str) -> usize {
     let (is_quoted, mut is_escaped) = (text.starts_with('\''), false);
     for (at, character) in text.char_indices().skip(usize::from(is_quoted)) {
@@ -147,7 +148,7 @@ fn read(pairs: Pairs) -> Result<TlsOptions, InvalidOption> {
             ("sslrootcert", file) => roots = Roots::File(file.into()),
             ("sslcert", file) => certificate = Some(PathBuf::from(file)),
             ("sslkey", file) => key_file = Some(PathBuf::from(file)),
-            // What is done anyway.
+            // These values match the built-in behaviour, so they are accepted and ignored.
             ("sslsni", "1") | ("gssencmode", "disable" | "prefer") => {}
             (key, value) => return Err(InvalidOption::Unsupported(format!("{key}={value}"))),
         }
@@ -157,7 +158,7 @@ fn read(pairs: Pairs) -> Result<TlsOptions, InvalidOption> {
         (SslMode::Unsaid | SslMode::VerifyFull, Roots::System) => mode = SslMode::VerifyFull,
         (_, Roots::System) => return Err(InvalidOption::WeakMode),
         (SslMode::Unsaid, _) if roots != Roots::None || certificate.is_some() => mode = SslMode::Prefer,
-        // As libpq does it: who names an authority wants it asked.
+        // As in libpq, `require` with a CA file verifies the certificate.
         (SslMode::Require, Roots::File(_)) => mode = SslMode::VerifyCa,
         (SslMode::VerifyCa, Roots::None) => return Err(InvalidOption::NoRoots("verify-ca")),
         (SslMode::VerifyFull, Roots::None) => return Err(InvalidOption::NoRoots("verify-full")),

@@ -21,11 +21,11 @@ use crate::{
 const IDENTITY: &str = "SELECT system_identifier, \
      CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END, \
      EXISTS (SELECT 1 FROM pg_class WHERE relname = 'slot_fence') FROM pg_control_system()";
-/// How long others are waited for once a primary has answered.
+/// How long to wait for the other hosts once a primary has answered.
 const GRACE: Duration = Duration::from_millis(300);
-/// The same, if that primary is of another system than the one in use.
+/// Replaces `GRACE` if the primary that answered has another system identifier than the one in use.
 const OTHER_SYSTEM_GRACE: Duration = Duration::from_millis(1500);
-/// Between two looks at hosts.
+/// The interval at which hosts are polled.
 const PAUSE: Duration = Duration::from_millis(500);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
@@ -59,7 +59,7 @@ impl Newest {
         }
     }
 
-    /// Of the latest attempt to connect.
+    /// Why the latest attempt to connect rejected a primary, if it did.
     pub fn refusal(&self) -> Option<PrimaryRefused> {
         *self.refusal.borrow()
     }
@@ -88,14 +88,14 @@ impl Newest {
         }
     }
 
-    /// With the connection, or once there is a newer primary.
+    /// Returns a task that ends when the connection does. It closes the connection if a newer primary appears.
     fn end_with(&self, identity: Identity, carrying: JoinHandle<()>) -> JoinHandle<()> {
         let (mut lineage, carrying) = (self.lineage.subscribe(), AbortOnDropHandle::new(carrying));
         tokio::spawn(async move {
             let mut deposed = pin!(lineage.wait_for(|lineage| lineage.is_replaced(identity)));
             tokio::select! {
                 _ended = carrying => {}
-                // Not where nobody looks for a newer one any more.
+                // An error only means that nothing tracks the primary any more, so the connection stays open.
                 Ok(_newer) = &mut deposed => {
                     tracing::debug!(?identity, "the primary has changed; closing a connection to the old one");
                 }
@@ -141,7 +141,7 @@ async fn connect(host: &Config, tls: &MakeRustlsConnect) -> Result<(Client, Join
     Ok((client, tokio::spawn(carry(connection))))
 }
 
-/// `None` of a standby.
+/// Returns `None` for a standby.
 async fn identity(client: &Client) -> Result<Option<Identity>, Error> {
     Ok(client.simple_query(IDENTITY).await?.iter().find_map(|message| match message {
         SimpleQueryMessage::Row(row) => Some(Identity {

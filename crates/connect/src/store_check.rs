@@ -12,9 +12,9 @@ use crate::Dsn;
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(4);
 const VERSION_MIN: i32 = 15;
-/// One for a move's stream, and two for the tables that are being copied.
+/// The replication slots and workers that a move uses: one for its stream, and two for the tables being copied.
 const PER_MOVE: i64 = 3;
-/// A slot's partition of the log, with its indexes.
+/// The Postgres locks needed for one slot's partition of the log and its indexes.
 const LOCKS_PER_SLOT: i64 = 8;
 const CLOCK_SKEW_MAX_S: f64 = 5.0;
 
@@ -39,7 +39,7 @@ const FACTS: &str = "SELECT current_setting('server_version_num')::int / 10000 A
      FROM pg_roles, LATERAL (SELECT array_agg(r.rolname::text) FROM pg_roles r WHERE pg_has_role(r.oid, 'USAGE')) g (granted) \
      WHERE rolname = current_user";
 
-/// What a store is about to be used for. What only moves need is a problem only then.
+/// What a store is about to be used for. A missing prerequisite of moves counts as a problem only before a move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StoreUse {
     Serve,
@@ -67,7 +67,7 @@ struct Facts {
     free_senders: i64,
     workers: i64,
     processes: i64,
-    /// Since PostgreSQL 18.
+    /// `max_active_replication_origins`, which exists since PostgreSQL 18.
     origins: Option<i64>,
     is_superuser: bool,
     connections_max: i64,
@@ -76,7 +76,7 @@ struct Facts {
     clock_skew_s: f64,
 }
 
-/// Never empty: a store that lacks nothing gives one check that says so.
+/// Returns what the store lacks, or one passing check if it lacks nothing.
 pub async fn check_store(subject: &str, dsn: &Dsn, purpose: StoreUse, slots: SlotCount) -> Vec<Check> {
     let mut dsn = dsn.clone();
     dsn.target_session_attrs(TargetSessionAttrs::ReadWrite).application_name("tertulia doctor");
@@ -125,7 +125,7 @@ impl Facts {
             StoreUse::MoveFrom => (Some(Problem), None),
             StoreUse::MoveTo { .. } => (None, Some(Problem)),
         };
-        // A move needs one of each to get on at all.
+        // A move can proceed with just one of each resource, so a shortage is only a warning unless none is free.
         let scarce =
             |free: i64, severity: Option<Severity>| if free < 1 { severity } else { severity.and(Some(Warning)) };
         let set = |setting: &str, value: &str| format!("ALTER SYSTEM SET {setting} = {value}; then restart Postgres");
@@ -184,7 +184,7 @@ impl Facts {
             (self.free_slots, as_source.or(as_target), "max_replication_slots"),
             (self.free_senders, as_source, "max_wal_senders"),
             (self.workers, as_target, "max_logical_replication_workers"),
-            // One of them launches the others.
+            // One worker process is taken by the logical replication launcher.
             (self.processes - 1, as_target, "max_worker_processes"),
             (self.origins.unwrap_or(PER_MOVE), as_target, "max_active_replication_origins"),
         ] {

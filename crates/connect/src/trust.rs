@@ -34,12 +34,12 @@ pub enum Untrusted {
     Verifier(#[from] rustls::server::VerifierBuilderError),
 }
 
-/// What a server has to show.
+/// How strictly the server's certificate is verified.
 #[derive(Debug)]
 enum Verification {
-    /// Any certificate: the connection is encrypted, and with whom is not asked.
+    /// Accepts any certificate: the connection is encrypted but not authenticated.
     Anything,
-    /// One of the authorities has signed it, for whatever name.
+    /// Accepts a certificate from a trusted CA, without checking its name.
     Signed(Arc<WebPkiServerVerifier>),
 }
 
@@ -111,7 +111,7 @@ impl ServerCertVerifier for Lenient {
     ) -> Result<ServerCertVerified, Error> {
         let Verification::Signed(strict) = &self.wanted else { return Ok(ServerCertVerified::assertion()) };
         match strict.verify_server_cert(end_entity, intermediates, server_name, ocsp, now) {
-            // The name is looked at last: everything else holds.
+            // The name is checked last, so this error means that all other checks passed.
             Err(Error::InvalidCertificate(
                 CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
             )) => Ok(ServerCertVerified::assertion()),

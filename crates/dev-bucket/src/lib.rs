@@ -105,7 +105,7 @@ async fn answer(s3: S3Service, folder: PathBuf, request: Request<Incoming>) -> R
 fn remove_metadata(folder: &Path, key: &str) {
     let (bucket, key) = (URL_SAFE_NO_PAD.encode(NAME), URL_SAFE_NO_PAD.encode(key));
     for kind in ["metadata", "internal"] {
-        // Not every object has both.
+        // An object may lack either metadata file.
         let _ = fs::remove_file(folder.join(format!(".bucket-{bucket}.object-{key}.{kind}.json")));
     }
 }

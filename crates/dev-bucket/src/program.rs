@@ -71,7 +71,8 @@ fn router_environment(address: SocketAddr, secret: &str, receipt_key: &str) -> S
     settings.map(|(key, value)| format!("TERTULIA__ATTACHMENTS__{}={value}\n", key.to_uppercase())).concat()
 }
 
-/// Random, because any page in the developer's browser can reach the port. Kept, so that receipts outlive a restart.
+/// Reads or creates a key. It is random because any page in the developer's browser can reach the port, and saved so
+/// that receipts survive a restart.
 fn key(path: &Path) -> anyhow::Result<String> {
     if !path.exists() {
         write(path, &rand::random::<[u8; 32]>().map(|byte| format!("{byte:02x}")).concat())?;
@@ -79,7 +80,7 @@ fn key(path: &Path) -> anyhow::Result<String> {
     fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
-/// Atomically, and readable by the owner only.
+/// Writes a file atomically, readable only by its owner.
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {
     let draft = path.with_extension("new");
     let file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&draft);

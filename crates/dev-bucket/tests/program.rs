@@ -79,7 +79,7 @@ async fn put(url: Url, content_type: &str) -> StatusCode {
 async fn a_page_uploads_a_file_and_reads_it_after_a_restart() {
     let dir = tempfile::tempdir().unwrap();
     let first = Running::start(dir.path(), 0, 1);
-    // As long as the router's longest.
+    // The longest object key that a router generates.
     let key = format!("attachments/{0}/{0}/{1}", "0".repeat(26), "n".repeat(96));
     let url = first.upload_url(&key, &first.credentials());
     let preflight = Client::new().request(Method::OPTIONS, url.clone()).header("origin", ORIGIN);

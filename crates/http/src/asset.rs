@@ -54,7 +54,7 @@ impl Asset {
     }
 }
 
-/// Browsers run no script and apply no style of another type.
+/// Browsers reject scripts and styles that have the wrong media type.
 fn content_type(path: &str) -> &'static str {
     match path.rsplit_once('.') {
         Some((_, "html")) => "text/html; charset=utf-8",

@@ -19,18 +19,18 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// A peer must have sent its request's head by then; a kept-alive connection its next one.
+/// The time for a peer to send a request's headers. It also limits how long a kept-alive connection may be idle.
 const HEADER_READ: Duration = Duration::from_secs(10);
-/// Room for the longest token, and as much again.
+/// Twice the size of the longest token.
 const HEADER_BYTES: usize = 32 * 1024;
 const HEADERS_MAX: usize = 64;
 /// The most connections to an admin port.
 const CONNECTIONS_MAX: usize = 256;
-/// What requests that are under way get once an admin port is closed.
+/// How long requests in flight may take to finish after an admin port closes.
 const CLOSE_WITHIN: Duration = Duration::from_secs(1);
 /// Wait after an error of `accept` that will not go away by itself (no more files, no memory).
 const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
-/// At most one log line about it in this time.
+/// The shortest interval between warnings about `accept` errors.
 const WARN_EVERY: Duration = Duration::from_secs(10);
 
 /// An HTTP/1 server with deadlines and size limits on request headers.
@@ -114,14 +114,14 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
     }
     drop(acceptor);
     let all_end = async { while connections.join_next().await.is_some() {} };
-    // Those that are left end with the set.
+    // Connections that are still open after the timeout are aborted when their task set is dropped.
     let _in_time = timeout(CLOSE_WITHIN, all_end).await;
 }
 
 async fn connection(stream: TcpStream, app: Router, stop: CancellationToken) {
     let mut connection = pin!(http().serve_connection(TokioIo::new(stream), TowerToHyperService::new(app)));
     tokio::select! {
-        // What fails here is the peer's doing: a disconnect, a timeout, bytes that are not HTTP.
+        // Errors are ignored, because the peer causes them: a disconnect, a timeout, or invalid HTTP.
         _ = connection.as_mut() => return,
         () = stop.cancelled() => connection.as_mut().graceful_shutdown(),
     }

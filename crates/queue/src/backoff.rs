@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// After the first failed attempt, the second, …; the last counts for all that follow.
+/// The longest delay after each failed attempt, in seconds. The last value applies to all later attempts.
 const LONGEST_S: [u64; 5] = [10, 30, 60, 120, 300];
 
 /// Exponential backoff with full jitter, so that jobs that failed together are not retried together. `random` is from 0

@@ -16,10 +16,10 @@ use crate::{
 };
 
 pub(crate) const GROUP: &str = "workers";
-/// What the fields of parts that are done begin with.
+/// The prefix of the hash fields that mark a job's finished parts.
 const PART: &str = "done:";
 const ERROR_CHARACTERS_MAX: usize = 300;
-/// Where claiming begins.
+/// The initial cursor of `XAUTOCLAIM`.
 const START: &str = "0-0";
 /// The longest that [`Consumer::wait`] takes.
 const WAIT_MS: u64 = 500;
@@ -38,7 +38,7 @@ pub struct Taken {
     pub payload: Vec<u8>,
 }
 
-/// As the script answers it: entry, id, attempts, time of the first offer, whether it was revived, payload.
+/// A job as the Lua script returns it: entry, id, attempts, time of the first offer, whether it was revived, payload.
 type TakenColumns = (String, String, u32, i64, bool, Vec<u8>);
 
 /// The ids and fields of a stream's entries.
@@ -51,10 +51,10 @@ pub enum Failed {
         after: Duration,
     },
     Dead {
-        /// Older dead letters that made room for it.
+        /// The number of older dead letters that were dropped to make room.
         forgotten: u32,
     },
-    /// Another worker has it now.
+    /// Another worker has claimed the job.
     NotMine,
 }
 
@@ -65,7 +65,7 @@ pub struct Consumer {
     name: String,
     rules: Rules,
     cursor: Mutex<String>,
-    /// For blocking reads, with the newest entry that they have seen.
+    /// The connection for blocking reads, and the id of the newest entry that they have seen.
     watch: Mutex<(Link, String)>,
 }
 
@@ -92,7 +92,7 @@ impl Consumer {
 
     /// Takes up to `count` jobs without waiting. Due retries and abandoned jobs come first.
     pub async fn take(&self, count: usize) -> Result<Vec<Taken>, QueueError> {
-        // Held over the call: two that claim at the same time would only claim the same.
+        // Hold the lock during the call: concurrent calls with the same cursor would scan the same entries.
         let mut cursor = self.cursor.lock().await;
         let keys = [self.queue.stream(), self.queue.later(), self.queue.open()];
         let jobs = self.queue.jobs();
@@ -165,7 +165,7 @@ impl Consumer {
         if self.is_last(job) {
             return self.give_up(job, error).await;
         }
-        // A service in trouble asks all for the same time: not even then are they to come back together.
+        // Add jitter on top of `not_before`, because a failing service asks all jobs to wait for the same time.
         let after = not_before + backoff(job.attempts, rand::random());
         Ok(match self.end(job, error, Some(after), 0).await? {
             0 => Failed::NotMine,
@@ -193,7 +193,7 @@ impl Consumer {
         self.end(job, why, Some(postponement(age, rand::random())), -1).await.map(drop)
     }
 
-    /// As the script answers.
+    /// Ends an attempt that did not finish the job, and returns the Lua script's result code.
     async fn end(&self, job: &Taken, error: &str, wait: Option<Duration>, count: i32) -> Result<u32, QueueError> {
         let queue = self.queue;
         let keys = [queue.stream(), queue.later(), queue.dead(), queue.open(), self.job_key(job)];

@@ -40,23 +40,22 @@ pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
 /// Jobs in one offer.
 pub const OFFER_MAX: usize = 200;
 
-/// Which queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum QueueName {
     Push,
-    /// Of the receiver at `webhooks.url`.
+    /// The queue of the receiver at `webhooks.url`.
     Webhook,
-    /// Of a named receiver: `webhook-NAME`.
+    /// The queue of a named receiver: `webhook-NAME`.
     Receiver(&'static str),
 }
 
 impl QueueName {
-    /// For start-up only: the name is never freed.
+    /// Leaks the name, so call it only at start-up.
     pub fn of_receiver(name: Option<&str>) -> Self {
         name.map_or(Self::Webhook, |name| Self::Receiver(format!("webhook-{name}").leak()))
     }
 
-    /// For start-up only, as [`QueueName::of_receiver`].
+    /// All configured queues. It leaks their names, so call it only at start-up.
     pub fn all(config: &Config) -> Vec<Self> {
         let named = config.webhooks.receivers.keys().map(|name| Self::of_receiver(Some(name)));
         [Self::Push, Self::Webhook].into_iter().chain(named).collect()
@@ -70,7 +69,7 @@ impl QueueName {
         }
     }
 
-    /// In braces, so that all keys of a queue are on one node of a Redis Cluster.
+    /// The queue's name is a hash tag, so that all its keys are on one node of a Redis Cluster.
     fn key(self, what: &str) -> String {
         format!("tertulia:queue:{{{}}}:{what}", self.as_str())
     }
@@ -91,12 +90,12 @@ impl QueueName {
         self.key("open")
     }
 
-    /// What the keys of jobs begin with.
+    /// The prefix of jobs' Redis keys.
     fn jobs(self) -> String {
         self.key("job:")
     }
 
-    /// What the keys of final jobs begin with.
+    /// The prefix of the Redis keys that record finished jobs.
     fn finals(self) -> String {
         self.key("final:")
     }
@@ -138,7 +137,7 @@ pub struct Rules {
 
 /// How long a final job is remembered after its end or its last offer. Far above the time between two offers.
 const FINAL_KEPT: Duration = Duration::from_secs(600);
-/// A job that nobody has offered or taken for so long is forgotten.
+/// A job expires if it is neither offered nor taken for this long.
 const JOB_KEPT: Duration = Duration::from_secs(24 * 3600);
 
 #[derive(Debug, thiserror::Error)]

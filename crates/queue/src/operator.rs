@@ -11,7 +11,7 @@ use crate::{
     scripts::{DROP, OLDEST, REVIVE},
 };
 
-/// Ids that are read together.
+/// The number of ids read in one request.
 const PAGE: usize = 1_000;
 
 /// The amount of pending work.
@@ -29,11 +29,10 @@ pub struct Depth {
 /// The state of a job that is not final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JobState {
-    /// To be taken, or taken and not ended.
+    /// Queued or running.
     Waiting,
     /// To be tried again later.
     Retrying,
-    /// It is a dead letter.
     Dead,
 }
 
@@ -94,7 +93,7 @@ impl Operator {
         loop {
             let letters = self.letters(&from, PAGE).await?;
             let Some((last, _)) = letters.last() else { return Ok(ids) };
-            // After that one.
+            // `(` makes the start of the range exclusive.
             from = format!("({last}");
             ids.extend(letters.into_iter().map(|(_, id)| id));
         }
@@ -113,7 +112,7 @@ impl Operator {
         for id in ids {
             match self.show(id).await {
                 Ok(job) => jobs.push(job),
-                // It has ended meanwhile.
+                // The job finished after its id was listed.
                 Err(QueueError::NoSuchJob) => {}
                 Err(error) => return Err(error),
             }
@@ -121,7 +120,7 @@ impl Operator {
         Ok(jobs)
     }
 
-    /// A job that is not final.
+    /// Reads an unfinished job or a dead letter.
     pub async fn show(&self, id: &str) -> Result<KnownJob, QueueError> {
         let fields: HashMap<String, Vec<u8>> = self.link.command(cmd("HGETALL").arg(self.job_key(id))).await?;
         if !fields.contains_key("payload") {

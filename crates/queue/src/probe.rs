@@ -8,7 +8,7 @@ use tokio::time::sleep;
 
 use crate::{Job, JobStatus, Producer, QueueError, QueueName, Taken, consumer::GROUP, link::Link, scripts::WITHDRAW};
 
-/// The servers make the ids of all other jobs, and none begins like this.
+/// The prefix of probes' ids. No real job's id starts with it.
 const PREFIX: &str = "!probe:";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 

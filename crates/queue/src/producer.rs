@@ -3,7 +3,7 @@ use tertulia_connect::RedisClient;
 
 use crate::{FINAL_KEPT, JOB_KEPT, OFFER_MAX, QueueError, QueueName, link::Link, scripts::OFFER};
 
-/// Something to be done once. The same id is the same job, whoever offers it.
+/// A unit of work. Offers with the same id are one job, even from different producers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Job {
     /// At most [`JOB_ID_BYTES_MAX`](crate::JOB_ID_BYTES_MAX) bytes.
@@ -45,7 +45,7 @@ impl Producer {
         Ok(stages.map(|stage| if stage == JobStage::ToDo { JobStatus::ToDo } else { JobStatus::Final }).collect())
     }
 
-    /// As [`Producer::offer`].
+    /// Like [`Producer::offer`], but distinguishes dead letters from finished jobs.
     pub async fn offer_for_stages(&self, jobs: &[Job]) -> Result<Vec<JobStage>, QueueError> {
         debug_assert!(jobs.len() <= OFFER_MAX, "an offer has at most {OFFER_MAX} jobs");
         debug_assert!(FINAL_KEPT < JOB_KEPT, "a job outlives the memory of its end");

@@ -4,13 +4,17 @@
 //! `dead` (while it is a dead letter), `revived` (once an operator has retried it), `error` and `last_ms` (its last
 //! failure), and one field for each finished part.
 
-/// KEYS: stream, later, open, then for each job its key and its final key. ARGV: how long a job is kept (ms), then for each job its
-/// id and its payload, then how long a final job is remembered (ms). Answers for each 0 (to do), 1 (finished) or 2 (a dead letter).
+/// Queues new jobs. Returns for each job 0 (pending), 1 (finished) or 2 (a dead letter).
 ///
-/// An offer prolongs the memory of a finished job: a webhook is offered to all its receivers for as long as one of them is down.
+/// KEYS: stream, later, open, then each job's key and final key. ARGV: job TTL (ms), each job's id and payload, final
+/// key TTL (ms).
 ///
-/// A job that is known, and in neither the stream nor the retries, was lost from them: it is put into the stream again. One without a payload was lost
-/// while a worker had it, who has noted a part since: it is as good as new, but for that part.
+/// Offering a finished job renews its final key, because a webhook is offered to all receivers for as long as one of
+/// them is down.
+///
+/// A known job that is in neither the stream nor the retries was lost, and is queued again. A hash without a payload
+/// means that Redis lost a running job whose worker then recorded a finished part. That job is queued as new, and keeps
+/// the part.
 pub(crate) const OFFER: &str = "
 local stream, later, open = KEYS[1], KEYS[2], KEYS[3]
 local time = redis.call('TIME')
@@ -43,11 +47,14 @@ end
 return answer
 ";
 
-/// KEYS: stream, later, open. ARGV: group, consumer, how many, claim (ms), cursor of the claiming, what keys of jobs begin with, how long
-/// a job is kept (ms). What is due goes to the stream first; then what others have left is claimed, then what is new is taken. Answers the
-/// cursor to claim on from, and of each job: entry, id, attempts with this one, time of the first offer, whether it was revived, payload.
+/// Moves due retries to the stream, claims abandoned jobs, then takes new ones. Returns the next claim cursor and, for
+/// each job: entry, id, attempts including this one, time of the first offer, whether it was revived, payload.
 ///
-/// An attempt is counted when it begins, so that a job that kills its worker ends too. A full Redis cannot count.
+/// KEYS: stream, later, open. ARGV: group, consumer, count, claim timeout (ms), claim cursor, job key prefix, job TTL
+/// (ms).
+///
+/// An attempt is counted when it begins, so that a job that crashes its worker also runs out of attempts. While Redis
+/// is full, attempts are not counted.
 pub(crate) const TAKE: &str = "
 local stream, later, open = KEYS[1], KEYS[2], KEYS[3]
 local group, consumer, count = ARGV[1], ARGV[2], tonumber(ARGV[3])
@@ -92,8 +99,9 @@ end
 return {claimed[1], taken}
 ";
 
-/// KEYS: stream, open, dead, job, final. ARGV: group, entry, id, how long a final job is remembered (ms). Adds nothing: it works in a full
-/// Redis too. Answers for how long the job was to be done (ms); -1 where that is not known any more.
+/// Finishes a job, even if Redis is full. Returns how long the job was pending (ms), or -1 if that is unknown.
+///
+/// KEYS: stream, open, dead, job, final. ARGV: group, entry, id, final key TTL (ms).
 pub(crate) const FINISH: &str = "
 local age = -1
 if redis.call('EXISTS', KEYS[4]) == 1 then
@@ -113,16 +121,18 @@ redis.call('XDEL', KEYS[1], ARGV[2])
 return age
 ";
 
-/// KEYS: job. ARGV: the field of a part that is done, how long a job is kept (ms).
+/// Records a finished part of a job. KEYS: job. ARGV: the part's field, job TTL (ms).
 pub(crate) const PART_IS_DONE: &str = "
 redis.call('HSET', KEYS[1], ARGV[1], 1)
 if redis.call('HEXISTS', KEYS[1], 'payload') == 0 then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end
 ";
 
-/// KEYS: stream, later, dead, open, job. ARGV: group, entry, id, attempts as taken, error, wait (ms; below 0: never again), how long a job
-/// is kept (ms), what to add to the attempts, how many dead letters are kept, what keys of jobs and of final ones begin with, how long a final job is
-/// remembered (ms). Answers 0 where another has taken the job since; otherwise 1, and 1 more for each dead letter that was forgotten to make room
-/// for this one. Whoever did not hear the answer may ask again.
+/// Schedules a retry, or makes the job a dead letter. Returns 0 if another worker has claimed the job; otherwise 1 plus
+/// the number of older dead letters dropped. It is safe to repeat after a lost reply.
+///
+/// KEYS: stream, later, dead, open, job. ARGV: group, entry, id, attempts when taken, error, delay (ms; negative for no
+/// retry), job TTL (ms), adjustment of the attempts, most dead letters, job key prefix, final key prefix, final key TTL
+/// (ms).
 pub(crate) const FAIL: &str = "
 local dead, open, job = KEYS[3], KEYS[4], KEYS[5]
 if redis.call('HGET', job, 'attempts') ~= ARGV[4] then return 0 end
@@ -157,7 +167,7 @@ redis.call('XDEL', KEYS[1], ARGV[2])
 return answer
 ";
 
-/// KEYS: stream, dead, open, job. ARGV: id, how long a job is kept (ms). A dead letter is a new job, with no attempts.
+/// Queues a dead letter again, with its attempts reset. KEYS: stream, dead, open, job. ARGV: id, job TTL (ms).
 pub(crate) const REVIVE: &str = "
 local letter = redis.call('HGET', KEYS[4], 'dead')
 if not letter then return 0 end
@@ -172,7 +182,7 @@ redis.call('XDEL', KEYS[2], letter)
 return 1
 ";
 
-/// KEYS: dead, job, final. ARGV: how long a final job is remembered (ms).
+/// Deletes a dead letter. KEYS: dead, job, final. ARGV: final key TTL (ms).
 pub(crate) const DROP: &str = "
 local letter = redis.call('HGET', KEYS[2], 'dead')
 if not letter then return 0 end
@@ -183,8 +193,9 @@ redis.call('XDEL', KEYS[1], letter)
 return 1
 ";
 
-/// KEYS: open. ARGV: what keys of jobs begin with. Answers for how long the oldest job that is to be done has been (ms); -1 where there is none.
-/// What has expired meanwhile is taken out on the way.
+/// Returns the age of the oldest pending job (ms), or -1 if there is none. It also removes the ids of expired jobs.
+///
+/// KEYS: open. ARGV: job key prefix.
 pub(crate) const OLDEST: &str = "
 local time = redis.call('TIME')
 for _ = 1, 1000 do

@@ -17,7 +17,7 @@ use crate::{Job, JobStage, OFFER_MAX, Producer, QueueError, QueueName};
 
 /// Best effort webhooks that wait for Redis in one process. Further ones are dropped.
 const WAITING_MAX: usize = 10_000;
-/// After an offer that was not taken.
+/// The delay before a failed offer is retried.
 const PAUSE: Duration = Duration::from_secs(1);
 
 impl From<&WebhookJob> for Job {

@@ -32,7 +32,7 @@ async fn run(client: &redis::Client, command: &[&str]) {
     redis::cmd(command[0]).arg(&command[1..]).query_async::<()>(&mut connection).await.unwrap();
 }
 
-/// Makes what waits for a retry due now.
+/// Makes all scheduled retries due now.
 async fn make_due(client: &redis::Client) {
     let mut connection = client.get_multiplexed_async_connection().await.unwrap();
     let key = "tertulia:queue:{push}:later";
@@ -143,7 +143,7 @@ async fn a_job_is_one_dead_letter_however_often_it_is_given_up() {
     producer.offer(&[job("a")]).await.unwrap();
     let taken = one(&worker).await;
     for _ in 0..2 {
-        // The second time because the first answer was lost.
+        // The second call is a retry after a lost reply, and must get the same result.
         assert_eq!(worker.give_up(&taken, "never").await.unwrap(), Failed::Dead { forgotten: 0 });
     }
     assert_eq!(operator.dead_ids().await.unwrap(), ["a"]);
@@ -194,7 +194,7 @@ async fn what_a_dead_worker_had_is_anothers_and_a_late_one_changes_nothing() {
     let rules = Rules { claim: Duration::from_millis(100), ..RULES };
     let dead = Consumer::new(client.clone(), QUEUE, "worker-1".to_owned(), rules);
     let other = Consumer::new(client.clone(), QUEUE, "worker-2".to_owned(), rules);
-    // More than one claim looks at.
+    // More jobs than one `XAUTOCLAIM` scans.
     let jobs: Vec<Job> = (0..100).map(|number| job(&format!("{number}"))).collect();
     producer.offer(&jobs).await.unwrap();
     let had = dead.take(100).await.unwrap();
@@ -245,7 +245,7 @@ async fn a_redis_that_is_flushed_or_killed_costs_lateness_only() {
     worker.finish(&worker.take(1).await.unwrap()[0]).await.unwrap();
     cluster.flush_redis().await.unwrap();
     assert!(worker.take(10).await.unwrap().is_empty());
-    // Whoever offers does so until it has heard the end.
+    // A producer keeps offering a job until Redis reports it as final.
     assert_eq!(producer.offer(&[job("b")]).await.unwrap(), [JobStatus::ToDo]);
     assert_eq!(one(&worker).await.id, "b");
 

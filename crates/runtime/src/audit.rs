@@ -1,7 +1,8 @@
-//! Takes a process's acts to the [audit log](tertulia_wire::audit), in order and in batches.
+//! Sends a process's entries to the [audit log](tertulia_wire::audit), in order and in batches.
 //!
-//! Acts wait in memory while the log cannot be reached. If too many wait, further ones are counted, and the count
-//! becomes an entry. A killed process loses those that wait; [`Auditor::record`] is for acts that must not be lost.
+//! Entries are queued in memory while the log cannot be reached. If the queue is full, further ones are dropped, and
+//! their count becomes an entry. A killed process loses its queue; use [`Auditor::record`] for entries that must not be
+//! lost.
 
 use std::{
     sync::{
@@ -22,10 +23,10 @@ use crate::{
     tasks::{Supervisor, TaskSpec},
 };
 
-/// Of 3 KB at most, and usually a tenth of that.
+/// The most queued entries. Each takes at most 3 KB, and usually a tenth of that.
 const WAITING_MAX: usize = 16_384;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
-/// Longer than a take-over.
+/// How long to wait for the commit. It allows for a failover of the log's slot.
 const RECORD_WITHIN: Duration = Duration::from_secs(3);
 /// How long a stopping process waits for the log.
 const FLUSH_WITHIN: Duration = Duration::from_secs(1);
@@ -42,7 +43,7 @@ pub struct Auditor {
 }
 
 struct Waiting {
-    /// `None` only waits for those before it.
+    /// `None` is a flush marker, which completes once the earlier entries are stored.
     act: Option<Stamped>,
     stored: Option<oneshot::Sender<()>>,
 }
@@ -104,7 +105,7 @@ async fn carry<F: Future<Output = Result<(), NotStored>>>(
     append: impl Fn(Vec<Stamped>) -> F,
 ) -> anyhow::Result<()> {
     let mut batch = Vec::new();
-    // One place is left for the count of dropped acts.
+    // Leave room in the batch for an entry with the number of dropped ones.
     while queue.recv_many(&mut batch, ACTS_MAX - 1).await > 0 {
         let mut acts: Vec<Stamped> = batch.iter_mut().filter_map(|it| it.act.take()).collect();
         let count = acts.len() as u64;
@@ -118,7 +119,7 @@ async fn carry<F: Future<Output = Result<(), NotStored>>>(
         }
         metrics::counter!(AUDIT_ACTS_TOTAL, "outcome" => "stored").increment(count);
         for stored in batch.drain(..).filter_map(|it| it.stored) {
-            // Its caller may have given up.
+            // The caller may have timed out.
             let _ = stored.send(());
         }
     }

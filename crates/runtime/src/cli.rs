@@ -63,7 +63,8 @@ impl ConfigArgs {
     pub fn file(&self) -> &Path {
         self.config.as_deref().unwrap_or_else(|| {
             let (here, installed) = (Path::new(CONFIG_FILE), Path::new(INSTALLED_CONFIG));
-            // If its folder is closed to this user, reading it reports that.
+            // If this user cannot access the folder, choose the installed file anyway, so that reading it reports the
+            // error.
             if installed.try_exists().unwrap_or(true) && !here.exists() { installed } else { here }
         })
     }
@@ -86,7 +87,8 @@ impl ConfigArgs {
             Config::load(self.file(), environment(), &sets)
         };
         let config = load(&[JoinConfig::CLUSTER_PORT])?;
-        // A seed may use the configured port, as in a cluster with one file, or the default, as a neighbour on this machine does.
+        // Try a seed without a port at both the configured port and the default. They differ when several nodes share a
+        // machine.
         match config.join.cluster_port {
             port if port == JoinConfig::CLUSTER_PORT || self.join.iter().all(has_port) => Ok(config),
             port => load(&[port, JoinConfig::CLUSTER_PORT]),
@@ -115,7 +117,7 @@ pub struct ProcessArgs {
 
 impl ProcessArgs {
     pub(crate) fn load(&self) -> anyhow::Result<Config> {
-        // A path in the configuration would start at that file's folder.
+        // Make the path absolute, or it would be resolved against the configuration file's folder.
         let token_file = self.token_file.as_deref().map(std::path::absolute).transpose()?;
         let token_file = token_file.map(|file| file.display().to_string());
         let flags = [("token_file", &token_file), ("host", &self.advertise), ("zone", &self.zone)];
@@ -258,11 +260,11 @@ pub fn run_process(Part { role, main, inspect }: Part) -> ExitCode {
     run().map_or_else(|error| fail(binary, &error), |reason| ExitCode::from(reason.exit_code()))
 }
 
-/// Parses the arguments of any binary. `Err` is the exit code after help, version or a complaint has been printed.
+/// Parses the arguments of any binary. `Err` is the exit code after help, version or an error has been printed.
 pub fn parse<A: CommandFactory + FromArgMatches>(binary: &'static str, about: &'static str) -> Result<A, ExitCode> {
     let command = A::command().name(binary).bin_name(binary).about(about).version(VERSION);
     command.try_get_matches().and_then(|matches| A::from_arg_matches(&matches)).map_err(|error| {
-        // Nothing is left to do where even stderr is gone.
+        // If stderr is closed, there is nowhere to report that.
         let _printed = error.print();
         ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(EXIT_USAGE))
     })
@@ -287,7 +289,7 @@ pub(crate) fn build_runtime(
     worker_threads: usize,
     on_thread_start: impl Fn() + Send + Sync + 'static,
 ) -> std::io::Result<Runtime> {
-    // One thread needs no queues that others steal from, and no waking of itself.
+    // With one thread, the current-thread runtime avoids the cost of work stealing and wake-ups.
     let mut builder = match worker_threads {
         1 => tokio::runtime::Builder::new_current_thread(),
         _ => tokio::runtime::Builder::new_multi_thread(),

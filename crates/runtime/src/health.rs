@@ -3,7 +3,7 @@
 //! | page | asks | 200 |
 //! |---|---|---|
 //! | `/health/live` | whether to restart it | always: a process that cannot do its work ends by itself |
-//! | `/health/ready` | whether to give it work | where it finds no reason against that |
+//! | `/health/ready` | whether to give it work | unless it reports a reason for being unready |
 //! | `/health/startup` | whether it has come up | once it has, and from then on |
 //!
 //! Any other answer is 503. Invariant: `reasons` is empty exactly when the answer is 200.
@@ -17,7 +17,7 @@ use std::sync::{
 
 use serde::Serialize;
 
-/// One of the pages.
+/// A health endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Probe {
     Live,
@@ -48,7 +48,7 @@ pub struct Findings {
     pub warnings: Vec<String>,
 }
 
-/// The page, to be sent as JSON.
+/// The JSON body of a health endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Report {
     status: Status,
@@ -121,7 +121,7 @@ mod tests {
         let starting = health.report(Probe::Startup, || found(false, &["no map"]));
         assert_eq!((starting.status, starting.is_well()), (Status::Starting, false));
         assert_eq!((starting.reasons, starting.warnings.len()), (vec!["no map".to_owned()], 1));
-        // A store is away: nothing that another start would mend.
+        // An unreachable store makes the process unready, but a restart would not fix it.
         assert!(!health.clone().report(Probe::Ready, || found(true, &["no store"])).is_well());
         assert!(health.report(Probe::Startup, || found(false, &["no map"])).is_well());
     }

@@ -18,9 +18,9 @@ use crate::{
     tls::{Keys, expiry, unix_time, verify},
 };
 
-/// Of `issuer.pem` and `issuer.key`, in `tls.dir`.
+/// The stem of `issuer.pem` and `issuer.key` in `tls.dir`.
 pub const FILE_STEM: &str = "issuer";
-/// A certificate is valid from so long ago, for machines whose clocks are behind.
+/// Certificates are backdated by this much, for machines whose clocks are behind.
 const BACKDATED: Duration = Duration::from_secs(300);
 
 pub struct Issuer {
@@ -35,7 +35,7 @@ impl Issuer {
         config.dir.join(format!("{FILE_STEM}.key")).exists()
     }
 
-    /// Reads the files anew, so a replaced issuer is used at once. `None` if this machine has none.
+    /// Reads the files on every call, so a replaced issuer is used at once. `None` if this machine has none.
     pub fn load(config: &TlsConfig) -> Result<Option<Self>, Unusable> {
         let unusable = |error: anyhow::Error| Unusable::file("tls.dir", &config.dir.join("issuer.pem"), error);
         Self::is_there(config).then(|| Self::read(config).map_err(unusable)).transpose()
@@ -57,7 +57,7 @@ impl Issuer {
         Ok(issuer)
     }
 
-    /// Since 1970.
+    /// When the issuer's certificate expires, as Unix time.
     pub fn expires_at(&self) -> Duration {
         expiry(&self.keys.chain)
     }
@@ -71,7 +71,7 @@ impl Issuer {
         Ok([certificate.into()].into_iter().chain(self.keys.chain.iter().cloned()).collect())
     }
 
-    /// The same for this process, with a new key.
+    /// Issues a certificate with a new key for this process itself.
     pub(crate) fn issue_keys(&self, holder: Holder) -> Result<Keys, rcgen::Error> {
         let key = new_key()?;
         Ok(keys_of(&key, self.issue(holder, key.public_key_raw())?, self.keys.authorities.clone()))

@@ -20,7 +20,7 @@ pub(crate) enum Launch {
 }
 
 impl Launch {
-    /// `None` of a node that has never joined.
+    /// `None` for a node that has never joined.
     pub fn name(&self) -> Option<PeerName> {
         match self {
             Self::Configured(name) => Some(*name),
@@ -33,7 +33,7 @@ impl Launch {
     pub fn named(self, config: &Config) -> anyhow::Result<Option<(PeerName, Self)>> {
         let launch = match self {
             Self::Joining(joiner) if joiner.name().is_none() => {
-                // The runtime ends here, and with it the socket on which the node has waited.
+                // Use a temporary runtime: dropping it closes the socket that the node listened on while it joined.
                 let runtime = build_runtime(1, || {})?;
                 let joined = runtime.block_on(async {
                     tokio::select! {

@@ -25,12 +25,12 @@ pub const RPC_ROUND_TRIP_SECONDS: &str = "tertulia_rpc_round_trip_seconds";
 pub const AUDIT_ACTS_TOTAL: &str = "tertulia_audit_acts_total";
 pub const SPANS_TOTAL: &str = "tertulia_spans_total";
 
-/// Upper bounds of the buckets of every histogram in seconds, unless a metric has its own. The targets are among them: 50, 200
-/// and 500 ms.
+/// Upper bounds of the buckets of every histogram in seconds, unless a metric has its own. They include the latency
+/// objectives of 50, 200 and 500 ms.
 pub const SECONDS_BUCKETS: &[f64] =
     &[0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.2, 0.5, 1.0, 2.5, 5.0, 10.0];
 const COUNT_BUCKETS: &[f64] = &[1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 50.0, 100.0, 200.0, 500.0, 1_000.0, 5_000.0];
-/// Of what may wait for hours. 5 s are the target.
+/// The buckets for the age of work that may wait for hours. They include the objective of 5 s.
 const AGE_BUCKETS: &[f64] =
     &[0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 60.0, 300.0, 900.0, 3_600.0, 14_400.0, 86_400.0];
 /// Which histograms have buckets of their own, by how their names end.

@@ -53,7 +53,7 @@ impl PeerName {
         Self::from_short(label_of(name, cluster)?)
     }
 
-    /// `None` of the operator.
+    /// `None` for the operator.
     pub const fn role(&self) -> Option<ProcessRole> {
         match self {
             Self::Node(_) => Some(ProcessRole::Node),
@@ -110,8 +110,8 @@ impl Holder {
         }
     }
 
-    /// Each process that the names stand for, or else each role. Other names count for nothing: a certificate may have
-    /// names in two clusters while one of them gets its name.
+    /// The processes that a certificate's DNS names identify, or else the roles. Names of other clusters are ignored,
+    /// because a certificate has two while its cluster is being renamed.
     pub(crate) fn all_in(dns_names: &[&str], cluster: Option<&ClusterName>) -> Vec<Self> {
         let labels = || dns_names.iter().filter_map(|name| label_of(name, cluster));
         let token = labels().find_map(|label| label.strip_prefix(TOKEN)?.parse().ok()).map(JoinTokenId::new);

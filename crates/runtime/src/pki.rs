@@ -28,7 +28,7 @@ pub const CA_KEY_FILE: &str = "ca.key";
 pub const JWT_KEY_FILE: &str = "jwt.key.pem";
 /// Its public half, which every router has.
 pub const JWT_PUBLIC_KEY_FILE: &str = "jwt.pub.pem";
-/// Of the issuer, of the roles' certificates, and beside them of the operator's.
+/// The lifetime of the issuer's and the roles' certificates, and of an operator's certificate created with them.
 const JOIN_LIFETIME: Duration = Duration::from_secs(3 * 365 * 86_400);
 const RENEWED_WITHIN: Duration = Duration::from_secs(30 * 86_400);
 
@@ -115,7 +115,7 @@ impl DevPki {
         Ok(())
     }
 
-    /// Where processes find all of it.
+    /// The `[tls]` settings that point at these files.
     pub fn files(&self) -> &TlsConfig {
         &self.files
     }
@@ -132,7 +132,7 @@ impl DevPki {
                 .self_signed(&key)
                 .map_err(|source| PkiError::Certificate { name: "the certificate authority".to_owned(), source })?;
             write_new(path, &certificate.pem())?;
-            // It is public, and a copy that root makes must be readable for the service's user.
+            // The CA certificate is public, and the service's user must be able to read a copy that root makes.
             let opened = fs::set_permissions(path, fs::Permissions::from_mode(0o644));
             opened.map_err(|source| PkiError::Io { path: path.clone(), source })?;
         }
@@ -144,7 +144,7 @@ impl DevPki {
         let path = self.files.dir.join(format!("{name}.pem"));
         let key = self.key_pair(&format!("{name}.key"))?;
         let now = Identity::load(name, &self.files);
-        // It was made before the cluster got its name.
+        // Replace a certificate that was created before `tls.cluster` was set.
         let is_of_no_use = matches!(now, Err(IdentityError::Nameless { source: PeerNameError::Stranger(_), .. }));
         if path.exists() && !is_of_no_use {
             return Ok(());

@@ -61,7 +61,7 @@ pub fn memory_limit() -> Option<u64> {
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
     let group = groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();
     let folder = Path::new("/sys/fs/cgroup").join(group);
-    // Where there is no limit, there is no file, or no number in it.
+    // A cgroup without a limit has no such file, or `max` in it.
     let limits = folder.ancestors().filter_map(|folder| {
         let limit = fs::read_to_string(folder.join("memory.max")).ok()?;
         limit.trim().parse().ok()

@@ -17,12 +17,12 @@ use crate::{
     telemetry::{Recurring, Trouble},
 };
 
-/// Between two readings of the configuration.
+/// The interval at which the configuration is read again.
 const PAUSE: Duration = Duration::from_secs(2);
 /// A changed configuration must read the same after this time, or else it is still being written.
 const SETTLE: Duration = Duration::from_millis(100);
 
-/// A value that a reload replaces. Cheap to clone; all clones are one.
+/// A value that a reload replaces. Cheap to clone; clones share their state.
 #[derive(Debug, Default)]
 pub struct Live<T>(Arc<RwLock<Arc<T>>>);
 
@@ -67,7 +67,7 @@ pub fn follow(
 ) {
     let Some(source) = config.source().cloned() else { return };
     let mut last = config.clone();
-    // Contents of the files that are known to give `last`.
+    // The file contents that `last` was parsed from, to skip parsing while they are unchanged.
     let mut parsed = None;
     repeat(format!("[{section}]"), PAUSE, supervisor, move || {
         let contents = Some(last.file_contents());
@@ -109,7 +109,7 @@ pub(crate) fn repeat(
                     if is_new {
                         tracing::info!(what, "reloaded");
                     }
-                    // The next mistake is another one, and is reported at once.
+                    // Reset the log throttle, so that the next failure is reported at once.
                     trouble = Recurring::default();
                 }
                 Err(error) => {

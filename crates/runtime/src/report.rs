@@ -1,4 +1,4 @@
-//! What every process tells the nodes about itself: where it is, what time it has, and how its certificate stands.
+//! What every process reports to the nodes: its addresses, its clock, and its certificate's expiry.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -21,12 +21,12 @@ use crate::{
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Keeps the nodes' idea of this process's clock current.
+/// The report is repeated at this interval, so that nodes can detect clock skew.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 const EXPIRY_WARNING: Duration = Duration::from_secs(14 * 86_400);
 
-/// Sends the report on each new connection to one of `nodes`, which are none below the level that has reports. They may be
-/// others after each of the `changes`. Never returns.
+/// Sends the report on each new connection to a node. `nodes` is called again after each of the `changes`, and is empty
+/// while the cluster's level has no reports. Never returns.
 pub async fn keep_reporting<T>(
     report: ProcessReport,
     nodes: impl Fn() -> Vec<Client>,
@@ -82,7 +82,7 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
     all.map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
-/// Judges a certificate that somebody must replace. `expires_at` is since 1970.
+/// Checks the expiry of a certificate that is not renewed automatically. `expires_at` is a Unix time.
 pub fn check_expiry(subject: &str, expires_at: Duration, fix: &str) -> Check {
     let date = jiff::Timestamp::from_second(expires_at.as_secs() as i64).unwrap_or(jiff::Timestamp::MAX).strftime("%F");
     match expires_at.checked_sub(unix_time()) {

@@ -36,7 +36,7 @@ struct ServerArgs {
     roles: Vec<Role>,
 }
 
-/// The configuration has nothing for this process to be.
+/// The configuration gives this process no role.
 #[derive(Debug, thiserror::Error)]
 #[error("--id {id}: {file} has no {wanted} with that id")]
 pub(crate) struct NoRole {
@@ -63,7 +63,7 @@ impl Part {
         Self { role, main: Box::new(move |start| Box::pin(main(start))), inspect: None }
     }
 
-    /// For a node, which looks into stores for the operator while it waits for a cluster.
+    /// Lets a node inspect stores for the operator before it belongs to a cluster.
     #[must_use]
     pub fn inspecting(self, inspect: InspectStore) -> Self {
         Self { inspect: Some(inspect), ..self }
@@ -180,7 +180,8 @@ impl Roles {
     }
 }
 
-/// A role's threads unless it has a setting. More would only compete for the cores. Workers mostly wait, so they do not count.
+/// The default number of threads for each role. More would only compete for the cores. Workers mostly wait, so they do
+/// not count.
 fn share_of_cores(cores: usize, roles: impl Iterator<Item = Role>) -> usize {
     (cores / roles.filter(|role| !matches!(role, Role::Worker)).count().max(1)).max(1)
 }
@@ -221,7 +222,7 @@ impl Running {
         };
         let has_ended = has_ended.clone();
         let run = move || {
-            // However it ends.
+            // A guard, so that the role's end is signalled even after a panic.
             let _notifies_on_drop = has_ended.drop_guard();
             join();
             let runtime = build_runtime(threads, join)?;

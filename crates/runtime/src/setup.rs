@@ -28,22 +28,22 @@ pub struct Setup {
     /// Where a node's cluster port, or a router's client port, listens.
     pub address: Option<Address>,
     pub admin_address: Option<Address>,
-    /// Where others reach those two.
+    /// The addresses at which other machines reach this process.
     pub report: ProcessReport,
     /// The nodes to ask for the first map.
     pub nodes: Vec<(NodeId, String)>,
     pub slots: SlotCount,
-    /// A node's data folder, as the next two are a node's.
+    /// The data folder. Only nodes use it.
     pub folder: PathBuf,
     pub zone: Option<String>,
-    /// Set if the node has no section, and gets its certificates for this secret.
+    /// For a node that joined by address: the hash of the secret with which it requests certificates.
     pub secret: Option<SecretHash>,
     pub(crate) started: Instant,
     pub(crate) joiner: Option<Joiner>,
 }
 
 impl Setup {
-    /// Of a process that has a section, and a certificate in `tls.dir`.
+    /// The setup of a process that has its own section in the configuration, and a certificate in `tls.dir`.
     pub fn configured(name: PeerName, config: &Config) -> anyhow::Result<Self> {
         let section = match name {
             PeerName::Node(id) => {
@@ -101,7 +101,7 @@ impl Setup {
         ProcessFacts { uptime_s, settings, ..ProcessFacts::default() }
     }
 
-    /// Opens the process's QUIC endpoint, and keeps its certificate valid. Only a node's has a known port.
+    /// Opens the process's QUIC endpoint, and keeps its certificate valid. Only nodes listen on a fixed port.
     pub fn bind(&self, supervisor: &Supervisor) -> anyhow::Result<Endpoint> {
         let listen = match (self.name(), &self.address) {
             (PeerName::Node(_), Some(address)) => address.resolve()?,

@@ -117,7 +117,7 @@ struct Inner {
     running: AtomicUsize,
     failed: OnceLock<String>,
     reloads: watch::Sender<()>,
-    /// Set for one of several roles. It replaces the signal, which goes to the whole process.
+    /// Replaces the stop signal for a role that shares its process with others.
     stop_request: Option<CancellationToken>,
 }
 
@@ -129,7 +129,7 @@ const ABORT_GRACE: Duration = Duration::from_secs(1);
 static HANGUP_STOPS: LazyLock<bool> = LazyLock::new(|| {
     match ["/proc/self/stat", "/proc/self/status"].map(fs::read_to_string) {
         [Ok(stat), Ok(status)] => hangup_stops(&stat, &status),
-        // Outside Linux. `nohup` takes the terminal from standard error.
+        // Without `/proc`, check standard error instead, which `nohup` redirects away from the terminal.
         _ => io::stderr().is_terminal(),
     }
 });
@@ -168,7 +168,7 @@ impl Supervisor {
         Self { inner: Arc::new(Inner { stop_request: Some(stop_request), ..Inner::default() }), scope: None }
     }
 
-    /// The same supervisor for a part that can go before the process does: its tasks are aborted when `end` is cancelled.
+    /// A handle for a component that may stop before the process does. Its tasks are aborted when `end` is cancelled.
     #[must_use]
     pub fn until(&self, end: CancellationToken) -> Self {
         Self { inner: self.inner.clone(), scope: Some(end) }
@@ -192,7 +192,8 @@ impl Supervisor {
             let mut join = tokio::spawn(task);
             let outcome = tokio::select! {
                 biased;
-                // Before its outcome: it may fail only because another task of the scope has gone.
+                // Check cancellation before the task's result: the task may have failed only because others in its
+                // scope were aborted.
                 Some(()) = OptionFuture::from(scope.as_ref().map(CancellationToken::cancelled)) => {
                     join.abort();
                     Ok(Ok(()))
@@ -238,7 +239,6 @@ impl Supervisor {
         std::future::pending().await
     }
 
-    /// How many tasks are running.
     pub fn running(&self) -> usize {
         self.inner.running.load(Ordering::Relaxed)
     }
@@ -363,7 +363,7 @@ mod tests {
         let mut reloads = supervisor.reloads();
         let (ending, ends) = (supervisor.clone(), oneshot::channel());
         let running = tokio::spawn(async move { ends.0.send(ending.run_until_shutdown(DRAIN).await.unwrap()) });
-        // Of a process that waits already: before, the signal would end the test.
+        // Wait until the SIGHUP handler is installed, or the signal would kill the test.
         tokio::task::yield_now().await;
         while fs::read_to_string("/proc/self/status").unwrap().lines().all(|line| !is_caught(line)) {
             tokio::task::yield_now().await;
@@ -380,7 +380,7 @@ mod tests {
         running.await.unwrap().unwrap();
     }
 
-    /// Whether SIGHUP is, by a line of the process's status.
+    /// Whether this line of `/proc/self/status` shows that SIGHUP is caught.
     fn is_caught(line: &str) -> bool {
         let mask = line.strip_prefix("SigCgt:").and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
         mask.is_some_and(|mask| mask & 1 == 1)

@@ -40,7 +40,7 @@ pub enum TelemetryError {
 pub struct Metrics {
     handle: PrometheusHandle,
     look: Arc<OnceLock<Collector>>,
-    /// Whether the process itself is shown here: once, where it has several roles.
+    /// Whether to export the process's statistics. If roles share a process, only one does.
     shows_process: bool,
 }
 
@@ -58,7 +58,7 @@ impl Metrics {
         Ok(Self { handle, look: Arc::default(), shows_process: true })
     }
 
-    /// The same for one of this process's roles, whose threads must [join](RoleRecorder::join) first.
+    /// Creates the metrics of one of this process's roles, whose threads must [join](RoleRecorder::join) first.
     pub fn of_role(
         config: &MetricsConfig,
         version: &'static str,
@@ -116,7 +116,7 @@ impl RoleRecorder {
     /// Makes this thread use the recorder.
     pub fn join(self) {
         if let Some(recorder) = self.0 {
-            // Dropped it would end that.
+            // Dropping the guard would uninstall the recorder.
             std::mem::forget(metrics::set_default_local_recorder(recorder));
         }
     }
@@ -130,7 +130,7 @@ fn builder() -> Result<PrometheusBuilder, TelemetryError> {
     Ok(builder)
 }
 
-/// What is the same for every process.
+/// Registers the metrics that every process has.
 fn introduce(version: &'static str) {
     names::describe();
     gauge!(names::BUILD_INFO, "version" => version).set(1.0);

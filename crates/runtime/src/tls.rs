@@ -1,7 +1,7 @@
 //! A process's TLS identity (certificate, key and trusted authority), and the QUIC configuration built from it.
 //!
 //! TLS 1.3 only, both sides show a certificate, one cipher suite: AES-128-GCM, the fastest that both ends have in
-//! hardware. No session resumption: every connection proves its certificate anew.
+//! hardware. No session resumption: every connection proves its certificate again.
 
 use std::{
     fmt, io,
@@ -48,7 +48,7 @@ pub struct Identity {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Origin {
     Files,
-    /// By a node, for a short time. A node's secret outlasts its keys.
+    /// A short-lived certificate that a node has issued. A joined node also has its secret, which outlasts renewals.
     Issued(Option<JoinSecret>),
 }
 
@@ -60,7 +60,7 @@ pub struct Keys {
     pub(crate) key: Arc<PrivateKeyDer<'static>>,
 }
 
-/// Names the section of the configuration that it comes from.
+/// Why the identity cannot be loaded. The messages name the configuration's section.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     #[error("[tls] cannot read {path}")]
@@ -150,13 +150,13 @@ impl Identity {
         Ok((now.keys != self.keys || now.has_issuer != self.has_issuer).then_some(now))
     }
 
-    /// When the first certificate expires that the process does not renew by itself, since 1970.
+    /// The earliest expiry, as Unix time, of the certificates that the process does not renew itself.
     pub fn expires_at(&self) -> Duration {
         let renewed = usize::from(self.origin != Origin::Files);
         expiry(self.keys.chain.iter().skip(renewed).chain(&self.keys.authorities))
     }
 
-    /// For `tertuliactl doctor`.
+    /// Checks the certificates' expiry, for `tertuliactl doctor`.
     pub fn check(&self) -> Check {
         match self.origin {
             Origin::Issued(_) if self.keys.time_left().is_zero() => {
@@ -181,19 +181,19 @@ impl Identity {
         &self.keys
     }
 
-    /// That its peers must be of too.
+    /// The cluster name that peers' certificates must have too.
     pub(crate) fn cluster(&self) -> Option<&ClusterName> {
         self.config.cluster.as_ref()
     }
 
-    /// For the side that connects; which peer it wants it says when it connects.
+    /// The QUIC configuration for outgoing connections. The expected peer is named when connecting.
     pub(crate) fn client_config(&self) -> Result<Arc<QuicClientConfig>, TlsError> {
         let mut config = self.connecting()?;
         config.alpn_protocols = ALPN.iter().map(|name| name.to_vec()).collect();
         Ok(Arc::new(config.try_into()?))
     }
 
-    /// The same for TLS over TCP. The server's name to ask for is [`Identity::dns_name_of`] the peer.
+    /// The client configuration for TLS over TCP. The server's name to ask for is [`Identity::dns_name_of`] the peer.
     pub fn connecting(&self) -> Result<rustls::ClientConfig, TlsError> {
         let mut config = rustls::ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
@@ -203,14 +203,15 @@ impl Identity {
         Ok(config)
     }
 
-    /// For the side that accepts; any process of the cluster may connect, and with an issuer, any that wants to join.
+    /// The QUIC configuration for incoming connections. It accepts the cluster's processes and, with an issuer, peers
+    /// that want to join.
     pub(crate) fn server_config(&self) -> Result<Arc<QuicServerConfig>, TlsError> {
         let mut config = self.keys.accepting(self.has_issuer)?;
         config.alpn_protocols = ALPN.iter().chain([&join::ALPN]).map(|name| name.to_vec()).collect();
         Ok(Arc::new(config.try_into()?))
     }
 
-    /// The same for TLS over TCP. [`Identity::process_in`] says who has connected.
+    /// The server configuration for TLS over TCP. [`Identity::process_in`] identifies the peer.
     pub fn accepting(&self) -> Result<rustls::ServerConfig, TlsError> {
         self.keys.accepting(false)
     }
@@ -289,7 +290,7 @@ pub fn unix_time() -> Duration {
 
 /// When the first of these certificates expires, since 1970.
 pub fn expiry<'a>(certificates: impl IntoIterator<Item = &'a CertificateDer<'static>>) -> Duration {
-    // What cannot be parsed here TLS refuses as well.
+    // Skip a certificate that does not parse: TLS rejects it anyway.
     let parsed = certificates.into_iter().filter_map(|it| x509_cert::Certificate::from_der(it).ok());
     parsed.map(|it| it.tbs_certificate.validity.not_after.to_unix_duration()).min().unwrap_or_default()
 }

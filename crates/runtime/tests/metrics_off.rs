@@ -1,4 +1,4 @@
-//! In a process of its own: a process records metrics or does not, from its start on.
+//! A separate test binary, because metrics can be turned on or off only once per process.
 
 use tertulia_runtime::{config::MetricsConfig, telemetry::Metrics};
 

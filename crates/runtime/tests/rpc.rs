@@ -303,7 +303,7 @@ async fn clusters_of_one_authority_keep_apart_by_their_names() {
         let called = router.client_of(&prod, Class::Data).call(echo(1), LONG_TIMEOUT).await;
         assert_eq!(called.is_ok(), is_welcome, "{cluster:?}: {called:?}");
     }
-    // That a caller asks for the right name is not enough.
+    // Knowing the server's name is not enough: the caller's certificate must be of the same cluster.
     authority.identity_in(Some("staging"), ROUTER);
     let closed = support::send_raw(&authority, nameless.endpoint.local_address(), &[0]).await;
     assert!(closed.contains("router-1.staging.tertulia.internal"), "{closed}");
@@ -362,7 +362,7 @@ async fn a_closed_connection_takes_no_call_and_ends_although_the_peer_does_not_r
         encode_frame(&Frame::Call { id: 1, trace: None, call }, &mut bytes).unwrap();
         bytes
     };
-    // Its answer is more than the stream's window takes.
+    // The answer to this call exceeds the stream's flow-control window.
     let large = frame(Call::Raft(vec![0; 4 << 20].into()));
     send.write_all(&[&[Class::Data as u8], &large[..], &frame(support::HELD)].concat()).await.unwrap();
     node.service.wait_held(1).await;
@@ -421,10 +421,10 @@ async fn roles_of_one_process_reach_each_other_through_memory() {
     let (mut node, mut router) = (Process::calling(&authority, NODE), Process::calling(&authority, ROUTER));
     node.endpoint = node.endpoint.beside(neighbours.clone());
     router.endpoint = router.endpoint.beside(neighbours);
-    // Nobody is there, and nobody is asked.
+    // Nothing listens at this address. It is never used, because the peer is in the same process.
     let client = router.client_at(NODE, "127.0.0.1:1".parse().unwrap(), Class::Data);
 
-    // What is asked before the node takes calls waits for it.
+    // A call made before the node starts serving waits for it.
     let (first, ()) = tokio::join!(client.call(echo(1), LONG_TIMEOUT), async {
         tokio::time::sleep(Duration::from_millis(20)).await;
         node.endpoint.serve(node.service.clone());

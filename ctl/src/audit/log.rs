@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use crate::nodes::Nodes;
 
 const CALL_LIMIT: Duration = Duration::from_secs(5);
-/// Longer than a take-over, and than a new cluster takes to reach its level.
+/// Long enough for a failover, and for a new cluster to reach the level that has the audit log.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -83,7 +83,7 @@ impl Log {
         Ok(R::read_answer(self.call(slot, request.into_call()).await?)?)
     }
 
-    /// Follows the slot from owner to owner until one answers.
+    /// Calls the slot's owner, and retries with the new owner after a change.
     async fn call(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
         let (started, mut owner) = (Instant::now(), self.map.owner(slot));
         loop {

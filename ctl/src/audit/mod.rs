@@ -29,7 +29,8 @@ pub enum AuditCommand {
     List(ListArgs),
     /// Write the entries to standard output as they are stored, oldest first, as JSON Lines
     Export(FilterArgs),
-    /// Check that no entry was changed or removed, and print the head; exit code 1 if one was
+    /// Check that no entry was changed or removed, and print the head (the last entry's number and hash); exit code 1
+    /// if one was
     Verify(VerifyArgs),
     /// Delete the oldest entries; export them first
     Trim(TrimArgs),
@@ -49,10 +50,10 @@ pub struct ListArgs {
 
 #[derive(Debug, Args)]
 pub struct FilterArgs {
-    /// An actor, as api_key:billing, or a kind: operator, console, api_key, staff, cluster
+    /// Only this actor, such as api_key:billing, or this kind: operator, console, api_key, staff, cluster
     #[arg(long)]
     actor: Option<String>,
-    /// An action prefix, such as "DELETE /v1/app" or drain
+    /// Only actions with this prefix, such as "DELETE /v1/app" or drain
     #[arg(long)]
     action: Option<String>,
     /// Only actions on this user, or on their behalf
@@ -61,7 +62,7 @@ pub struct FilterArgs {
     /// Only actions on this conversation
     #[arg(long, value_name = "ID")]
     conversation: Option<ConversationId>,
-    /// A date or a time, in UTC unless it has an offset; or how long ago, as 2h or 30d
+    /// Only entries from this time on: a date or time, in UTC unless it has an offset, or an age such as 2h or 30d
     #[arg(long, value_name = "TIME", value_parser = moment_ms)]
     since: Option<i64>,
     /// Only entries before this time; same format as --since

@@ -45,7 +45,7 @@ pub fn act_of(mut command: &Command, mut given: &ArgMatches, reason: Option<Stri
             }
         }
     }
-    // Beside a user, the name of a folder may well be theirs.
+    // For a command about a user, omit the other arguments: a folder's name could identify the user.
     let details = if act.user.is_some() { further_users } else { details };
     let host = Some(rustix::system::uname().nodename().to_string_lossy().into_owned());
     Act { from: host, detail: (!details.is_empty()).then(|| details.join(" ")), reason, ..act }
@@ -64,7 +64,7 @@ impl Recorder {
         recorder
     }
 
-    /// Warns if a command took effect without an entry. One that failed has said enough.
+    /// Records the command's end, and warns if a successful command could not be recorded.
     pub async fn end(mut self, config: &Config, outcome: Outcome) {
         // The command may have created the cluster.
         if outcome == Outcome::Ok && self.nodes.as_ref().is_some_and(|nodes| nodes.ids().next().is_none()) {
@@ -78,7 +78,7 @@ impl Recorder {
         }
     }
 
-    /// Returns whether the act is taken care of, which it also is in a cluster whose nodes have no audit log yet.
+    /// Returns whether a node accepted the entry. Also true if the nodes are too old to have an audit log.
     async fn record(&self, outcome: Outcome) -> bool {
         let Some(nodes) = &self.nodes else { return false };
         let note = call::audit::Note(stamp(Act { outcome, ..self.act.clone() }));
@@ -86,7 +86,8 @@ impl Recorder {
         let (mut statuses, mut is_too_old) = (nodes.ids().map(status).collect::<FuturesUnordered<_>>(), false);
         while let Some(answer) = statuses.next().await {
             let Ok((node, status)) = answer else { continue };
-            // A node names itself first. One that is not in the cluster yet, or any more, may never reach the log.
+            // A node lists its own level first. Skip nodes that are too old, or outside the cluster: they may never
+            // reach the log.
             if status.levels.and_then(|it| it.processes.first().map(|own| own.level)).is_none_or(|own| own < SAFETY) {
                 is_too_old = true;
             } else if status.raft_members.iter().any(|member| member.node == node)

@@ -39,6 +39,6 @@ fn row(Entry { seq, fields, .. }: &Entry, texts: &HashMap<String, String>) -> St
     ] {
         row.extend(value.map(|value| format!("  {label}{value}")));
     }
-    // Whoever can change the store could otherwise write to the auditor's terminal.
+    // Strip control characters, so that a tampered entry cannot send escape sequences to the terminal.
     row.replace(char::is_control, " ")
 }

@@ -22,7 +22,7 @@ pub const STREAM: &str = "-";
 const FORMAT: u32 = 1;
 const READ_BYTES: usize = 1 << 20;
 
-/// Nodes are not in it: they join the new cluster under new ids.
+/// The manifest lists no nodes, because they join the restored cluster under new ids.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Manifest {
     format: u32,
@@ -41,7 +41,7 @@ pub struct SavedStore {
     pub location: Option<StoreLocation>,
     /// The Postgres schema in its dump. `None` without a dump.
     pub schema: Option<String>,
-    /// Of its dump, in hex. Backups of 0.3.0 have none.
+    /// The hash of the store's dump, in hex. Backups of 0.3.0 have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sha256: Option<String>,
 }

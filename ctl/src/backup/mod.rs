@@ -32,16 +32,17 @@ use crate::{
     pause::{connect_all, pause, primary_of},
 };
 
-/// A snapshot lasts as long as the transaction that exported it.
+/// Disables timeouts, because a snapshot is valid only while the transaction that exported it stays open.
 const NO_TIMEOUTS: &str = "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0";
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 const EXPORT: &str = "SELECT pg_export_snapshot(), current_schema()::text";
-/// `pg_dump` waits for a frozen server for ever. It writes nothing while it reads the catalogue, which can take minutes.
+/// How long a dump may go without growing. `pg_dump` would wait for a frozen server for ever, but also writes nothing
+/// for minutes while it reads the catalogue.
 const STALL_LIMIT: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Debug, Args)]
 pub struct BackupArgs {
-    /// A new or empty folder; with --topology-only also -, for standard output
+    /// A new or empty folder; with --topology-only, - writes to standard output
     folder: PathBuf,
     /// Save no data, for stores that another tool backs up
     #[arg(long)]
@@ -107,7 +108,7 @@ pub async fn check(folder: &Path) -> anyhow::Result<()> {
     })
 }
 
-/// Only its owner may read it: it gets every message.
+/// Creates a folder that only its owner can read, because a backup has every message.
 fn create_empty(folder: &Path) -> anyhow::Result<()> {
     let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder).and_then(|()| fs::read_dir(folder));
     let mut entries = created.with_context(|| format!("failed to create {}", folder.display()))?;
@@ -152,7 +153,8 @@ fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 
-/// The connection's settings go by the environment, where other users cannot see a password.
+/// Runs a Postgres tool on a store. The connection's settings are passed in the environment, where other users cannot
+/// see the password.
 async fn run_on(config: &Config, store: StoreId, mut command: Command) -> anyhow::Result<()> {
     command.envs(primary_of(store, &config.stores[&store])?.libpq_environment()).arg("--no-password");
     run_for(store, command).await

@@ -118,7 +118,7 @@ fn with_stores_of(config: &Config, manifest: &Manifest) -> anyhow::Result<Config
     Ok(config)
 }
 
-/// All of it or nothing.
+/// Restores one store's dump in a single transaction.
 async fn load(config: &Config, (id, client): (StoreId, &Client), schema: &str, folder: &Path) -> anyhow::Result<()> {
     let name = quoted(schema);
     if !client.query_one(HAS_SCHEMA, &[&name]).await?.try_get::<_, bool>(0)? {
@@ -126,7 +126,7 @@ async fn load(config: &Config, (id, client): (StoreId, &Client), schema: &str, f
     }
     let mut command = Command::new("pg_restore");
     command.args(["--single-transaction", "--no-owner", "--no-privileges", "--schema", schema]);
-    // Without this flag it prints the SQL. The name comes from the environment.
+    // Without `--dbname`, `pg_restore` only prints the SQL. The real name comes from the environment.
     command.args(["--dbname", "", "--exit-on-error"]).arg(dump_of(folder, id));
     run_on(config, id, command).await?;
     // A dump has no statistics.

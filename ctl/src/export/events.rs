@@ -25,7 +25,8 @@ use crate::{
     verify::store::{conversation, event, seq, user},
 };
 
-/// By the leaf's (conversation_id, seq). A store of the release before has no `on_behalf` or `silent`, and may have the reactions of a deleted message.
+/// Uses the partition's index on (conversation_id, seq). A store of the previous release has no `on_behalf` or
+/// `silent`, and may still have the reactions of a deleted message.
 pub const EVENTS: &str = "SELECT e.conversation_id, e.id, e.temp_id, e.kind, e.sender_id, e.created_at_ms, e.target_id, \
         CASE WHEN e.kind = 4 AND (SELECT t.deleted_at_ms IS NOT NULL FROM event_s{slot} t WHERE t.id = e.target_id) THEN '' ELSE e.body END, \
         e.seq, {is_exported}, e.timer_s, (SELECT (SELECT on_behalf FROM (SELECT e.*) own) FROM (SELECT false AS on_behalf) absent), \
@@ -73,7 +74,8 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportS
         };
         lines.extend(own(row, it, start, names, so_far).with_context(|| format!("event {id} of conversation {of}"))?);
     }
-    // In any case, because the first reading of a page has to ask for every name that the second needs.
+    // Request the names even if they go unused: the first pass over a page must request every name that the second may
+    // need.
     let pair = names.users(start.pair.iter().copied().filter(|_| !so_far.written.has_lines));
     if let Some(first) = lines.first().filter(|_| !pair.is_empty()) {
         so_far.written.has_lines = true;
@@ -156,7 +158,7 @@ fn change(
     };
     let following = first_settings.map(|settings| settings_of(&it, settings));
     let line = match (kind, succession) {
-        // The `Left` that follows has the line.
+        // A merge is a `Joined` and then a `Left` event. Only the `Left` is exported.
         (EventKind::Joined, Some(_)) => return Ok(Vec::new()),
         (_, Some(merge)) => {
             Line::Merge(MergeLine { conversation, at, from: names.user(merge.from), into: names.user(merge.into), id })
@@ -183,7 +185,8 @@ fn change(
         (EventKind::RoleChanged, _) => member(MemberChange::Role, it, &members, names),
         (EventKind::Left, _) => {
             let (gone, successor): (Vec<_>, Vec<_>) = members.into_iter().partition(|it| it.role == Role::Member);
-            // An import finds the last owner's successor by seniority, which a rebuilt start does not have.
+            // Import picks the last owner's successor by seniority, which is lost if the first events have expired. So
+            // promote the successor explicitly.
             let promotion = (start.is_rebuilt() && !successor.is_empty()).then(|| {
                 let id = Some(Id(format!("{}:owner", it.event_id)));
                 member(MemberChange::Role, Event { id, ..it.clone() }, &successor, names)

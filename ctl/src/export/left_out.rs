@@ -8,7 +8,7 @@ use crate::{
     verify::store::{Snapshot, number},
 };
 
-/// What is left out, its table, and which rows of that.
+/// For each kind of omitted data: its description, its table, and the condition on its rows.
 const ROWS: [(&str, &str, &str); 11] = [
     (
         "expired starts of conversations",

@@ -7,18 +7,19 @@ use tertulia_wire::{EventKind, GroupBody, GroupMember, Role};
 
 /// The members after `seq`, highest role first. Replaying the `changes` on them gives those of `now`.
 ///
-/// No event has the role that a user had before it. Such users are given as members, but the last of them stands in as the owner if
-/// no other is known. So the replay never lacks an owner.
+/// Events do not record a user's previous role, so it is assumed to be `Member`. If that leaves no owner, the last such
+/// user becomes the owner.
 pub fn at(seq: Seq, now: &[GroupMember], changes: &[(EventKind, GroupBody)]) -> Vec<GroupMember> {
     // `None` for a user who joined later.
     let mut roles: BTreeMap<UserId, Option<Role>> = BTreeMap::new();
     let mut last_unknown = None;
-    // Whether a membership that has changed reads from after `seq`.
+    // For each changed membership: whether its readable history starts after `seq`.
     let mut is_late = BTreeMap::new();
     for (kind, body) in changes {
         if let Some(merge) = body.succession {
             let role = body.members.first().map_or(Role::Member, |it| it.role);
-            // An early start that the heir did not inherit is their own. A member too many could make the group large.
+            // The merge's target was a member at `seq` only if its early `joined_seq` cannot come from the merged
+            // account. In doubt leave it out: an extra member could turn the group into a large one.
             let was_there = merge.joined_seq <= seq && is_late.get(&merge.from) == Some(&true);
             roles.entry(merge.from).or_insert(Some(role));
             roles.entry(merge.into).or_insert(was_there.then_some(role));

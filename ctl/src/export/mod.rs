@@ -37,7 +37,7 @@ use crate::{
 
 const FETCH: &str = "FETCH 2000 FROM exported";
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(300);
-/// How often a slot is looked for that is not where the map says.
+/// The attempts to find a slot that is not in the store that the map names.
 const TRIES: u32 = 20;
 const PAUSE: Duration = Duration::from_millis(500);
 
@@ -128,7 +128,7 @@ pub async fn run(config: &Config, args: &ExportArgs) -> anyhow::Result<()> {
             if flow.is_break() {
                 break;
             }
-            // Lines on the same terminal would be wiped out with the bar.
+            // Redrawing the progress bar would erase exported lines on the same terminal.
             let part = done as f64 / slots.len() as f64;
             if !progress.is_terminal() {
                 progress.show([format!("{} % of the slots", done * 10 / slots.len() * 10)].into_iter())?;
@@ -149,7 +149,7 @@ pub async fn run(config: &Config, args: &ExportArgs) -> anyhow::Result<()> {
 impl Exporter {
     async fn slot(&mut self, cluster: &mut Cluster<'_>, slot: Slot) -> anyhow::Result<ControlFlow<()>> {
         for _ in 0..TRIES {
-            // The texts of users' ids may be in any store.
+            // Users' external ids may be in any store.
             cluster.connect_all().await;
             let store = cluster.map.slot(slot).store;
             cluster.connect(store).await.with_context(|| format!("store {store}"))?;
@@ -182,7 +182,7 @@ impl Exporter {
                 if matches!(part, Part::Events) {
                     starts.look_up(snapshot, &rows).await?;
                 }
-                // The first reading finds out which names the page needs.
+                // The first pass only collects the user and message names that the page needs.
                 self.names.begin_page();
                 part.lines(&rows, &starts, &mut self.names, &mut self.so_far.clone())?;
                 self.names.look_up(cluster, snapshot).await?;

@@ -19,16 +19,16 @@ use crate::{
     },
 };
 
-/// By the leaf's (id).
+/// Uses the partition's index on (id).
 const MESSAGES: &str =
     "SELECT e.conversation_id, e.id, e.temp_id FROM event_s{slot} e WHERE e.id = ANY ($1) AND {is_exported}";
-/// By primary key.
+/// Uses the primary key.
 const TEXTS: &str = "SELECT want.id, t.text FROM unnest($1::int[], $2::uuid[]) AS want (slot, id) \
      CROSS JOIN LATERAL (SELECT x.text FROM user_text x WHERE x.slot = want.slot AND x.user_id = want.id LIMIT 1) t";
-/// Above this, all are forgotten before the next page.
+/// Above this size, the cache of user names is cleared before the next page.
 const USERS_KNOWN_MAX: usize = 500_000;
 
-/// A name that is asked for before it was looked up is noted, and answered with nothing.
+/// A cache of names. A miss returns an empty name, and is recorded for the next batched look-up.
 #[derive(Default)]
 pub struct Names {
     users: HashMap<UserId, String>,
@@ -92,13 +92,13 @@ impl Names {
         for (id, users) in by_store {
             self.texts(cluster, id, &users).await?;
         }
-        // A text never changes, and its slot may have moved since the map was read.
+        // Ask every store, because the user's slot may have moved. An external id never changes, so any copy is valid.
         for (id, _) in cluster.map.stores() {
             let missing: Vec<UserId> = wanted.iter().copied().filter(|user| !self.users.contains_key(user)).collect();
             self.texts(cluster, id, &missing).await?;
         }
         for user in wanted {
-            // The stand-in, which an import reads as the same user.
+            // Without a stored external id, use the internal one, which an import maps to the same user.
             self.users.entry(user).or_insert_with(|| user.text());
         }
         Ok(())

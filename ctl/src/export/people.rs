@@ -15,7 +15,8 @@ use crate::{
 
 pub const USERS: &str =
     "SELECT user_id, name, own_name, avatar_url, shares_presence, disabled, fields FROM {profile} t ORDER BY user_id";
-/// Each mark as the last message that it covers, by the leaf's (conversation_id, seq). A store of the release before has no `cleared_seq`.
+/// Finds the last message that each watermark covers, by the index on (conversation_id, seq). A store of the previous
+/// release has no `cleared_seq`.
 pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= mark.read_seq \
             AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
@@ -29,7 +30,7 @@ pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN
      FROM {member} m JOIN {conversation} c ON c.id = m.conversation_id \
      WHERE m.blocks_peer ORDER BY m.conversation_id, m.user_id";
 
-/// Without what has its default.
+/// A user's line. Fields with default values are omitted.
 pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Result<Line> {
     let ProfileFields { who_adds_me, custom, sign_outs, sanctions, first_seen_ms: _, merged_into, former_ids } =
         Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
@@ -64,7 +65,7 @@ fn sanction(sanction: &Sanction) -> UserSanction {
     }
 }
 
-/// `None` where it covers no message.
+/// The line of a member's watermarks, or `None` if they cover no message.
 pub fn mark(row: &Row, names: &mut Names) -> anyhow::Result<Option<Line>> {
     let (id, read, delivered) = (conversation(row, 0)?, event(row, 2)?, event(row, 3)?);
     let line = MarkLine {

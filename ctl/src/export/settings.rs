@@ -13,11 +13,11 @@ use crate::lines::Id;
 /// The fields that no `SettingsChange` has.
 const NOT_SETTABLE: [&str; 6] = ["key", "seq", "pinned", "invitations", "had_read_timers", "continued_in"];
 
-/// The conversation that is being exported, as an import of the lines so far leaves it.
+/// The state that importing the lines so far would give the current conversation.
 #[derive(Debug, Clone, Default)]
 pub struct Written {
     pub conversation: Option<ConversationId>,
-    /// Kept only for a direct conversation.
+    /// Whether any line was written yet. Tracked only for a direct conversation.
     pub has_lines: bool,
     name: Option<String>,
     settings: ConversationSettings,
@@ -41,13 +41,14 @@ impl Written {
         let before = mem::replace(&mut self.pins, pins);
         let only_in = |these: &[Id], others: &[Id]| these.iter().find(|id| !others.contains(id)).cloned();
         match [only_in(&self.pins, &before), only_in(&before, &self.pins)] {
-            // Unpinned and pinned at once, which makes it the last.
+            // Only the order changed: a message was unpinned and pinned again, which moved it to the end.
             [None, None] if self.pins != before => [self.pins.last().cloned(), self.pins.last().cloned()],
             change => change,
         }
     }
 
-    /// The change after which newcomers read this much, if one is needed: a rebuilt start lacks a setting that changes later.
+    /// The change of `history`, if any, to write before members join. A rebuilt start omits settings that change later,
+    /// so the value may differ.
     pub fn admit_with(&mut self, history: HistoryAccess) -> Option<SettingsChange> {
         let differs = mem::replace(&mut self.settings.history, history) != history;
         differs.then(|| SettingsChange { history: Some(history), ..SettingsChange::default() })
@@ -70,7 +71,7 @@ impl Written {
     }
 }
 
-/// The change of the wanted fields.
+/// A change with those selected fields that differ between the two settings.
 pub fn difference(
     before: &ConversationSettings,
     after: &ConversationSettings,
@@ -82,7 +83,7 @@ pub fn difference(
     fields
         .retain(|field, value| is_wanted(field) && before[field] != *value && !NOT_SETTABLE.contains(&field.as_str()));
     let mut change: SettingsChange = serde_json::from_value(Value::Object(fields))?;
-    // As they were written, with their keys in order.
+    // Copy the app's JSON directly, to keep the order of its keys.
     change.custom = change.custom.map(|_| after.custom.clone());
     change.app_data = change.app_data.map(|_| after.app_data.clone());
     Ok(change)

@@ -33,44 +33,45 @@ use crate::{
     verify::store::{Snapshot, conversation, event, seq, user, uuid},
 };
 
-/// By primary key. The `seq` is that of the last event that has expired, is a creation, or comes from a start line,
-/// or with which a deleted direct conversation began again.
+/// Uses the primary key. `seq` is the last event that the start lines replace: one that has expired, created the
+/// conversation, was imported from a start line, or reopened a deleted direct conversation.
 const CONVERSATIONS: &str = "SELECT c.id, array_remove(ARRAY[c.direct_lo, c.direct_hi], NULL), c.name, c.created_by, c.created_at_ms, \
         c.settings, c.floor_seq, coalesce( \
             (SELECT e.seq - 1 FROM event_s{slot} e WHERE e.conversation_id = c.id AND e.seq > c.floor_seq \
                 AND e.kind <> 5 AND NOT (c.kind = 1 AND e.kind IN (7, 8)) AND NOT {is_of_start} ORDER BY e.seq LIMIT 1), \
             (SELECT max(e.seq) FROM event_s{slot} e WHERE e.conversation_id = c.id)) \
      FROM {conversation} c WHERE c.slot = {slot} AND c.id = ANY ($1)";
-/// The first reply of each thread whose first message gets no line, by the leaf's (conversation_id, target_seq).
+/// The first reply of each thread whose first message gets no line, by the index on (conversation_id, target_seq).
 const THREADS: &str = "SELECT r.conversation_id, r.target_id, r.id, r.temp_id FROM ( \
         SELECT DISTINCT ON (e.conversation_id, e.target_seq) e.conversation_id, e.target_id, e.id, e.temp_id FROM event_s{slot} e \
         WHERE e.conversation_id = ANY ($1) AND e.target_seq IS NOT NULL AND {is_exported} ORDER BY e.conversation_id, e.target_seq, e.seq) r \
      WHERE NOT EXISTS (SELECT 1 FROM event_s{slot} e WHERE e.id = r.target_id AND {is_exported} OFFSET 0)";
-/// By primary key.
+/// Uses the primary key.
 const MEMBERS: &str = "SELECT user_id, role, left_seq IS NULL FROM {member} t WHERE slot = {slot} AND conversation_id = $1 ORDER BY user_id";
-/// The changes of members and settings, by the leaf's (conversation_id, seq).
+/// The changes of members and settings, by the index on (conversation_id, seq).
 const CHANGES: &str = "SELECT kind, body FROM event_s{slot} WHERE conversation_id = $1 AND seq > $2 AND kind BETWEEN 7 AND 10 ORDER BY seq";
 
-/// Those of the conversations in a page of events.
+/// The start of each conversation in a page of events.
 #[derive(Default)]
 pub struct Starts(HashMap<ConversationId, Start>);
 
 pub struct Start {
     pub id: ConversationId,
-    /// It replaces the events up to this one. Zero unless it is rebuilt.
+    /// The start lines replace the events up to this one. Zero if the start is not rebuilt.
     pub seq: Seq,
-    /// Empty for a group.
+    /// The two users of a direct conversation; empty for a group.
     pub pair: Vec<UserId>,
     pub name: Option<String>,
     pub settings_now: ConversationSettings,
-    /// Those that no later event changes.
+    /// The settings that no later event changes.
     pub settings: SettingsChange,
     creator: UserId,
-    /// The app has opened it by an event that gets no line.
+    /// Whether the app opened the conversation with an event that is not exported.
     lacks_opening: bool,
     at: Time,
     members: Vec<GroupMember>,
-    /// Who was no member at the start, and has to leave: a user of the pair who was merged, or the founder of a group that was empty.
+    /// Users whom the start lines add and must remove again: a merged user of a direct conversation, or the creator of
+    /// a group that was empty.
     gone: Vec<UserId>,
     /// The placeholders for the first messages of threads.
     threads: HashMap<EventId, String>,
@@ -158,7 +159,8 @@ impl Start {
         self.threads.get(&first).map(line_id)
     }
 
-    /// None unless it is rebuilt. Those of a direct conversation follow [`open_direct`](Self::open_direct).
+    /// The lines of a rebuilt start, or none. For a direct conversation they follow those of
+    /// [`open_direct`](Self::open_direct).
     pub fn lines(&self, names: &mut Names) -> Vec<Line> {
         if !self.is_rebuilt() {
             return Vec::new();
@@ -182,7 +184,7 @@ impl Start {
         }
         let threads = Vec::from_iter(BTreeSet::from_iter(self.threads.values()).into_iter().map(line_id));
         lines.extend(self.placeholders(&threads, &app, &readers));
-        // Each of the pair who was merged has an heir, unless one user has both places.
+        // Each merged user of the pair was replaced by another member, unless both ended up as the same user.
         let mut heirs = Vec::from_iter(self.members.iter().map(|it| it.user).filter(|_| self.id.is_direct()));
         heirs.sort_by_key(|user| self.pair.contains(user));
         for (place, (from, into)) in self.gone.iter().zip(heirs.iter().cycle()).enumerate() {
@@ -226,7 +228,8 @@ impl Start {
         [creation].into_iter().chain(changes).collect()
     }
 
-    /// What comes before the `first` line of a direct conversation, which has to begin with its opening or a message of one of its users.
+    /// The lines to put before `first`, because an imported direct conversation must begin with its opening or a
+    /// message of one of its users.
     pub fn open_direct(&self, pair: &[Id], first: &Line) -> Vec<Line> {
         let (at, opening) = match first {
             Line::Update(update) if update.opens.is_some() => (update.at.clone(), Vec::new()),
@@ -249,7 +252,7 @@ impl Start {
         Line::Update(UpdateLine { conversation, at, id, opens: Some(true), ..UpdateLine::default() })
     }
 
-    /// Messages that have disappeared, and that everybody has read.
+    /// Lines for placeholder messages, which have already disappeared and are marked as read by everybody.
     fn placeholders(&self, ids: &[Id], sender: &Id, readers: &[Id]) -> Vec<Line> {
         let mut lines = Vec::new();
         for id in ids {

@@ -55,7 +55,7 @@ impl Translator {
     fn note(&mut self, id: &Id, declared: Declared) -> Result<(), String> {
         let known = self.conversations.entry(id.0.as_str().into()).or_insert(declared);
         if *known != declared {
-            // Otherwise the second one's messages would go to the first one's members.
+            // Mark the id as ambiguous, or the second conversation's messages would go to the first one's members.
             *known = Declared::Twice;
             return Err("`id`: already used by a conversation with different members or of a different kind".to_owned());
         }
@@ -71,7 +71,7 @@ impl Translator {
             }
             _ => return Err(format!("expected either `user`, or a list of 1 to {GROUP_MEMBERS_MAX} `users`")),
         };
-        // One user comes and goes by themselves.
+        // Without a `sender`, a single user is taken to have joined or left by themselves.
         let sender = line.sender.as_ref().or(line.user.as_ref().filter(|_| change != MemberChange::Role));
         let header = self.header(&line.conversation, &line.at, sender, line.id.as_ref())?;
         let roles = |role: Role| changes(&header, users.iter().map(|&user| Action::SetRole { user, role }));
@@ -123,7 +123,7 @@ fn check_name(name: &str) -> Result<(), String> {
     RenameConversation { conversation_id, temp_id, name: name.to_owned() }.validate().map_err(reason)
 }
 
-/// As many as one event has room for.
+/// Splits users into batches that each fit in one event.
 fn in_parts(users: &[UserId]) -> impl Iterator<Item = Vec<UserId>> {
     users.chunks(GROUP_CHANGE_USERS_MAX).map(<[UserId]>::to_vec)
 }

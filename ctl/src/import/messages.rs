@@ -11,7 +11,7 @@ use tertulia_wire::{
 use super::translate::{APP, Declared, Header, Translator, reason};
 use crate::lines::{DeleteLine, MessageLine, ReactionLine};
 
-/// For the checks of commands, which want one.
+/// A placeholder, because validating a command requires a `temp_id`.
 pub(super) const ANY_TEMP_ID: &str = "import";
 
 impl Translator {
@@ -27,7 +27,7 @@ impl Translator {
             Some(Declared::Direct(_, pair)) if pair.hi() == header.sender => Some(pair.lo()),
             _ => None,
         };
-        // Some schemas give the first message of a thread its own id there.
+        // Some databases set `thread` of a thread's first message to its own id. Ignore that.
         let thread =
             line.thread.take().filter(|first| *first != id).map(|first| self.name(header.conversation, &first));
         let (timer, silent, is_erased) = (line.timer, line.silent == Some(true), line.erased == Some(true));
@@ -91,7 +91,7 @@ impl Translator {
             }),
             None => None,
         };
-        // A column that is NOT NULL has an empty string for none.
+        // Treat empty strings as absent, because NOT NULL columns export them that way.
         let [content, ciphertext, nonce, tag, key_version, algorithm] =
             [line.content, line.ciphertext, line.nonce, line.tag, line.key_version, line.algorithm]
                 .map(|text| text.filter(|text| !text.is_empty()));

@@ -1,6 +1,6 @@
 //! `tertuliactl import`: writes history from [JSON Lines](crate::lines) through the owners of the slots.
 //!
-//! A thread [reads](read) the files and [translates](translate) their lines while the portion before is [sent](send).
+//! A thread [reads](read) the files and [translates](translate) their lines while the previous chunk is [sent](send).
 //! There is no state: every event is stored under its id in the file, so a repeated import finds it there.
 
 mod direct;
@@ -100,7 +100,7 @@ pub async fn run(config: &Config, args: &ImportArgs) -> anyhow::Result<ExitCode>
     Ok(if tally.counts.refused > 0 { ExitCode::from(EXIT_REFUSED) } else { ExitCode::SUCCESS })
 }
 
-/// Finds a wrong name before anything is written. Returns the size of all files, and the file for ids.
+/// Checks the file names before anything is written. Returns the size of all files, and the file for ids.
 fn prepare(args: &ImportArgs) -> anyhow::Result<(Option<u64>, Option<BufWriter<File>>)> {
     let mut total_bytes = Some(0);
     for path in &args.files {

@@ -1,4 +1,4 @@
-//! Reads the files on a thread of its own, and hands them over a portion at a time.
+//! Reads the files on a thread of its own, and hands them over a chunk at a time.
 
 use std::{
     fs::File,
@@ -19,8 +19,8 @@ use tokio::sync::mpsc;
 use super::translate::{Translated, Translator};
 use crate::lines::{Id, Line, VERSION, text::TextLines};
 
-/// With 256 slots, each gets a batch that is worth its commit. Three portions are in memory at most: one that is read,
-/// one that waits and one that is sent.
+/// Large enough to give each of 256 slots an efficient batch. At most three chunks are in memory: one being read, one
+/// queued and one being sent.
 const PORTION_LINES: u64 = 64 * 1024;
 const PORTION_BYTES: usize = 32 * 1024 * 1024;
 const REASON_BYTES_MAX: usize = 500;
@@ -28,7 +28,7 @@ const REASON_BYTES_MAX: usize = 500;
 /// Where a line is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LinePosition {
-    /// Among the arguments.
+    /// The file's index among the arguments.
     pub file: usize,
     pub line: u64,
 }
@@ -37,7 +37,7 @@ pub struct LinePosition {
 #[derive(Default)]
 pub struct Chunk {
     pub lines: u64,
-    /// Bytes of all files up to its end, roughly.
+    /// The approximate input bytes read up to the end of this chunk.
     pub read_bytes: u64,
     pub texts: Vec<(UserId, String)>,
     pub profiles: Vec<(LinePosition, ImportProfile)>,
@@ -80,7 +80,7 @@ pub fn start(files: Vec<PathBuf>, translator: Translator) -> io::Result<Reading>
     Ok(Reading { chunks: received, thread: Some(thread) })
 }
 
-/// Dropping it ends the thread with its next portion.
+/// The reader thread's output. After it is dropped, the thread exits when it tries to send its next chunk.
 pub struct Reading {
     chunks: mpsc::Receiver<anyhow::Result<Chunk>>,
     thread: Option<std::thread::JoinHandle<()>>,
@@ -146,7 +146,7 @@ impl Reader {
                 chunk.entries.extend(entries.into_iter().map(|entry| (position, entry)));
                 chunk.declared.extend(declared);
             }
-            // A reason may quote the line.
+            // Truncate the reason, which may quote a very long line.
             Err(why) => chunk.refused.push((position, why[..why.floor_char_boundary(REASON_BYTES_MAX)].to_owned())),
         }
     }

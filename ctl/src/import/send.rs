@@ -1,4 +1,4 @@
-//! Sends a portion to the owners of its slots. A slot has one call under way at a time, which keeps the order of each
+//! Sends a chunk to the owners of its slots. A slot has one call under way at a time, which keeps the order of each
 //! conversation through any failure. Every call may be repeated.
 
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
@@ -17,10 +17,10 @@ use tokio::time::{Instant, sleep};
 use super::{read::LinePosition, tally::Tally};
 use crate::nodes::Nodes;
 
-/// One is committed while the next is on its way. More would only wait in the lane, in front of live senders.
+/// Concurrent calls per node: one commits while the next is in transit. More would only queue ahead of live messages.
 const IMPORTS_PER_NODE: usize = 2;
 const IMPORT_BYTES_MAX: usize = 512 * 1024;
-/// Profiles and texts under way. Owners commit those that wait together.
+/// Concurrent calls that store profiles and external ids. Nodes commit them in batches.
 const USER_CALLS: usize = 128;
 const CALL_LIMIT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
@@ -31,7 +31,7 @@ pub struct Sender<'a> {
     nodes: &'a Nodes,
     map: RefCell<Box<ShardMap>>,
     map_asked: RefCell<Instant>,
-    /// For how long one call is tried.
+    /// How long one call is retried.
     timeout: Duration,
     tally: &'a RefCell<Tally>,
 }
@@ -90,7 +90,7 @@ impl<'a> Sender<'a> {
         self.await_level(entries.iter().map(|(_, it)| it.level()).fold(APP_USERS, Level::max)).await?;
         let mut slots =
             Vec::from_iter(grouped(entries, |(_, it)| self.map.borrow().slot_of_conversation(it.conversation)));
-        // The longest first, so that none is left to run alone at the end.
+        // Start the slots with the most entries first, so that none is left to run alone at the end.
         slots.sort_by_key(|(_, entries)| std::cmp::Reverse(entries.len()));
         let of_nodes = grouped(slots, |(slot, _)| self.owner(*slot)).into_values().map(|slots| {
             let sent = stream::iter(slots).map(|(slot, entries)| self.slot(slot, entries));
@@ -130,7 +130,7 @@ impl<'a> Sender<'a> {
         Ok(R::read_answer(self.call(slot, request.into_call()).await?)?)
     }
 
-    /// Follows the slot from owner to owner until one answers.
+    /// Calls the slot's owner, and retries with the new owner after a change.
     async fn call(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
         let deadline = Instant::now() + self.timeout;
         loop {
@@ -155,7 +155,7 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Once for all calls that fail together.
+    /// Fetches the shard map, only once for all calls that fail at the same time.
     async fn refresh(&self) {
         if self.map_asked.borrow().elapsed() < PAUSE {
             return;
@@ -169,7 +169,7 @@ impl<'a> Sender<'a> {
     }
 }
 
-/// Each group in the order of the items.
+/// Groups items by key, keeping their order within each group.
 fn grouped<T, K: Ord>(items: Vec<T>, key: impl Fn(&T) -> K) -> BTreeMap<K, Vec<T>> {
     let mut groups: BTreeMap<K, Vec<T>> = BTreeMap::new();
     for item in items {

@@ -1,4 +1,4 @@
-//! Counts what became of the lines, and says it.
+//! Counts the results of the imported lines, and prints them.
 
 use std::{collections::BTreeMap, io, mem, path::PathBuf};
 
@@ -14,17 +14,17 @@ use crate::{
 
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 pub struct Counts {
-    /// Those that are not empty.
+    /// Non-empty lines.
     pub lines: u64,
     /// Profiles that were set.
     pub users: u64,
     /// Events, marks and blocks that were written.
     pub new: u64,
-    /// Among the new.
+    /// How many of `new` are messages.
     pub messages: u64,
     /// Events, marks and blocks that were there, or change nothing.
     pub known: u64,
-    /// Lines.
+    /// Lines that were refused.
     pub refused: u64,
     pub warnings: u64,
 }
@@ -37,12 +37,13 @@ enum Remark {
 pub struct Tally {
     pub counts: Counts,
     pub started: Instant,
-    /// Of the portions that are done.
+    /// The input bytes of the finished chunks.
     pub read_bytes: u64,
     /// `None` where a file is a pipe.
     total_bytes: Option<u64>,
     files: Vec<PathBuf>,
-    /// Of the portion that is being sent. Slots answer in any order, and lines are reported in theirs.
+    /// Errors and warnings of the current chunk. Slots answer in any order, so these are sorted by line before
+    /// printing.
     remarks: BTreeMap<LinePosition, Remark>,
     progress: Progress,
 }
@@ -75,7 +76,7 @@ impl Tally {
         self.remarks.entry(position).or_insert(Remark::Warning(warning));
     }
 
-    /// Prints the remarks so far, as compilers do.
+    /// Prints the collected errors and warnings, each with its file and line.
     pub fn remark(&mut self) -> io::Result<()> {
         for (LinePosition { file, line }, remark) in mem::take(&mut self.remarks) {
             let (count, text) = match remark {

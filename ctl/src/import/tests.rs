@@ -40,7 +40,7 @@ fn derived_ids_never_change() {
     let line = r#"{"type":"reaction",AT,"sender":42,"message":"m1","emoji":"+"}"#;
     let entry = entries(&mut translator(), line).unwrap().remove(0);
     let Imported::Event { key, .. } = &entry.what else { panic!("{entry:?}") };
-    // Both of Python's `hashlib`.
+    // Both expected values come from Python's `hashlib`.
     assert_eq!(ImportKey::id_in(key.as_temp_id()), Some("#ad23ffbb596b79c264a15cf750c2c7c3"));
     assert_eq!(entry.conversation.to_u128(), 0x29aba6d619ab26ea2280120245f5f258);
 }

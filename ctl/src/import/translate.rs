@@ -1,4 +1,4 @@
-//! Checks a line and makes it into what nodes are sent. No IO.
+//! Validates a line and converts it to the entries that are sent to nodes. No IO.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -17,11 +17,12 @@ use crate::lines::{
     time::{Locale, Time},
 };
 
-/// The sender of what no user did.
+/// The sender of events that name no user.
 pub(crate) const APP: UserId = UserId::from_u128(0);
-/// The senders of at least so many recent messages are remembered. Naming an older one takes the store longer.
+/// The senders of at least this many recent messages are cached. A reference to an older message needs a slower look-up
+/// in the store.
 const SENDERS_KNOWN: usize = 400_000;
-/// A time may be so far ahead of this machine's clock.
+/// How far a timestamp may be ahead of this machine's clock.
 const AHEAD_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 
 /// What one line asks for.
@@ -47,7 +48,7 @@ pub struct Translator {
     now_ms: i64,
     pub(super) conversations: HashMap<Box<str>, Declared>,
     pub(super) direct_keys: HashMap<ConversationId, String>,
-    /// By two hashes of the conversation and the message's key.
+    /// The senders of recent messages, keyed by a 128-bit hash of the conversation and the message's key.
     senders: Generations<[u64; 2], UserId>,
     hashers: [RandomState; 2],
     users: HashSet<UserId>,
@@ -97,7 +98,7 @@ impl Translator {
         }
     }
 
-    /// The error is the reason, for people.
+    /// The error is a message for the operator.
     pub fn line(&mut self, line: Line) -> Result<Translated, String> {
         let is_on_behalf = line.is_on_behalf();
         let mut entries = match line {
@@ -177,7 +178,7 @@ impl Translator {
 
     pub(super) fn user(&mut self, field: &str, id: &Id) -> Result<UserId, String> {
         let user = UserId::named(&id.0).map_err(|error| format!("`{field}`: {error}"))?;
-        // A stand-in has no text.
+        // An id that is given in its internal form has no original text to store.
         if user.is_mapped() && !self.users.contains(&user) && UserId::of_text(&id.0).is_ok() {
             self.users.insert(user);
             self.texts.push((user, id.0.clone()));
@@ -189,8 +190,8 @@ impl Translator {
         ids.iter().map(|id| self.user(field, id)).collect()
     }
 
-    /// A group needs no line in this run, because its id follows from the file's. No client can derive the same id: its
-    /// `temp_id` cannot be a key.
+    /// Maps the file's id to the cluster's. A group's id is derived from it, so the group need not be declared in this
+    /// run. No client can derive the same id, because its `temp_id` cannot be an import key.
     pub(super) fn conversation(&self, id: &Id) -> Result<ConversationId, String> {
         let derived = || derived_group_id(APP, ImportKey::new(EventKind::Created, &id.0).as_temp_id());
         Ok(match (self.conversations.get(id.0.as_str()), id.0.parse::<ConversationId>()) {

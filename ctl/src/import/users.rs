@@ -26,7 +26,7 @@ impl Translator {
             former_ids,
         } = line;
         let (name, name_from_token) = (name.filter(|name| !name.is_empty()), name_from_token == Some(true));
-        // A token's name is stored with any control character but NUL.
+        // A name from a token may contain control characters other than NUL, so hide those from the validation.
         let is_tolerated = |it: char| name_from_token && it.is_control() && it != '\0';
         let masked = |it: char| if is_tolerated(it) { " ".repeat(it.len_utf8()) } else { it.to_string() };
         let checked = name.as_ref().map(|name| name.chars().map(masked).collect());

@@ -168,7 +168,7 @@ impl Line {
         }
     }
 
-    /// The error is the reason, for people.
+    /// The error is a message for the operator.
     pub fn parse(text: &str) -> Result<Self, String> {
         match text.as_bytes().first() {
             Some(b'{') => serde_json::from_str(text).map_err(|_| explain(text)),
@@ -180,7 +180,7 @@ impl Line {
     }
 }
 
-/// Serde names no field in the errors of a tagged enum. The one at fault gives the same error by itself.
+/// Finds the field that makes a line invalid. Serde does not name it for a tagged enum, so each field is tried alone.
 fn explain(text: &str) -> String {
     let fields: Map<String, Value> = match serde_json::from_str(text) {
         Ok(fields) => fields,
@@ -191,7 +191,7 @@ fn explain(text: &str) -> String {
     let Some(error) = error_of(fields.clone()) else { return "duplicate field".to_owned() };
     let alone = |name: &str| fields.clone().into_iter().filter(|(it, _)| it == name || it == "type").collect();
     let has_it = |name: &str| error_of(alone(name)).as_ref() == Some(&error);
-    // An unknown field is named already, and a line may have very many.
+    // These errors already name the field. Returning early also avoids trying a huge number of unknown fields.
     if error.starts_with("unknown field") || error.starts_with("missing field") {
         return error;
     }

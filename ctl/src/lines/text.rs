@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Cursor, Read};
 /// Enough for a group with the most members and the longest ids. The rest of a longer line is skipped, not held.
 pub const LINE_BYTES_MAX: usize = 16 * 1024 * 1024;
 const BUFFER_BYTES: usize = 256 * 1024;
-/// Stands for what is no UTF-16, and is no UTF-8 either.
+/// Replaces invalid UTF-16. The byte is invalid in UTF-8 too, so its line is refused.
 const INVALID: u8 = 0xff;
 
 /// A line that is not empty, or the reason why it cannot be read.
@@ -24,7 +24,7 @@ pub struct TextLines {
 }
 
 impl TextLines {
-    /// The inner error says what the file is, if it is no text.
+    /// If the file is not text, the inner error names its format.
     pub fn open(mut source: impl Read + 'static) -> io::Result<Result<Self, &'static str>> {
         let mut start = Vec::new();
         source.by_ref().take(4).read_to_end(&mut start)?;
@@ -95,7 +95,7 @@ fn trimmed(line: &[u8]) -> &[u8] {
     line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line).trim_ascii()
 }
 
-/// UTF-16, read as UTF-8.
+/// Converts a UTF-16 stream to UTF-8.
 struct Utf16<R> {
     source: R,
     unit: fn([u8; 2]) -> u16,

@@ -1,4 +1,4 @@
-//! Times as databases and people write them. What could mean two moments is refused, never guessed.
+//! Parses times as databases and people write them. An ambiguous time is refused, never guessed.
 
 use std::{fmt, path::PathBuf};
 
@@ -11,7 +11,7 @@ use jiff::{
 use serde::{Deserialize, Deserializer, Serialize, de};
 use tertulia_wire::client::MILLISECONDS_MIN;
 
-/// 1980. A number below it is a date without separators, or no time at all.
+/// The start of 1980. A lower number is probably a date without separators, or not a time.
 const NUMBERS_FROM_MS: i64 = 315_532_800_000;
 const SPELLINGS: &str = "expected a time such as 2024-05-01T10:00:00Z, or seconds or milliseconds since 1970";
 
@@ -20,7 +20,8 @@ const SPELLINGS: &str = "expected a time such as 2024-05-01T10:00:00Z, or second
 pub struct Time(String);
 
 impl Time {
-    /// In RFC 3339, from 1970 to 9999: clients put any number into `forwarded_from`.
+    /// Formats as RFC 3339, clamped to the years 1970 to 9999, because clients can put any number into
+    /// `forwarded_from`.
     pub fn of_ms(ms: i64) -> Self {
         Self(
             Timestamp::from_millisecond(ms.clamp(0, Timestamp::MAX.as_second() * 1000)).unwrap_or_default().to_string(),
@@ -50,7 +51,7 @@ pub struct Locale {
     /// The time zone for times without an offset: UTC, Europe/Madrid or +02:00
     #[arg(long, value_name = "ZONE", value_parser = zone_named, allow_hyphen_values = true)]
     time_zone: Option<TimeZone>,
-    /// How to read a date such as 01/02/2024
+    /// Whether a date such as 01/02/2024 has the day or the month first
     #[arg(long, value_name = "ORDER")]
     date_order: Option<DateOrder>,
 }
@@ -76,7 +77,7 @@ fn zone_named(name: &str) -> Result<TimeZone, String> {
 }
 
 impl Locale {
-    /// Milliseconds since 1970. The error is the reason, for people.
+    /// Milliseconds since 1970. The error is a message for the operator.
     pub fn ms(&self, time: &Time) -> Result<i64, String> {
         let text = time.0.trim();
         let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
@@ -150,7 +151,7 @@ fn since_1970(whole: &str, fraction: &str) -> Result<i64, String> {
     if ms < NUMBERS_FROM_MS { Err(format!("the timestamp is before 1980: {SPELLINGS}")) } else { Ok(ms) }
 }
 
-/// `10:00`, `10:00:05.5` or `1:00 PM`, and what follows it. Nothing is midnight.
+/// Parses `10:00`, `10:00:05.5` or `1:00 PM`, and returns the rest too. Empty text means midnight.
 fn time_of_day(text: &str) -> Option<(jiff::civil::Time, &str)> {
     if text.is_empty() {
         return Some((jiff::civil::Time::midnight(), ""));
@@ -168,7 +169,7 @@ fn time_of_day(text: &str) -> Option<(jiff::civil::Time, &str)> {
     Some((format!("{hour:02}:{minutes}").parse().ok()?, zone.trim_start()))
 }
 
-/// `Z`, `UTC`, `GMT`, `+02`, `+0200`, `+02:00`. Abbreviations such as `CST` mean several.
+/// `Z`, `UTC`, `GMT`, `+02`, `+0200`, `+02:00`. Abbreviations such as `CST` are ambiguous, and refused.
 fn offset(text: &str) -> Option<Offset> {
     if ["Z", "UTC", "GMT"].iter().any(|name| text.eq_ignore_ascii_case(name)) {
         return Some(Offset::UTC);

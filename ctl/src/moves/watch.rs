@@ -1,4 +1,4 @@
-//! Follows moves through the map, shows their progress, and says how they ended.
+//! Follows moves through the map, shows their progress, and reports how they ended.
 
 use std::{collections::BTreeMap, io, process::ExitCode, time::Duration};
 
@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 #[serde(rename_all = "snake_case")]
 pub enum Ending {
     Moved,
-    /// Aborted because it was sealed for too long. It may be started again.
+    /// Aborted because its slots' writes were paused for too long. It may be started again.
     Stalled,
     /// Aborted for another or an unknown reason.
     Aborted,
@@ -56,7 +56,7 @@ impl Watch {
     }
 
     pub fn add(&mut self, id: MoveId, entry: &MoveEntry) {
-        // Another node's map may be older.
+        // A stale map from another node may still list a move that has ended.
         if self.ended.iter().all(|ended| ended.id != id) {
             self.under_way.insert(id, entry.clone());
         }
@@ -107,7 +107,6 @@ impl Watch {
         Ok(())
     }
 
-    /// Prints the result.
     pub fn finish(mut self, output: &OutputArgs, slots: usize, aborted: usize) -> anyhow::Result<ExitCode> {
         self.printer.clear()?;
         let text = match (slots, aborted) {

@@ -58,13 +58,13 @@ async fn refresh(nodes: &Nodes, args: &TopArgs) -> anyhow::Result<()> {
     let (mut interrupt, mut terminate, mut hang_up) =
         (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?, signal(SignalKind::hangup())?);
     let showing = async {
-        // Left when this ends, and where it is dropped.
+        // Dropping `screen` restores the terminal, also if this future is cancelled.
         let screen = if args.json { None } else { Some(Screen::enter()?) };
         let mut tick = interval(REFRESH);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tick.tick().await;
-            // A cluster that does not answer is one to go on looking at.
+            // Keep polling even if the cluster does not answer.
             let seen = observe(nodes).await;
             let went_on = match (&screen, seen) {
                 (Some(screen), Ok(view)) => {

@@ -102,7 +102,7 @@ impl View {
         Self {
             cluster: map.cluster(),
             map_version: map.version().get(),
-            // Whoever is in the newest term knows best.
+            // Take the leader from the node with the newest Raft term.
             leader: statuses.iter().max_by_key(|status| status.raft_term).and_then(|status| status.raft_leader),
             nodes_up: nodes.iter().filter(|line| line.state != Presence::Absent).count(),
             sessions: statuses.iter().map(|status| status.sessions).sum(),

@@ -39,7 +39,7 @@ impl Screen {
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        // A terminal that is gone needs nothing.
+        // The write fails only if the terminal is gone.
         let _ = write(LEAVE);
     }
 }

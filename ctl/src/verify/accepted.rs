@@ -31,7 +31,7 @@ pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<ViolationKey>
                     known.extend(place(row)?);
                 }
             }
-            // No node of this release has been there yet.
+            // The table does not exist until a node of this release has migrated the store.
             Err(error) if is_missing(&error) => {}
             Err(error) => return Err(error.into()),
         }
@@ -61,7 +61,7 @@ pub async fn accept(ways: &BTreeMap<StoreId, StoreAccess>, violations: &[Violati
     for (store, violations) in by_store {
         let way = ways.get(&store).with_context(|| format!("the configuration has no [stores.{store}]"))?;
         let mut client = way.primary.connect().await.with_context(|| format!("store {store} cannot be reached"))?;
-        // All or nothing: what is accepted was seen together.
+        // Use one transaction, so that a store's violations are accepted all or none.
         let writing = client.transaction().await?;
         for Violation { check, slot, conversation, user, what, .. } in violations {
             let (conversation, user) = (conversation.map(|id| uuid(id.to_bytes())), user.map(|id| uuid(id.to_bytes())));

@@ -134,7 +134,7 @@ impl Findings {
         Self { counts: BTreeMap::new(), described: Vec::new(), described_max, accepted: Arc::default() }
     }
 
-    /// Treats violations at these places as accepted.
+    /// Treats these violations as accepted.
     pub fn accept(&mut self, accepted: HashSet<ViolationKey>) {
         self.accepted = Arc::new(accepted);
     }

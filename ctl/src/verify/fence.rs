@@ -9,7 +9,7 @@ use tertulia_shard_map::{Epoch, Incarnation, ShardMap, Slot};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StoredFence {
     pub epoch: Epoch,
-    /// 0: nobody.
+    /// The owner's id, or 0 if the slot has none.
     pub node: u64,
     pub incarnation: Incarnation,
     pub sealed: bool,
@@ -39,7 +39,7 @@ pub fn compare(fence: &StoredFence, map: &ShardMap, slot: Slot) -> FenceStatus {
             "at epoch {known} the slot is {in_store} in the store, {in_map} in the map"
         ));
     }
-    // To seal a slot leaves its owner in the fence as it was.
+    // Sealing a slot does not update the fence's owner, so compare owners only for unsealed slots.
     let owner = map.owner(slot).map_or((0, Incarnation::ZERO), |owner| (owner.node.get().into(), owner.incarnation));
     if !is_sealed && (fence.node, fence.incarnation) != owner {
         return FenceStatus::Ahead(format!(

@@ -1,4 +1,4 @@
-//! I7: compares an inbox row with the log and the members' standings. Pure.
+//! Checks invariant I7: compares an inbox row with the log and the members' watermarks. Pure.
 //!
 //! The log and the rows keep changing, so each row is compared with two reads of the log. The row must catch up with
 //! the earlier read in time, and must not be ahead of the later one. Its details of its newest event must always match
@@ -19,7 +19,7 @@ pub enum Others {
     AtMost,
 }
 
-/// The expected row, given the log and the standings at one moment.
+/// The expected row, given the log and the watermarks at one moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ExpectedRow {
     pub key: RowKey,
@@ -135,7 +135,7 @@ struct Compared {
 }
 
 impl Compared {
-    /// Either may still become the other.
+    /// A difference counts only as lag, because the value may still change in either direction.
     fn equal(&mut self, what: &str, found: u64, expected: u64) {
         if found != expected {
             self.behind.get_or_insert_with(|| format!("{what} is {found}, the log says {expected}"));
@@ -182,7 +182,7 @@ mod tests {
         Position { seq: Seq::new(seq), event, message_no: Some(MessageNo::new(seq)) }
     }
 
-    /// A direct conversation of so many messages, of which one is read.
+    /// A direct conversation with `last` messages, of which one is read.
     fn due(last: u64) -> ExpectedRow {
         ExpectedRow {
             key: RowKey { user: UserId::from_u128(1), conversation: ConversationId::from_u128(2) },

@@ -12,13 +12,13 @@ use super::{
     store::{Snapshot, conversation, number, user},
 };
 
-/// What there is to check: conversations, events, those that are messages or about some, reactions, members, cursors.
+/// Counts what is checked: conversations, events, messages with their changes, reactions, members and cursors.
 const COUNTS: &str = "SELECT (SELECT count(*) FROM {conversation} t), e.total, e.contents, \
         (SELECT count(*) FROM {reaction} t), (SELECT count(*) FROM {member} t), \
         (SELECT count(*) FROM slot_cursor WHERE slot = {slot}) \
      FROM (SELECT count(*) AS total, count(*) FILTER (WHERE kind <= 4) AS contents FROM event_s{slot}) e";
 
-/// Each gives the conversation, the user, and what is wrong.
+/// Each query returns a row per violation: the conversation, the user, and a description.
 const CHECKS: [(Check, &str); 13] = [
     (Check::TempIds, TEMP_IDS),
     (Check::Seqs, SEQS),
@@ -60,8 +60,9 @@ const WITHOUT_CONVERSATION: &str = "SELECT x.conversation_id, NULL::uuid, format
      LEFT JOIN {conversation} c ON c.id = x.conversation_id \
      WHERE c.id IS NULL GROUP BY x.conversation_id, x.name";
 
-/// Only groups have changes of groups, and 5 is a group's first event; what unknown kinds are is for a later release to say. The
-/// sender need be no member: the app speaks in anybody's name. A deleted direct conversation is left (8) and joined again (7).
+/// Group events may occur only in groups, and kind 5 (created) is a group's first event. A deleted direct conversation
+/// may have kinds 8 (left) and 7 (joined). Unknown kinds are not checked. Neither is the sender's membership, because
+/// the app can send as anybody.
 const KINDS: &str = "SELECT e.conversation_id, e.sender_id, \
         format('seq %s has kind %s in a conversation of kind %s', e.seq, e.kind, c.kind) \
      FROM event_s{slot} e JOIN {conversation} c ON c.id = e.conversation_id \
@@ -70,13 +71,15 @@ const KINDS: &str = "SELECT e.conversation_id, e.sender_id, \
         OR (c.kind = 1 AND e.kind IN ({kinds of groups}) AND NOT (e.kind IN (7, 8) AND e.seq <= coalesce(r.deleted_seq + 1, 0))) \
         OR (c.kind = 2 AND (e.kind = 5) <> (e.seq = 1))";
 
-/// Below a floor no content is left once a deletion is purged, and above it at least the newest event.
+/// No content may remain up to a conversation's retention floor once it is purged, and at least one event must be above
+/// the floor.
 const FLOORS: &str = "SELECT r.id, NULL::uuid, format('the floor is at seq %s, and %s', r.floor_seq, CASE \
         WHEN max(e.seq) > r.floor_seq THEN 'an event up to there has a content' ELSE 'no event is above it' END) \
      FROM {retention} r LEFT JOIN event_s{slot} e ON e.conversation_id = r.id GROUP BY r.id, r.floor_seq \
      HAVING coalesce(max(e.seq), 0) <= r.floor_seq OR bool_or(e.seq <= coalesce(r.purged_seq, r.floor_seq) AND e.kind <= 4 AND length(e.body) > 0)";
 
-/// A deletion hides all that was before it, ends every membership, and leaves no name and no settings in the log.
+/// Deleting a conversation hides all that was before it, ends every membership, and leaves no name and no settings in
+/// the log.
 const DELETIONS: &str = "SELECT id, NULL::uuid, format('it was deleted at seq %s, and %s', deleted_seq, what) FROM ( \
         SELECT r.id, r.deleted_seq, CASE \
             WHEN r.floor_seq < r.deleted_seq - 1 THEN 'earlier events can be read' \
@@ -86,8 +89,8 @@ const DELETIONS: &str = "SELECT id, NULL::uuid, format('it was deleted at seq %s
                          AND e.kind IN (5, 6, 10) AND length(e.body) > 2) THEN 'an earlier event has its name or settings' END AS what \
         FROM {retention} r WHERE r.deleted_seq IS NOT NULL) found WHERE what IS NOT NULL";
 
-/// Edits (2), deletions (3) and reactions (4) are about an earlier message, and a reply is under the first of its thread. Nothing else
-/// that is known is about anything. Only messages are edited and deleted.
+/// Edits (2), deletions (3) and reactions (4) must target an earlier message, and a reply its thread's first message.
+/// No other known kind has a target. Only messages can be edited or deleted.
 const TARGETS: &str = "SELECT e.conversation_id, e.sender_id, CASE \
         WHEN e.kind NOT IN (2, 3, 4) THEN format('seq %s, of kind %s, is about another, edited or deleted', e.seq, e.kind) \
         WHEN e.edited_at_ms IS NOT NULL OR e.deleted_at_ms IS NOT NULL \
@@ -106,7 +109,7 @@ const TARGETS: &str = "SELECT e.conversation_id, e.sender_id, CASE \
         ELSE e.target_seq IS NOT NULL OR e.target_id IS NOT NULL \
             OR (e.kind <> 1 AND (e.edited_at_ms IS NOT NULL OR e.deleted_at_ms IS NOT NULL)) END";
 
-/// A message is what its last edit made of it; deleted or emptied, it and its edits are empty.
+/// A message must have the content of its last edit. If it is deleted or erased, it and its edits must be empty.
 const MESSAGES: &str = "WITH about AS ( \
         SELECT conversation_id, target_seq, max(created_at_ms) FILTER (WHERE kind = 3) AS deleted_at_ms, \
                max(seq) FILTER (WHERE kind = 2) AS last_edit, bool_or(kind = 2 AND length(body) > 0) AS edit_has_content \
@@ -136,7 +139,7 @@ const REACTIONS: &str = "WITH found AS ( \
         LEFT JOIN event_s{slot} m ON m.conversation_id = r.conversation_id AND m.seq = r.message_seq) \
      SELECT conversation_id, user_id, format('a reaction to seq %s: %s', message_seq, what) FROM found WHERE what IS NOT NULL";
 
-/// To messages that are there: what each user sent, in order, and what holds.
+/// For each user and undeleted message: the reaction events in order, and the stored reactions.
 const REACTED: &str = "WITH open AS (SELECT conversation_id, seq FROM event_s{slot} WHERE kind = 1 AND deleted_at_ms IS NULL), \
      sent AS (SELECT e.conversation_id, e.sender_id AS user_id, e.target_seq AS seq, array_agg(e.body ORDER BY e.seq) AS bodies \
         FROM event_s{slot} e JOIN open o ON o.conversation_id = e.conversation_id AND o.seq = e.target_seq \
@@ -145,7 +148,8 @@ const REACTED: &str = "WITH open AS (SELECT conversation_id, seq FROM event_s{sl
         FROM {reaction} r JOIN open o ON o.conversation_id = r.conversation_id AND o.seq = r.message_seq GROUP BY 1, 2, 3) \
      SELECT conversation_id, user_id, seq, sent.bodies, held.emojis FROM sent FULL JOIN held USING (conversation_id, user_id, seq)";
 
-/// A merge makes one of the two users of a direct conversation leave, and gives their place to another.
+/// Checks members and their count. In a direct conversation, a merge of accounts may have replaced one of the two
+/// users.
 const MEMBERS: &str = "SELECT c.id, NULL::uuid, format('%s members are counted, and %s are there', c.members, \
             count(m.user_id) FILTER (WHERE m.left_seq IS NULL)) \
         FROM {conversation} c LEFT JOIN {member} m ON m.conversation_id = c.id \
@@ -155,7 +159,7 @@ const MEMBERS: &str = "SELECT c.id, NULL::uuid, format('%s members are counted, 
         WHERE c.kind = 1 AND m.user_id NOT IN (c.direct_lo, c.direct_hi) \
             AND NOT EXISTS (SELECT 1 FROM {member} g WHERE g.conversation_id = c.id AND g.left_seq IS NOT NULL)";
 
-/// A direct conversation may have members and no event: one blocks the other.
+/// Checks watermarks against the log. A direct conversation that a block created has members but no events.
 const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FROM event_s{slot} GROUP BY conversation_id), \
      found AS ( \
         SELECT m.conversation_id, m.user_id, CASE \
@@ -169,7 +173,7 @@ const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FRO
         LEFT JOIN event_s{slot} r ON r.conversation_id = m.conversation_id AND r.seq = m.read_seq) \
      SELECT conversation_id, user_id, format('%s, the newest seq %s', what, coalesce(newest, 0)) FROM found WHERE what IS NOT NULL";
 
-/// By the leaves' indexes on (id) and on (standing_id).
+/// Uses the indexes on (id) and (standing_id).
 const CURSORS: &str = "SELECT NULL::uuid, NULL::uuid, format('the cursor of %L is above the newest entry of the log', k.consumer) \
      FROM slot_cursor k WHERE k.slot = {slot} AND k.event_id > coalesce(greatest( \
         (SELECT e.id FROM event_s{slot} e ORDER BY e.id DESC LIMIT 1), \
@@ -177,7 +181,7 @@ const CURSORS: &str = "SELECT NULL::uuid, NULL::uuid, format('the cursor of %L i
         (SELECT j.standing_id FROM {journal} j ORDER BY j.standing_id DESC LIMIT 1)), \
         '00000000-0000-0000-0000-000000000000')";
 
-/// Delta sync would miss one of them.
+/// No two inbox rows of a user may share a `rev`, or delta sync could miss one.
 const REVS: &str = "SELECT NULL::uuid, user_id, format('%s of the user''s rows have rev %s', count(*), rev) \
      FROM {inbox} t GROUP BY user_id, rev HAVING count(*) > 1";
 
@@ -186,7 +190,7 @@ const CONVERSATIONS: &str = "SELECT id, direct_lo, direct_hi, \
 const USERS: &str = "SELECT user_id FROM {inbox} t UNION SELECT user_id FROM {block} t \
      UNION SELECT user_id FROM {profile} t";
 
-/// How much a slot has.
+/// The amount of data in a slot.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Volume {
     pub conversations: u64,
@@ -236,7 +240,7 @@ fn violation(snapshot: &Snapshot<'_>, store: StoreId, check: Check, row: &Row) -
     })
 }
 
-/// Whether the reactions that hold are those that were added last and not removed.
+/// Checks that the stored reactions match a replay of the reaction events.
 async fn reactions(snapshot: &Snapshot<'_>, store: StoreId, findings: &mut Findings) -> anyhow::Result<()> {
     let mut rows = pin!(snapshot.rows(REACTED).await?);
     while let Some(row) = rows.try_next().await? {
@@ -259,7 +263,7 @@ async fn reactions(snapshot: &Snapshot<'_>, store: StoreId, findings: &mut Findi
     Ok(())
 }
 
-/// What is left of one user's reactions to one message, in order.
+/// Replays one user's reaction events on one message, and returns the remaining emoji.
 fn sent_reactions(bodies: &[&[u8]]) -> Result<BTreeSet<String>, BodyError> {
     let mut left = BTreeSet::new();
     for body in bodies {
@@ -272,7 +276,7 @@ fn sent_reactions(bodies: &[&[u8]]) -> Result<BTreeSet<String>, BodyError> {
     Ok(left)
 }
 
-/// Whether the keys are this slot's, and a direct conversation's that of its two users.
+/// Checks that ids hash to this slot, and that a direct conversation's id derives from its two users.
 async fn places(
     snapshot: &Snapshot<'_>,
     store: StoreId,
@@ -296,7 +300,7 @@ async fn places(
         if id.is_direct() != is_direct
             || is_direct && {
                 let derived = DirectPair::new(user(&row, 1)?, user(&row, 2)?).id(key.as_deref());
-                // A deleted one has lost its key.
+                // A deleted conversation has lost its key, so only the slot of its id can be checked.
                 if row.try_get(4)? { slots.of_conversation(derived) != belongs } else { derived != id }
             }
         {

@@ -1,5 +1,5 @@
-//! I7 across stores: every member has a row, and every row has a member. Rows live in their users' slots and lag the
-//! log briefly (see [`super::inbox`]), so differences are checked again at the end.
+//! Checks invariant I7 across stores: every member has a row, and every row has a member. Rows live in their users'
+//! slots and lag the log briefly (see [`super::inbox`]), so differences are checked again at the end.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -20,11 +20,11 @@ use super::{
     store::{Snapshot, conversation, event, number, of_slot, seq, user, uuid},
 };
 
-/// Rows that are asked for together: many of each slot of their users.
+/// The inbox rows compared in one batch. It is large, because they are spread over all slots.
 const TOGETHER: usize = 16_384;
-/// Rows that are looked at again. Beyond, they count as not checked.
+/// The most differing rows that are rechecked. Further ones are reported as not checked.
 const SUSPECTS_MAX: usize = 100_000;
-/// Before each look at what differed; in all, longer than anything may take to heal (I9).
+/// The delay before each recheck. Their sum exceeds the longest recovery time (invariant I9).
 const PAUSES: [Duration; 7] = [
     Duration::ZERO,
     Duration::from_millis(500),
@@ -35,11 +35,13 @@ const PAUSES: [Duration; 7] = [
     Duration::from_secs(8),
 ];
 
-/// What each member's row must be. The rule is that of `node/src/mailbox/fold.rs`, and the tests' of
-/// `tests/invariants/src/inbox.rs`: who writes has read, a new member of a group has read what was before, who has left stays
-/// where that was. Conversations without an event have no rows. Of the two members of a direct one, the other's marks are the
-/// sum's rest, unless a merge has closed it or it has a key; in a group nobody's are above the highest. A deletion moves the rows of all
-/// present and former members to its own event.
+/// Computes each member's expected inbox row, by the rules of `node/src/mailbox/fold.rs` and
+/// `tests/invariants/src/inbox.rs`.
+///
+/// Sending marks a conversation as read, joining a group marks its past as read, and leaving freezes the row. A
+/// conversation without events has no rows. In a direct conversation the peer's watermarks are the sum of both minus
+/// the user's own, unless a merge has closed it or it has a key. In a group the highest watermarks are an upper bound.
+/// Deleting a conversation moves the rows of all present and former members to that event.
 macro_rules! dues {
     ($of_events:literal, $of_members:literal) => {
         concat!(
@@ -89,30 +91,30 @@ const DUES: &str = dues!("true", "true");
 const DUES_OF: &str = dues!("e.conversation_id = ANY ($1)", "m.conversation_id = ANY ($1)");
 
 const KEYS: &str = "SELECT user_id, conversation_id FROM {inbox} t";
-/// By primary key.
+/// Uses the primary key.
 const ROWS: &str = "SELECT i.user_id, i.conversation_id, i.large, i.joined_seq, i.left_seq, i.last_seq, i.last_event_id, \
         i.last_message_no, i.read_seq, i.read_message_no, i.others_delivered_seq, i.others_read_seq \
      FROM unnest($1::uuid[], $2::uuid[]) AS want (user_id, conversation_id) \
      JOIN {inbox} i ON i.slot = {slot} AND i.user_id = want.user_id AND i.conversation_id = want.conversation_id";
-/// By primary key.
+/// Uses the primary key.
 const MEMBERS: &str = "SELECT m.user_id, m.conversation_id FROM unnest($1::uuid[], $2::uuid[]) AS want (user_id, conversation_id) \
      JOIN {member} m ON m.slot = {slot} AND m.conversation_id = want.conversation_id AND m.user_id = want.user_id";
-/// By the leaf's (conversation_id, seq).
+/// Uses the partition's index on (conversation_id, seq).
 const POSITIONS: &str = "SELECT want.place, e.id, e.message_no \
      FROM unnest($1::uuid[], $2::bigint[]) WITH ORDINALITY AS want (conversation_id, seq, place) \
      JOIN event_s{slot} e ON e.conversation_id = want.conversation_id AND e.seq = want.seq";
 
-/// A row that was not what was due.
+/// An inbox row that differed from the expected one, and will be rechecked.
 struct Suspect {
     due: ExpectedRow,
-    /// As it was seen last; `None` where it could not be looked at.
+    /// The result of the last recheck; `None` if the row could not be read.
     verdict: Option<RowVerdict>,
 }
 
-/// How it went with the rows that differed at first.
+/// Counts of the rows that differed at the first comparison.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Lagging {
-    /// At the first look: behind, or ahead of what had been read of the log.
+    /// Rows that were behind the log, or ahead of the snapshot of it.
     pub rows: u64,
     /// How many of those could not be checked to the end.
     pub not_checked: u64,
@@ -128,7 +130,7 @@ pub struct Mailboxes {
 }
 
 impl Mailboxes {
-    /// Takes in what a slot says of rows, its own and those of its conversations' members.
+    /// Collects a slot's own inbox rows, and the rows expected for its conversations' members.
     pub async fn read(
         &mut self,
         snapshot: &Snapshot<'_>,
@@ -152,7 +154,7 @@ impl Mailboxes {
         Ok(())
     }
 
-    /// What was taken in of the slot: it is read again.
+    /// Discards what was collected from a slot, before it is read again.
     pub fn forget(&mut self, map: &ShardMap, slot: Slot) {
         let is_of_log = |key: &RowKey| map.slot_of_conversation(key.conversation) == slot;
         let is_row = |key: &RowKey| map.slot_of_user(key.user) == slot;
@@ -162,7 +164,7 @@ impl Mailboxes {
         self.strangers.retain(|key| !is_row(key));
     }
 
-    /// The first look: most rows are what they must be.
+    /// Compares the collected rows for the first time, and keeps those that differ for a recheck.
     async fn compare(&mut self, cluster: &Cluster<'_>, findings: &mut Findings) {
         findings.checked(Check::Inboxes, self.dues.len() as u64);
         let dues = std::mem::take(&mut self.dues);
@@ -199,7 +201,7 @@ impl Mailboxes {
         }
     }
 
-    /// Everything is read: looks again at what differed, until it does not, or has for too long.
+    /// After all slots are read, rechecks the differing rows until they match or time runs out.
     pub async fn settle(&mut self, cluster: &mut Cluster<'_>, findings: &mut Findings) -> Lagging {
         self.compare(cluster, findings).await;
         self.find_members(cluster, findings).await;
@@ -218,7 +220,7 @@ impl Mailboxes {
                 Some(RowVerdict::Behind(what)) => {
                     findings.add(violation(cluster, Check::Inboxes, suspect.due.key, what))
                 }
-                // Who comes and goes all the time is followed by a row that does.
+                // The membership changed during every recheck, which is not a violation.
                 Some(_) => {}
                 None => self.lagging.not_checked += 1,
             }
@@ -236,7 +238,7 @@ impl Mailboxes {
                 found.extend(keys.into_iter().map(|key| (key, rows.get(&key).copied())));
             }
         }
-        // After the rows: nothing is in a row that is not in the log.
+        // Read the log after the rows, so that a correct row cannot be ahead of it.
         for (slot, suspects) in by_slot(suspects, |it| cluster.map.slot_of_conversation(it.due.key.conversation)) {
             let rows: Vec<(RowKey, Option<Row>)> =
                 suspects.iter().filter_map(|it| Some((it.due.key, *found.get(&it.due.key)?))).collect();
@@ -308,7 +310,7 @@ fn by_slot<T>(items: impl IntoIterator<Item = T>, slot: impl Fn(&T) -> Slot) -> 
     by_slot
 }
 
-/// The rows that are there.
+/// Reads the inbox rows that exist for these keys.
 async fn rows(cluster: &Cluster<'_>, slot: Slot, keys: &[RowKey]) -> anyhow::Result<HashMap<RowKey, Row>> {
     let (users, conversations) = columns(keys);
     let client = cluster.store_of(slot)?.lookup();
@@ -331,14 +333,14 @@ async fn rows(cluster: &Cluster<'_>, slot: Slot, keys: &[RowKey]) -> anyhow::Res
     found.iter().map(row).collect()
 }
 
-/// Those of the users that are members, or have been.
+/// Returns the keys whose user is or was a member of the conversation.
 async fn members(client: &Client, slot: Slot, keys: &[RowKey]) -> anyhow::Result<HashSet<RowKey>> {
     let (users, conversations) = columns(keys);
     let found = client.query(&of_slot(MEMBERS, slot), &[&users, &conversations]).await?;
     found.iter().map(key).collect()
 }
 
-/// The log of a slot, as far as these rows are about it.
+/// Pairs each inbox row with the current state of its conversation's log.
 async fn sights(
     snapshot: &Snapshot<'_>,
     rows: &[(RowKey, Option<Row>)],
@@ -356,7 +358,7 @@ async fn sights(
             nows.insert(now.key, now);
         }
     }
-    // Where each row is in the log, then how far its user has read.
+    // Look up the events at all rows' `last_seq`, followed by those at their `read_seq`.
     let place = |of: fn(&Row) -> i64| rows.iter().map(move |(_, row)| row.as_ref().map_or(0, of));
     let seqs: Vec<i64> = place(|row| row.last_seq.get() as i64).chain(place(|row| row.read_seq.get() as i64)).collect();
     let twice = [conversations.as_slice(), conversations.as_slice()].concat();

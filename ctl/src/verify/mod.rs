@@ -56,11 +56,11 @@ use crate::{
 /// Nothing wrong was found, and not everything could be read.
 const EXIT_INCOMPLETE: u8 = 3;
 const EXIT_USAGE: u8 = 2;
-/// How often a slot is looked for that is not where, or not what, the map says.
+/// The attempts to read a slot whose store or fence does not match the map.
 const TRIES: u32 = 4;
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 const REST_MAX: Duration = Duration::from_secs(10);
-/// Violations of each check, by one run.
+/// The most violations of each check that one run can accept.
 const ACCEPTED_MAX: usize = 10_000;
 
 #[derive(Debug, Args)]
@@ -77,14 +77,14 @@ pub struct VerifyArgs {
     /// The timeout of one statement in a store
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     statement_timeout: u32,
-    /// Do not pause between slots
+    /// Read at full speed; by default each slot is followed by a pause as long as its read
     #[arg(long)]
     no_rest: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
 
-/// Exit code 1 where something is violated, 3 where nothing is and not everything could be read.
+/// Exit code 1 on a violation, or else 3 if not everything could be read.
 pub async fn run(config: &Config, args: &VerifyArgs) -> anyhow::Result<ExitCode> {
     let ways = store::ways(config, Duration::from_secs(args.statement_timeout.into()))?;
     with_nodes(config, async |nodes| {
@@ -133,7 +133,7 @@ fn selected(map: &ShardMap, wanted: Option<&BTreeSet<Slot>>) -> anyhow::Result<B
     Ok(wanted.clone())
 }
 
-/// What became of a slot.
+/// The result of reading a slot.
 enum Read {
     Whole(Volume),
     Skipped(SkipReason),
@@ -178,7 +178,7 @@ impl<'a> Verification<'a> {
 
     async fn run(mut self, selected: &BTreeSet<Slot>) -> anyhow::Result<Report> {
         let started = Instant::now();
-        // Inbox rows may be in any of them.
+        // Inbox rows may be in any store.
         self.cluster.connect_all().await;
         self.findings.accept(accepted::read(&self.cluster).await?);
         let plan: Vec<(StoreId, Vec<Slot>)> = self.plan(selected);
@@ -194,7 +194,7 @@ impl<'a> Verification<'a> {
         self.progress.clear()?;
         let unread = |(store, error): (StoreId, anyhow::Error)| {
             let why = SkipReason::Unreadable(format!("{error:#}"));
-            // Said already where its slots could not be read either.
+            // Skip an error that was already reported for the store's slots.
             let is_reported = self.report.skipped.iter().any(|it| it.store == store && it.why == why);
             (!is_reported).then_some(Skipped { store, slot: None, why })
         };
@@ -277,7 +277,7 @@ impl<'a> Verification<'a> {
             };
             let snapshot = match snapshot {
                 Ok(Some(snapshot)) => snapshot,
-                // It was never owned: there is nothing of it anywhere.
+                // A slot that never had an owner has no data.
                 Ok(None) if entry.epoch == Epoch::ZERO => return Read::Whole(Volume::default()),
                 Ok(None) => {
                     fenced = None;

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{copies::CopyShortfall, output::grouped};
 
-/// How it ended.
+/// The result of the verification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InvariantStatus {
@@ -177,7 +177,7 @@ impl Report {
         for slot in moved.filter_map(|it| it.slot) {
             writeln!(out, "slot {slot} moved away while it was read: not checked")?;
         }
-        // Slots of one store, which mostly have one reason.
+        // Print each store and reason once, because a store's slots mostly fail for the same reason.
         let mut reported: Vec<(StoreId, &str)> = Vec::new();
         for it in &self.skipped {
             let SkipReason::Unreadable(error) = &it.why else { continue };

@@ -23,32 +23,32 @@ use uuid::Uuid;
 use super::fence::StoredFence;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// A host that is gone is noticed after three of these.
+/// The TCP keep-alive interval. A dead host is detected after three intervals.
 const KEEPALIVE: Duration = Duration::from_secs(10);
-/// Whoever waits longer for a slot's tables tries again: they are about to go, or to be filled.
+/// The wait for a slot's table locks before a retry. A longer wait means that a move is dropping or filling the tables.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Nothing but reading, on one core. A custom plan names the one slot that is asked for.
+/// Makes the session read-only and single-core. Custom plans let Postgres read only the requested slot's partition.
 const SESSION: &str = "SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY; SET jit = off; \
      SET max_parallel_workers_per_gather = 0; SET plan_cache_mode = force_custom_plan";
 const IDENTITY: &str = "SELECT cluster_id, store_id, slots FROM store_identity";
-/// By primary key.
+/// Uses the primary key.
 const FENCE: &str = "SELECT epoch, node, incarnation, sealed FROM slot_fence WHERE slot = $1";
 
-/// All that was answered is before it.
+/// The primary's WAL position. Every acknowledged write is before it.
 const WRITTEN: &str = "SELECT pg_current_wal_flush_lsn()::text";
 const HAS_PLAYED_BACK: &str = "SELECT coalesce(pg_last_wal_replay_lsn() >= $1::text::pg_lsn, false)";
-/// A standby that takes longer is left alone.
+/// A standby that takes longer to catch up is not used.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(1);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
 /// How a store is reached.
 pub struct StoreAccess {
     pub primary: Dsn,
-    /// `None` where there is no other host, or it is not to be read from.
+    /// `None` if the DSN has only one host, or `standby_reads` is off.
     standby: Option<Dsn>,
 }
 
-/// Those to all stores of the configuration.
+/// The connection settings of all configured stores.
 pub fn ways(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<StoreId, StoreAccess>, Unusable> {
     let parse = |(&id, store): (&StoreId, &tertulia_runtime::config::StoreConfig)| {
         let mut dsn =
@@ -70,15 +70,15 @@ pub fn ways(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<Sto
     config.stores.iter().map(parse).collect()
 }
 
-/// A store that answers, and is the one that the map means.
+/// Connections to a store whose identity matches the shard map.
 pub struct Store {
-    /// Has a slot's snapshot open while the others are asked.
+    /// The connection that holds a slot's snapshot.
     reader: Client,
-    /// Has it open instead, to spare the primary.
+    /// Used instead of `reader` where possible, to spare the primary.
     standby: Option<Client>,
-    /// It did not catch up, and is not waited for at each slot.
+    /// Set once the standby has failed to catch up, so that later slots do not wait for it.
     standby_is_behind: AtomicBool,
-    /// For single rows.
+    /// The connection for single rows, while `reader` is busy.
     lookup: Client,
 }
 
@@ -96,7 +96,7 @@ impl Store {
                 let fits = (cluster, store, slots) == (map.cluster(), id.get().into(), map.slot_count().get().into());
                 ensure!(fits, "the database belongs to cluster {cluster}, store {store}, {slots} slots");
             }
-            // No node has been there yet.
+            // No node has initialised this store yet.
             Ok(None) => {}
             Err(error) if is_missing(&error) => {}
             Err(error) => return Err(error.into()),
@@ -125,7 +125,7 @@ impl Store {
         Snapshot::begin(standby, slot).await.ok()?
     }
 
-    /// With all that the primary has now.
+    /// Waits briefly for the standby to replay all that the primary has written so far.
     async fn has_caught_up(&self, standby: &Client) -> anyhow::Result<bool> {
         if self.standby_is_behind.load(Ordering::Relaxed) {
             return Ok(false);
@@ -160,12 +160,12 @@ pub struct Snapshot<'a> {
     pub client: &'a Client,
     pub slot: Slot,
     pub fence: StoredFence,
-    /// A store of the release before has none.
+    /// Whether the store has the journal of watermarks, which the previous release lacks.
     has_journal: bool,
 }
 
 impl<'a> Snapshot<'a> {
-    /// `None` where the slot is not in this store, or is about to go.
+    /// Returns `None` if the slot is not in this store, or is being removed from it.
     async fn begin(client: &'a Client, slot: Slot) -> anyhow::Result<Option<Self>> {
         let begin = format!(
             "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK TABLE event_s{slot}, ONLY {} IN ACCESS SHARE MODE",
@@ -191,7 +191,7 @@ impl<'a> Snapshot<'a> {
         statement.replace("{marks of m}", MARKS_OF_M).replace("{journal}", journal)
     }
 
-    /// Rows one after the other, however many there are.
+    /// Streams the result, so that its size does not matter.
     pub async fn rows(&self, statement: &str) -> anyhow::Result<RowStream> {
         let none: [&(dyn ToSql + Sync); 0] = [];
         Ok(self.client.query_raw(&of_slot(&self.with_journal(statement), self.slot), none).await?)
@@ -230,9 +230,9 @@ pub fn leaf(parent: &str, slot: Slot) -> String {
     format!("{parent}_s{slot}")
 }
 
-/// A statement about one slot, with its number for `{slot}`, and the numbers of kinds of events for `{kinds}` and `{kinds of groups}`.
-/// `{member}` and the like are the slot's rows of that table.
-/// `{retention}` is a table of what retention has done to conversations, if anything. It also reads a store of the release before.
+/// Fills in a statement's placeholders. `{slot}` is the slot's number; `{kinds}` and `{kinds of groups}` are numbers of
+/// event kinds; `{member}` and the like are the slot's rows of that table; `{retention}` is each conversation's
+/// retention state. The result also works on a store of the previous release.
 pub fn of_slot(statement: &str, slot: Slot) -> String {
     let numbers = |is_wanted: fn(&EventKind) -> bool| {
         EventKind::ALL

@@ -1,5 +1,5 @@
-//! I5 across stores: a slot has rows and an owner only in the store that the map names, or in the two stores of its
-//! move.
+//! Checks invariant I5 across stores: a slot has rows and an owner only in the store that the map names, or in the two
+//! stores of its move.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,11 +15,11 @@ use super::{
     store::{Store, is_missing, leaf},
 };
 
-/// A move begins, ends and is cleaned up while one looks: what is seen at all of these times is none of it.
+/// Data counts as stray only if this many scans all find it, because a move may start or end during one.
 const LOOKS: usize = 3;
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Whatever is named as a slot's partition of a partitioned table, attached or not.
+/// Lists the tables that are named like a slot's partition, whether attached or not.
 const TABLES: &str = "SELECT c.relname::text FROM pg_class c \
      JOIN pg_class p ON p.relnamespace = c.relnamespace AND p.relkind = 'p' AND p.relname = substring(c.relname FROM '^([a-z_]+)_s[0-9]+$') \
      WHERE c.relnamespace = current_schema()::regnamespace AND c.relkind = 'r'";
@@ -31,10 +31,10 @@ const SLOTS_WITH_ROWS: &str = "WITH RECURSIVE found (slot) AS (SELECT min(slot) 
      SELECT slot FROM found WHERE slot IS NOT NULL";
 const OWNED: &str = "SELECT slot, node, epoch FROM slot_fence WHERE node > 0";
 
-/// Something of a slot in a store.
+/// A description of the stray data, by store and slot.
 type Found = BTreeMap<(StoreId, Slot), String>;
 
-/// Stores that could not be looked at are missing from the result's count.
+/// Stores that could not be read are not counted as checked.
 pub async fn check(
     cluster: &mut Cluster<'_>,
     selected: &BTreeSet<Slot>,
@@ -76,13 +76,13 @@ pub async fn check(
     failed
 }
 
-/// Whether the map has a place for anything of the slot in the store.
+/// Whether the map allows data of this slot in this store.
 fn belongs(map: &ShardMap, store: StoreId, slot: Slot) -> bool {
     map.get(slot).is_some_and(|entry| entry.store == store)
         || map.move_of(slot).is_some_and(|(_, entry)| [entry.source, entry.target].contains(&store))
 }
 
-/// How many tables there are; what does not belong there goes into `found`.
+/// Adds a store's stray data to `found`, and returns the number of its tables.
 async fn strays(
     cluster: &Cluster<'_>,
     id: StoreId,
@@ -95,7 +95,7 @@ async fn strays(
     for row in store.lookup().query(TABLES, &[]).await? {
         let name: String = row.try_get(0)?;
         let Some(slot) = slot_of(&name) else { continue };
-        // One that no cluster of so few slots has is nobody's choice.
+        // A slot number that the cluster does not have cannot be selected, so always report it.
         if map.get(slot).is_some() && !selected.contains(&slot) {
             continue;
         }

@@ -13,7 +13,7 @@ const SUBJECT: &str = "Redis";
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 impl RedisClient {
-    /// Says which server answers. Writes nothing.
+    /// Reports which server answers. Writes nothing.
     pub async fn check_presence(&self) -> Check {
         self.0
             .get()
@@ -22,7 +22,7 @@ impl RedisClient {
             .map_or_else(|error| unusable(&error), |found| Check::ok(SUBJECT, found.server.to_string()))
     }
 
-    /// Also checks that it runs scripts, and keeps what it is given.
+    /// Checks that Redis answers, runs scripts, and does not evict keys.
     pub async fn check(&self) -> Vec<Check> {
         let attempt = async || {
             let found = self.0.get().find().await?;
@@ -57,7 +57,7 @@ impl RedisClient {
     }
 }
 
-/// Managed services refuse `CONFIG`, but answer this.
+/// Reads `INFO`, because managed services refuse `CONFIG`.
 async fn info(connection: &mut MultiplexedConnection) -> RedisResult<InfoDict> {
     within(ANSWER_WITHIN, redis::cmd("INFO").query_async(connection)).await
 }

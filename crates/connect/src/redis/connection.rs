@@ -46,7 +46,8 @@ impl ConnectionLike for Connection {
     }
 }
 
-/// Sends the commands of each key, which is their first argument, in order, and those of all keys at the same time.
+/// Splits a pipeline by key (each command's first argument), and sends the parts concurrently. Commands on one key keep
+/// their order.
 async fn by_key(cluster: &ClusterConnection, pipeline: &Pipeline) -> RedisResult<Vec<Value>> {
     let mut parts: HashMap<&[u8], (Pipeline, Vec<usize>)> = HashMap::new();
     for (location, command) in pipeline.cmd_iter().enumerate() {

@@ -98,7 +98,7 @@ impl RedisLink {
             Request::Pipeline(pipeline) => within(timeout, pipeline.query_async(&mut connection)).await,
         };
         if outcome.as_ref().is_err_and(needs_new_connection) {
-            // Another request may have replaced it already.
+            // Another request may have replaced the connection already.
             self.open.send_if_modified(|open| open.take_if(|open| Arc::ptr_eq(open, used)).is_some());
         }
         outcome

@@ -21,7 +21,8 @@ use tertulia_runtime::{
 use self::servers::Servers;
 pub use self::{check::REDIS_DATABASE, link::RedisLink, scan::KeyScan};
 
-/// Opens connections with the user and password that are configured at the time. Cheap to clone; all clones are one.
+/// Opens connections with the user and password that are configured at the time. Cheap to clone; clones share their
+/// state.
 #[derive(Clone)]
 pub struct RedisClient(Live<Servers>);
 

@@ -58,7 +58,7 @@ impl KeyScan {
         Ok(Some(keys))
     }
 
-    /// What each primary says of itself, because only it knows that a slot is migrating.
+    /// Reads each primary's hash slots from that primary, because only it knows whether one is migrating.
     async fn settled_slots(&mut self) -> RedisResult<Vec<String>> {
         let mut slots = Vec::new();
         for primary in 0..self.primaries.len() {
@@ -82,13 +82,13 @@ fn address(node: &Value) -> Option<(String, u16)> {
     Some((from_redis_value_ref(host).unwrap_or_default(), from_redis_value_ref(port).ok()?))
 }
 
-/// They follow the first eight fields of the node's own line.
+/// Extracts a node's hash slots from `CLUSTER NODES`: they follow the first eight fields of its own line.
 fn own_slots(nodes: &str) -> String {
     let own = nodes.lines().find(|line| line.split(' ').nth(2).is_some_and(|flags| flags.contains("myself")));
     own.and_then(|line| line.splitn(9, ' ').nth(8)).unwrap_or_default().to_owned()
 }
 
-/// `None` if a slot is migrating, which is written as `[7->-id]`.
+/// Counts the slots in the ranges. Returns `None` if one is migrating, which is written as `[7->-id]`.
 fn count(ranges: &str) -> Option<u32> {
     let length = |range: &str| {
         let (first, last) = range.split_once('-').unwrap_or((range, range));

@@ -1,4 +1,4 @@
-//! What a Redis server says about itself.
+//! Detects a Redis server's product, version and mode.
 
 use std::{collections::HashMap, fmt};
 
@@ -16,7 +16,7 @@ pub enum RedisMode {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RedisServer {
-    /// Such as `redis 7.2.4` or `valkey 8.1.0`. `None` behind a proxy that does not say.
+    /// Such as `redis 7.2.4` or `valkey 8.1.0`. `None` behind a proxy that does not report it.
     pub release: Option<String>,
     pub mode: RedisMode,
     /// `host:port` of the primary, or of one node of a cluster.
@@ -44,7 +44,7 @@ pub(super) struct Hello {
 }
 
 impl Hello {
-    /// Every user may say `HELLO`, but it is newer than some servers that must be refused. A proxy may know neither.
+    /// Tries `HELLO`, which needs no permission, then `INFO` for older servers. A proxy may support neither.
     pub async fn ask(connection: &mut MultiplexedConnection) -> RedisResult<Self> {
         if let Ok(hello) = redis::cmd("HELLO").arg(2).query_async::<HashMap<String, Value>>(connection).await {
             let text = |field| from_redis_value_ref(hello.get(field)?).ok();
@@ -61,7 +61,7 @@ impl Hello {
         Ok(Self { product: None, version, mode, role })
     }
 
-    /// Refuses a server that cannot do the work.
+    /// Rejects a server that Tertulia cannot use, such as one that is too old.
     pub fn accept(self, address: String) -> RedisResult<RedisServer> {
         let product = self.product.as_deref().unwrap_or("redis");
         let release = self.version.as_ref().map(|version| format!("{product} {version}"));

@@ -15,14 +15,14 @@ use super::{
     server::{Hello, RedisMode, RedisServer, unusable},
 };
 
-/// For one server to accept a connection and answer.
+/// The time for one server to accept a connection and answer.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often a command follows a cluster's redirection, or waits for a slot that is being moved.
 const CLUSTER_RETRIES: u32 = 4;
 const CLUSTER_RETRY_WAIT_MS: (u64, u64) = (10, 200);
 
 pub(super) struct Servers {
-    /// That of `redis.url`, then those of `redis.addresses`. Never empty.
+    /// The server of `redis.url`, then those of `redis.addresses`. Never empty.
     seeds: Vec<ConnectionInfo>,
     /// Set if the seeds are Sentinels.
     master_name: Option<String>,
@@ -72,7 +72,7 @@ impl Servers {
         Ok(select_ok(self.seeds.iter().map(|seed| self.find_from(seed).boxed())).await?.0)
     }
 
-    /// Its requests have no timeouts: the link has its own.
+    /// Connects without a request timeout, because `RedisLink` applies its own.
     pub async fn connect(&self) -> RedisResult<Connection> {
         let FoundServer { connection, info, server } = self.find().await?;
         if server.mode != RedisMode::Cluster {

@@ -93,7 +93,7 @@ impl Config {
             }
             names.insert(check, &key, &store.name)?;
         }
-        // UDP and TCP ports are apart: a node may use the same number for both.
+        // UDP and TCP ports are separate: a node may use the same number for both.
         let (mut udp, mut tcp) = (Unique::default(), Unique::default());
         for (id, node) in &self.nodes {
             udp.insert(check, &format!("nodes.{id}.cluster_address"), node.cluster_address.as_str())?;
@@ -131,14 +131,14 @@ impl Config {
         check.range("node.move_bytes_per_second", node.move_bytes_per_second, 65_536..=17_179_869_184)?;
         check.range("node.move_sealed_ms", node.move_sealed_ms, 100..=60_000)?;
         check.range("node.raft_heartbeat_ms", node.raft_heartbeat_ms, 10..=10_000)?;
-        // An election during two missed heartbeats would be a false alarm.
+        // A timeout below two heartbeats would cause needless elections.
         check.range("node.raft_election_min_ms", node.raft_election_min_ms, node.raft_heartbeat_ms * 2..=60_000)?;
         check.range("node.raft_election_max_ms", node.raft_election_max_ms, node.raft_election_min_ms + 1..=60_001)?;
         check.range("node.drain_ms", node.drain_ms, 0..=MILLISECONDS_MAX)?;
         let is_token =
             |token: &str| token.len() >= OPERATOR_TOKEN_BYTES_MIN && token.bytes().all(|byte| byte.is_ascii_graphic());
         if node.operator_token.as_ref().is_some_and(|token| !is_token(token.expose())) {
-            // Not what was found: it may be a token with a slip.
+            // Do not show the value: it may be a mistyped real token.
             let expected = format!("at least {OPERATOR_TOKEN_BYTES_MIN} random ASCII characters, without spaces");
             return check.refuse_because("node.operator_token", "invalid value", &expected);
         }
@@ -185,7 +185,7 @@ impl Config {
         check.range("queue.attempts_max", queue.attempts_max, 1..=100)?;
         check.range("queue.dead_letters_max", queue.dead_letters_max, 1..=10_000_000)?;
         check.range("queue.job_timeout_ms", queue.job_timeout_ms, 1_000..=MILLISECONDS_MAX)?;
-        // Redis remembers what became of a job for ten minutes.
+        // Stay well below the ten minutes for which Redis remembers a finished job.
         check.range("queue.resweep_ms", queue.resweep_ms, 1_000..=MILLISECONDS_MAX / 5)
     }
 
@@ -193,7 +193,7 @@ impl Config {
         let push = &self.push;
         check.range("push.push_after_ms", push.push_after_ms, 0..=MILLISECONDS_MAX)?;
         check.range("push.expires_ms", push.expires_ms, 60_000..=2_419_200_000)?;
-        // Of one job several devices may be notified, one after the other's failure.
+        // A job may need a second request after the first has timed out.
         check.range("push.request_timeout_ms", push.request_timeout_ms, 100..=self.queue.job_timeout_ms / 2)?;
         let is_scheme = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"+-.".contains(&byte);
         if push.link_scheme.is_empty() || !push.link_scheme.bytes().all(is_scheme) {
@@ -206,7 +206,7 @@ impl Config {
         }
         let contact = push.vapid_contact.as_deref().unwrap_or_default();
         if push.vapid_private_key_file.is_some() && !is_contact(contact) {
-            // Apple refuses every notification otherwise, and Mozilla warns nobody.
+            // Without a contact, Apple rejects every notification and Mozilla cannot warn the operator.
             let expected = "a mailto: or https: URL where push services can contact the operator";
             return check.refuse("push.vapid_contact", &format!("{contact:?}"), expected);
         }
@@ -284,7 +284,7 @@ impl Config {
         if !is_web_url(&it.endpoint) {
             return check.refuse("attachments.endpoint", &format!("{:?}", it.endpoint), WEB_URL);
         }
-        // What every store takes; also, nothing of it has to be escaped in a URL or a header.
+        // Every S3 server accepts these characters, and none needs escaping in a URL or a header.
         let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-');
         if !(3..=63).contains(&it.bucket.len()) || !it.bucket.bytes().all(is_plain) {
             let expected = "a name of 3 to 63 characters of a-z, 0-9, . and -";

@@ -116,7 +116,7 @@ impl FromStr for Expiry {
     type Err = InvalidExpiry;
 
     fn from_str(text: &str) -> Result<Self, InvalidExpiry> {
-        // A time without an offset would parse as its date.
+        // Choose the format by length: the date parser would also accept a time without an offset, and drop the time.
         let parsed = if text.len() == "2030-06-30".len() {
             text.parse::<Date>().and_then(|date| date.to_zoned(TimeZone::UTC)).map(|start| start.timestamp())
         } else {

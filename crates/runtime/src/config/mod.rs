@@ -98,7 +98,7 @@ pub struct Config {
     pub desk: DeskConfig,
     #[serde(default)]
     pub join: JoinConfig,
-    /// At least one, as of `nodes`, unless `join.seeds` is set.
+    /// There must be at least one store and one node, unless `join.seeds` is set.
     #[serde(default)]
     pub stores: BTreeMap<StoreId, StoreConfig>,
     #[serde(default)]
@@ -163,12 +163,12 @@ impl Source {
             problem: Problem::Unreadable(error.to_string()),
         })?;
         let config = Config::read(&text, &self.file, self.variables.clone(), &self.sets)?;
-        // A pipe can be read only once.
+        // Only a regular file is reloaded: a pipe can be read only once.
         Ok(Config { source: self.file.is_file().then(|| self.clone()), ..config })
     }
 }
 
-/// Without variables and flags, which may be secrets.
+/// Omits variables and flags, which may be secrets.
 impl fmt::Debug for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Source").field(&self.file).finish()
@@ -198,7 +198,7 @@ impl Config {
         let mut tree = Node::parse(text, &file)?;
         let (mut variables, others): (Vec<_>, Vec<_>) =
             variables.into_iter().partition(|(name, _)| name.starts_with(ENV_PREFIX));
-        // Their order is the platform's whim; a complaint should not be.
+        // Sort, so that the reported error does not depend on the order of the environment.
         variables.sort();
         for (name, _) in &others {
             refuse_misspelt(&tree, name, folder)?;
@@ -229,7 +229,7 @@ impl Config {
         })
     }
 
-    /// What its file and the files of its secrets hold now. Reading them is much cheaper than parsing.
+    /// The current contents of the configuration file and its secret files, to detect changes without parsing.
     pub(crate) fn file_contents(&self) -> Vec<Option<String>> {
         let own = self.source.iter().map(|source| fs::read_to_string(&source.file).ok());
         own.chain(self.secret_files.iter().map(|it| secret_files::read_text(&it.file).ok())).collect()
@@ -244,7 +244,7 @@ impl Config {
         self.webhook_receivers().any(|receiver| receiver.events.contains(&event))
     }
 
-    /// None if the queue is turned off.
+    /// The configured receivers, or none if the queue is turned off.
     pub fn webhook_receivers(&self) -> impl Iterator<Item = WebhookReceiver<'_>> {
         self.webhooks.all_receivers().filter(move |_| self.queue.enabled)
     }

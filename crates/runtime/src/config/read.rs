@@ -15,7 +15,7 @@ use super::{
 
 pub(super) struct Reader<'a> {
     node: &'a Node,
-    /// Dotted; empty for the root.
+    /// The dotted path of this value; empty for the root.
     path: String,
 }
 

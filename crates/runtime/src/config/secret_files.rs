@@ -16,7 +16,7 @@ use super::{
     tree::{Node, Value},
 };
 
-/// `*` is any id or name.
+/// The keys that can be read from a file. `*` matches any id or name.
 pub(super) const SECRETS: &[&str] = &[
     "attachments.receipt_key",
     "attachments.secret_access_key",

@@ -34,7 +34,7 @@ fn read(text: &str, variables: &[(&str, &str)], sets: &[&str]) -> Result<Config,
 fn fuzz_configuration() {
     let bare = |text: &str| text.lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n");
     tertulia_test_fuzz::run("configuration", [SMALLEST, REPOSITORY_FILE, JOINING].map(bare), |bytes| {
-        // Keys that name a file would be followed.
+        // Drop the keys that name a file, so that fuzzing reads no files.
         let text: String =
             String::from_utf8_lossy(bytes).split_inclusive('\n').filter(|it| !it.contains("file")).collect();
         read(&text, &[], &[]).map_err(|error| error.to_string()).is_ok()
@@ -204,7 +204,7 @@ fn what_is_wrong_in_the_file_is_refused_with_its_line_and_what_is_allowed() {
     ];
     for (added, line, problem) in cases {
         let found = refused(&add(added), &[], &[]);
-        // The election's own key is not in the file: its section's line is named.
+        // The error is about the election timeout, which the file does not set, so it names the section's line.
         let line = if added.contains("heartbeat") { first_added } else { first_added + line };
         let expected = format!("cluster.toml:{line}: {problem}");
         assert!(found.starts_with(&expected), "\nfound    {found}\nexpected {expected}");

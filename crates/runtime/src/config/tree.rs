@@ -16,7 +16,7 @@ pub enum ValueOrigin {
     File(Arc<Path>),
     Line {
         file: Arc<Path>,
-        /// From 1.
+        /// Counted from 1.
         line: usize,
     },
     /// An environment variable, by its name.
@@ -125,7 +125,7 @@ fn inline_table(text: &str, origin: &ValueOrigin) -> Option<Value> {
 
 fn table(table: &DeTable<'_>, line_of: &impl Fn(Range<usize>) -> ValueOrigin) -> Result<Value, ConfigError> {
     let entry = |(key, value): (&Spanned<std::borrow::Cow<'_, str>>, &Spanned<DeValue<'_>>)| {
-        // The key's line: a section's value has the span of its header, which may be that of a section below it.
+        // Use the key's line, because a table's span may be the header of one of its subsections.
         let origin = line_of(key.span());
         let value = convert(value.get_ref(), &origin, line_of)?;
         Ok((key.get_ref().clone().into_owned(), Node { origin, value }))

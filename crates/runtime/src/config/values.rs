@@ -24,7 +24,7 @@ impl Address {
         Self(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
     }
 
-    /// Whether it stands for all interfaces, and so tells others nothing.
+    /// Whether this is `0.0.0.0` or `::`, which others cannot connect to.
     pub fn is_wildcard(&self) -> bool {
         self.host().parse::<IpAddr>().is_ok_and(|address| address.is_unspecified())
     }
@@ -82,7 +82,7 @@ pub struct InvalidNetwork(String);
 
 impl Network {
     pub fn contains(&self, address: IpAddr) -> bool {
-        // Compared from the top: what is shifted out is the host's part.
+        // Shift out the host bits, and compare the network prefixes.
         match (self.address, address.to_canonical()) {
             (IpAddr::V4(own), IpAddr::V4(other)) => {
                 (own.to_bits() ^ other.to_bits()).checked_shr(u32::BITS - self.prefix_bits).unwrap_or(0) == 0
@@ -205,7 +205,7 @@ impl TryFrom<String> for Sha256Hash {
     type Error = InvalidHash;
 
     fn try_from(text: String) -> Result<Self, InvalidHash> {
-        // `from_str_radix` would take a sign.
+        // `from_str_radix` alone would accept a leading sign.
         if text.len() != 64 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return Err(InvalidHash);
         }

@@ -36,7 +36,7 @@ use crate::{
 };
 
 const RETRY: Backoff = Backoff::from_millis(200, 2_000);
-/// A refusal is final once it has lasted so long: a node may not have heard of a new token yet.
+/// A refusal is final only after it has lasted this long, because a new token may not have reached every node yet.
 const REFUSED_FOR: Duration = Duration::from_secs(2);
 /// A certificate with less time left may expire during a handshake.
 const USABLE_FOR: Duration = Duration::from_secs(1);
@@ -60,18 +60,18 @@ pub struct Joiner {
     tls: TlsConfig,
     join: JoinConfig,
     token: Option<TokenText>,
-    /// A node has none until it has joined.
+    /// A node has no name until it has joined.
     name: Option<PeerName>,
     keys: Option<Keys>,
     node_file: Option<NodeFile>,
-    /// As others reach this process.
+    /// The host at which others reach this process.
     host: String,
     members: Members,
     inspect: Option<InspectStore>,
 }
 
 impl Joiner {
-    /// Fails unless this machine has something with which the role can join.
+    /// Fails unless this machine has a credential with which the role can join.
     pub fn new(role: ProcessRole, config: &Config, inspect: Option<InspectStore>) -> anyhow::Result<Self> {
         config.require_secrets("join")?;
         let (tls, join, id) = (config.tls.clone(), config.join.clone(), rand::random_range(CHOSEN_IDS));
@@ -172,7 +172,7 @@ impl Joiner {
     async fn join_or_become_first(&mut self, listen: SocketAddr, config: &Config) -> anyhow::Result<()> {
         let inspect = self.inspect;
         tokio::select! {
-            // First, so that a node whose port is taken never becomes a member.
+            // Poll the listener first, so that a node whose port is in use fails before it becomes a member.
             biased;
             chosen = wait_to_be_chosen(listen, config, inspect) => chosen?,
             joined = self.renew_patiently() => return joined,
@@ -197,7 +197,8 @@ impl Joiner {
         }
     }
 
-    /// A node with the issuer needs no other, so a cluster can start after all its certificates have expired.
+    /// A node with the issuer's key renews its own certificate, so a cluster can start after all its certificates have
+    /// expired.
     async fn renew(&mut self) -> anyhow::Result<()> {
         let cluster = self.tls.cluster.as_ref();
         let keys = match (self.name, Issuer::load(&self.tls)?) {
@@ -280,7 +281,8 @@ impl Joiner {
         })
     }
 
-    /// A node can never add an authority: they come from this machine's file, or from the token.
+    /// The CAs to trust. They come from this machine's file or are pinned by the token; a remote node can never add
+    /// one.
     fn trust(&self) -> anyhow::Result<Trust> {
         Ok(match (&self.keys, self.token) {
             (Some(keys), _) if !self.tls.ca_file.exists() => Trust::Authorities(keys.authorities.clone()),
@@ -289,7 +291,8 @@ impl Joiner {
         })
     }
 
-    /// The role's certificate, from its files or from the issuer. A token goes before both, so that it can be revoked.
+    /// The role's certificate, from its files or from the issuer. `None` if there is a join token, which is preferred
+    /// because it can be revoked.
     fn role_keys(&self) -> anyhow::Result<Option<Keys>> {
         if self.token.is_some() {
             return Ok(None);
@@ -325,7 +328,7 @@ fn folder(config: &Config) -> PathBuf {
     config.cluster.data_dir.join("node")
 }
 
-/// A node's refusal says more than another's silence.
+/// Ranks errors for reporting: a node's refusal is more informative than a timeout.
 fn weight_of(error: &anyhow::Error) -> u8 {
     match error.downcast_ref() {
         Some(JoinRefusal::Never(_)) => 2,

@@ -28,7 +28,7 @@ use crate::{
 };
 
 const RESOLVE_WITHIN: Duration = Duration::from_secs(5);
-/// Such a node ends the handshake of a peer that has no certificate.
+/// The error for a node without an issuer, which aborts the handshake of any peer that has no certificate.
 const NO_ISSUER: &str =
     "this node has no issuer: name one that has it in --join, or put issuer.pem and issuer.key into its tls.dir";
 
@@ -39,14 +39,14 @@ const OTHER_CA: &str =
 pub async fn resolve<A: AsRef<str>>(addresses: impl IntoIterator<Item = A>) -> BTreeSet<SocketAddr> {
     let one = async |address: A| {
         let found: Vec<SocketAddr> = timeout(RESOLVE_WITHIN, lookup_host(address.as_ref())).await.ok()?.ok()?.collect();
-        // A name such as localhost has both kinds, and the node listens on one.
+        // A name such as localhost resolves to IPv4 and IPv6, but the node listens on only one. Prefer IPv4.
         let has_ipv4 = found.iter().any(SocketAddr::is_ipv4);
         Some(found.into_iter().filter(move |address| address.is_ipv4() == has_ipv4))
     };
     join_all(addresses.into_iter().map(one)).await.into_iter().flatten().flatten().collect()
 }
 
-/// What a node is verified by.
+/// How the node's certificate is verified.
 #[derive(Clone)]
 pub(super) enum Trust {
     Authorities(Vec<CertificateDer<'static>>),
@@ -68,7 +68,7 @@ impl Contact {
         Self::connect(address, &trust, Some(own.keys()), own.cluster()).await
     }
 
-    /// The id in the peer's certificate. `None` of a node that has not joined yet.
+    /// The id in the peer's certificate. `None` for a node that has not joined yet.
     pub const fn node(&self) -> Option<NodeId> {
         self.node
     }

@@ -23,7 +23,8 @@ const CONNECTIONS_MAX: usize = 64;
 /// Answers [`Request::InspectStore`], so that the operator can look into the stores before the node takes an id.
 pub type InspectStore = fn(Config, StoreId, Option<StoreLocation>) -> BoxFuture<'static, Answer>;
 
-/// Returns once an operator has chosen this node. A node without an issuer never is, because nobody could join it.
+/// Returns once an operator has chosen this node as the first. A node without an issuer is never chosen, because no
+/// other could join it.
 pub(super) async fn wait_to_be_chosen(
     listen: SocketAddr,
     config: &Config,
@@ -50,7 +51,7 @@ pub(super) async fn wait_to_be_chosen(
     }
 }
 
-/// With a new certificate each time, because the wait may outlast one.
+/// Issues a new certificate on each call, because the wait for an operator may outlast a certificate.
 fn server_config(tls: &TlsConfig) -> anyhow::Result<(quinn::ServerConfig, Keys)> {
     let keys = Issuer::load(tls)?.context("the issuer is gone")?.issue_keys(Holder::Role(ProcessRole::Node))?;
     let mut accepting = keys.accepting(true)?;

@@ -21,5 +21,5 @@ pub use token::{InvalidToken, TokenText};
 
 use std::time::Duration;
 
-/// For one connection, with all its requests. Adding a node waits for Raft.
+/// The timeout of one connection with all its requests. It allows for the Raft commit that adds a node.
 const EXCHANGE_WITHIN: Duration = Duration::from_secs(10);

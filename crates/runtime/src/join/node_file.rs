@@ -25,11 +25,11 @@ pub(super) struct NodeFile {
     pub secret: JoinSecret,
     /// The newest certificate, which has the node's id. `None` until it has joined.
     pub keys: Option<Keys>,
-    /// The addresses of the nodes at that time, for when the seeds are gone.
+    /// The nodes' addresses when the file was saved, in case the seeds are gone.
     pub nodes: Vec<String>,
 }
 
-/// Bytes are in base64.
+/// The file's format. Binary values are in base64.
 #[derive(Default, Serialize, Deserialize)]
 struct Stored {
     format: u32,
@@ -67,7 +67,7 @@ impl NodeFile {
             (stored.chain, stored.authorities) = (encode(chain), encode(authorities));
         }
         write_new(&self.path, &serde_json::to_string(&stored)?)?;
-        // The rename must outlast a crash, as the Raft log does.
+        // Sync the folder, so that the rename survives a crash as the Raft log does.
         Ok(fs::File::open(self.path.parent().unwrap_or(Path::new(".")))?.sync_all()?)
     }
 

@@ -8,10 +8,10 @@ use tokio::time::timeout;
 use super::EXCHANGE_WITHIN;
 use crate::{ClusterName, Holder, rpc::chain_of, tls::holder_of};
 
-/// One for the authorities, and one for a certificate.
+/// The most requests per connection: one for the CAs, and one for a certificate.
 const REQUESTS_MAX: usize = 2;
 
-/// `answer` is told whose certificate the peer has shown, if any.
+/// `answer` receives the holder of the peer's certificate, if the peer has one.
 pub async fn serve<F: Future<Output = Answer>>(
     connection: &quinn::Connection,
     authorities: &[CertificateDer<'static>],

@@ -16,7 +16,7 @@ const PREFIX: &str = "tertulia-";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TokenText {
-    /// Only tells the process which of its tokens to use. The map says what a token admits.
+    /// Only helps the process to choose among its tokens. The shard map decides which role a token admits.
     role: ProcessRole,
     authority: [u8; 32],
     pub(super) secret: JoinSecret,

@@ -50,7 +50,7 @@ pub(super) async fn receive(
     supervisor: Supervisor,
 ) {
     while let Some(local) = backlog.recv().await {
-        // One that comes during a shutdown sees that its connection is dropped.
+        // Drop connections that arrive during shutdown.
         if acceptor.server.stop.is_cancelled() {
             continue;
         }

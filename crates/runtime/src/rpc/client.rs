@@ -34,7 +34,7 @@ pub struct PeerAddress {
 /// How long a call may take, and which trace it belongs to.
 #[derive(Debug, Clone, Copy)]
 pub struct CallOptions {
-    /// From now to the answer, the connecting included.
+    /// The timeout of the whole call, including connecting.
     pub deadline: Duration,
     pub trace: Option<Trace>,
 }
@@ -106,7 +106,7 @@ pub trait Inbox: Send + Sync + 'static {
     fn notice(&self, from: &PeerName, generation: u64, notice: Notice);
 }
 
-/// For peers that are only called.
+/// Ignores notices, for connections that expect none.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NoInbox;
 
@@ -196,7 +196,7 @@ impl Client {
         self.shared.class()
     }
 
-    /// The connection's state, and its changes. Asking for it makes the connection.
+    /// Subscribes to the connection's state, and starts connecting if necessary.
     pub fn watch_state(&self) -> watch::Receiver<LinkState> {
         self.shared.want();
         self.shared.watch_state()
@@ -219,7 +219,7 @@ impl std::fmt::Debug for Client {
     }
 }
 
-/// Counts a call that its caller gave up on (by dropping the future) as such.
+/// Counts a call as abandoned if its future is dropped before the answer.
 struct Counted<'a> {
     shared: &'a Shared,
     kind: CallKind,

@@ -64,7 +64,7 @@ pub(super) struct Counters {
     side: Side,
     calls: [[OnceLock<Counter>; CallEnd::COUNT]; CallKind::COUNT],
     seconds: [OnceLock<Histogram>; CallKind::COUNT],
-    /// The same for both sides.
+    /// Shared by the calling and the answering side.
     pub network: Arc<Network>,
 }
 

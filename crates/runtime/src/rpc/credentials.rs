@@ -20,7 +20,7 @@ use crate::{
     tls::{Identity, IdentityError, TlsError},
 };
 
-/// Between two looks at the files.
+/// The interval at which the files are reloaded.
 const PAUSE: Duration = Duration::from_secs(60);
 
 #[derive(Clone)]
@@ -38,7 +38,7 @@ pub enum RenewError {
     Tls(#[from] TlsError),
 }
 
-/// Cheap to clone; all clones are one.
+/// Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub(super) struct Credentials {
     held: Arc<watch::Sender<Held>>,

@@ -29,12 +29,12 @@ use crate::{
     tls::{Identity, TlsError},
 };
 
-/// What the kernel may hold of a burst. It grants less where its own limit is lower.
+/// The requested size of the socket's buffers, to absorb bursts. The kernel may grant less.
 const SOCKET_BUFFER_BYTES: usize = 4 * 1024 * 1024;
 const STREAM_WINDOW_BYTES: u32 = 16 * 1024 * 1024;
 /// A first burst of small calls should not wait for acknowledgements.
 const INITIAL_CONGESTION_WINDOW_BYTES: u64 = 256 * 1024;
-/// Within a data centre. The default of 333 ms makes the first retransmission of a handshake wait for a second.
+/// Suits a data centre. The default of 333 ms makes the first retransmission of a handshake wait for a second.
 const INITIAL_RTT: Duration = Duration::from_millis(30);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -87,7 +87,7 @@ impl Endpoint {
         let mut dismissal = dismissals.subscribe();
         let stop = supervisor.token();
         supervisor.spawn(TaskSpec::fatal("membership").abort_last(), async move {
-            // Where the endpoint is gone, nobody will say it.
+            // If the endpoint was dropped, no dismissal can arrive.
             let Some(closed) = dismissal.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else {
                 return Ok(());
             };
@@ -119,12 +119,11 @@ impl Endpoint {
         Self { neighbours, ..self }
     }
 
-    /// Who this process is to its peers.
     pub fn name(&self) -> PeerName {
         self.name
     }
 
-    /// The certificate and key that new connections use. It is another value after each renewal.
+    /// The certificate and key that new connections use. Each renewal replaces them.
     pub fn identity(&self) -> Arc<Identity> {
         self.credentials.identity()
     }
@@ -183,7 +182,7 @@ impl Endpoint {
         self.credentials.replace(identity, &self.quic)
     }
 
-    /// Closes every connection, and waits (bounded) until the peers have been told.
+    /// Closes every connection, and waits (bounded) until the peers have been notified.
     pub async fn close(&self) {
         self.stop.cancel();
         self.quic.close(close::ENDED, b"shutting down");
@@ -193,7 +192,7 @@ impl Endpoint {
     }
 }
 
-/// Out to the peers.
+/// Opens outgoing connections, over QUIC or through memory.
 pub(super) struct Dialer {
     quic: quinn::Endpoint,
     credentials: Credentials,
@@ -256,9 +255,9 @@ fn endpoint_config(identity: &Identity) -> quinn::EndpointConfig {
     config
 }
 
-/// Random connection ids, any of which counts as one that a former self of this process may have made: a restarted
-/// process then answers packets of old connections with a stateless reset. Quinn's own generator takes ids of a former
-/// self for noise, and the peer waits for the idle timeout.
+/// Generates random connection ids, and accepts any id as possibly its own. So a restarted process answers packets of
+/// old connections with a stateless reset. Quinn's generator would ignore them, and the peer would wait for the idle
+/// timeout.
 struct ConnectionIds;
 
 const CONNECTION_ID_BYTES: usize = 8;

@@ -37,10 +37,10 @@ const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 /// A connection that lived this long was a good one: after it, the backoff is reset.
 const STABLE_AFTER: Duration = Duration::from_secs(1);
 
-/// Where it is said that a node has told this process to exit, and why.
+/// Holds the close reason once a node has ordered this process to exit.
 pub(super) type Dismissals = Arc<watch::Sender<Option<quinn::ApplicationClose>>>;
 
-/// What the users of a peer and the task that keeps its connection share.
+/// The state shared by a peer's clients and the task that maintains the connection.
 pub(super) struct Shared {
     name: PeerName,
     class: Class,
@@ -57,9 +57,9 @@ pub(super) struct Shared {
 pub(super) enum Phase {
     /// Nobody has asked for the connection yet.
     Idle,
-    /// The first attempt, after nothing or after a loss, is under way.
+    /// The first attempt to connect, or to reconnect, is in progress.
     Connecting,
-    /// The last attempt failed; others go on.
+    /// The last attempt failed. Retries continue in the background.
     Unreachable,
     Up(Arc<Link>),
 }
@@ -220,7 +220,7 @@ async fn keep_for_ever(shared: &Arc<Shared>, dialer: &Dialer) {
         let wait = backoff.next_delay().mul_f64(rand::random::<f64>());
         tokio::select! {
             () = sleep(wait) => {}
-            // A new address is worth an attempt at once. The sender lives in `shared`: it is never gone.
+            // Try a new address at once. `changed` cannot fail, because `shared` holds the sender.
             _ = address.changed() => backoff.reset(),
         }
     }
@@ -284,7 +284,7 @@ impl Session {
         Self { transport, link, tasks }
     }
 
-    /// Until the connection is lost; says why.
+    /// Runs until the connection is lost, and returns the reason.
     async fn run(mut self, shared: &Shared) -> anyhow::Error {
         let ended = tokio::select! {
             ended = self.tasks.join_next() => ended,
@@ -402,14 +402,14 @@ impl Link {
     }
 
     fn answered(&self, id: u64, answer: Answer) {
-        // A call that gave up waiting is not there any more.
+        // A call that has timed out was already removed.
         let waiting = self.pending().calls.remove(&id);
         if let Some(waiting) = waiting {
             let _gave_up = waiting.send(answer);
         }
     }
 
-    /// The call was answered, nobody can say how: its caller finds the outcome unknown.
+    /// Drops a pending call. If its caller still waits, it gets an unknown outcome.
     fn forget(&self, id: u64) {
         let _sender = self.pending().calls.remove(&id);
     }
@@ -421,7 +421,7 @@ impl Link {
             std::mem::take(&mut pending.calls)
         };
         self.outbox.close();
-        // Dropping the senders is what tells the callers.
+        // Dropping the senders wakes the callers with an error.
         drop(calls);
     }
 }
@@ -443,7 +443,7 @@ impl Future for Sent {
 
 impl Drop for Sent {
     fn drop(&mut self) {
-        // After an answer this finds nothing; a `HashMap` look-up is cheaper than to remember.
+        // This does nothing for an answered call. The look-up is cheaper than tracking that.
         self.link.forget(self.id);
     }
 }

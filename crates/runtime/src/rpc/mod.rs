@@ -67,7 +67,7 @@ impl Class {
     }
 }
 
-/// A connection that has heard nothing for this long is lost.
+/// A connection that has received nothing for this long is lost.
 pub const IDLE_TIMEOUT: Duration = Duration::from_millis(1500);
 /// The interval of the connecting side's keep-alives.
 pub const KEEP_ALIVE: Duration = Duration::from_millis(300);
@@ -82,9 +82,9 @@ const SERVED_IN_FLIGHT_MAX: usize = CALLS_IN_FLIGHT_MAX * 2;
 pub const QUEUE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Connections that one process accepts.
 const CONNECTIONS_MAX: usize = 1024;
-/// Of those, connections in the join protocol, which need no certificate.
+/// The most connections in the join protocol, which need no certificate. They count towards `CONNECTIONS_MAX`.
 const JOINING_MAX: usize = 128;
-/// How long an accepted connection goes on at shutdown, for answers that are owed.
+/// How long an accepted connection stays open at shutdown, to send outstanding answers.
 const CLOSE_DRAIN: Duration = Duration::from_secs(2);
 
 const _: () = assert!(tertulia_wire::limits::CLUSTER_FRAME_BYTES * 2 <= QUEUE_BYTES_MAX);

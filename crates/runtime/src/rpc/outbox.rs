@@ -19,9 +19,9 @@ use tokio::{
 
 const CAPACITY_MIN: usize = 4 * 1024;
 const CAPACITY_MAX: usize = 256 * 1024;
-/// What is ephemeral is taken while less than this share of the limit waits.
+/// Ephemeral frames are accepted only while the buffer is below its limit divided by this.
 const SPARE_SHARE: usize = 16;
-/// After a write, frames that [can wait](can_wait) cause no other for this long.
+/// After a write, frames that [can wait](can_wait) are delayed by up to this long.
 const LINGER: Duration = Duration::from_millis(20);
 
 #[derive(Debug)]
@@ -30,7 +30,7 @@ pub(super) struct Outbox {
     readable: Notify,
     drained: Notify,
     limit_bytes: usize,
-    /// What the peer reads.
+    /// The protocol version that the peer understands.
     version: Version,
 }
 
@@ -38,7 +38,7 @@ pub(super) struct Outbox {
 struct State {
     buffer: BytesMut,
     closed: bool,
-    /// Until when the buffer may wait. `None` once it has a frame that cannot.
+    /// When the buffer must be written. `None` means at once, because it has an urgent frame.
     lingers_until: Option<Instant>,
 }
 
@@ -46,9 +46,9 @@ struct State {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Bound {
     Limited,
-    /// For what nobody misses: a share of the limit, so that it never stands in the way of the rest.
+    /// For frames that may be dropped. They get a fraction of the limit, so they never crowd out the others.
     Spare,
-    /// Bounded elsewhere: an answer, by the calls in flight.
+    /// For answers, whose number is already bounded by the calls in flight.
     Unlimited,
 }
 
@@ -66,7 +66,7 @@ impl Outbox {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // The state is whole at any time: a panic elsewhere in a sender changes nothing here.
+        // The state is always consistent, so a poisoned lock is safe to use.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -123,7 +123,7 @@ impl Outbox {
             tokio::task::yield_now().await;
             let mut state = self.state();
             if state.closed {
-                // For the call after this one: nobody pushes any more.
+                // The outbox is closed, so no push will wake the writer's next call. Wake it now.
                 self.readable.notify_one();
             }
             if !state.buffer.is_empty() {

@@ -39,11 +39,11 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What a process does with the calls of its peers.
 pub trait Service: Send + Sync + 'static {
-    /// Takes one call. Runs inline in the connection's reader, in the order of the calls: it must not block, and what takes
-    /// time it hands on together with `reply`. A ping or an introduction never gets here.
+    /// Handles one call. It runs inline in the connection's reader, in call order, so it must not block: pass slow work
+    /// to a task, together with `reply`. Pings and introductions never get here.
     fn call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder);
 
-    /// A peer is there, and about to make its first call; `None` where it is of a release that does not introduce itself.
+    /// Called before a peer's first call. `introduction` is `None` for a release that sends none.
     fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
         let (_from, _introduction) = (from, introduction);
         Ok(())
@@ -55,7 +55,7 @@ pub trait Service: Send + Sync + 'static {
         std::future::ready(join::Answer::Refused(join::Refused::NotNow("the peer admits nobody".to_owned()))).boxed()
     }
 
-    /// The connection is gone; after its last call, once.
+    /// Called once when a connection has ended, after its last call.
     fn closed(&self, from: &Connection);
 }
 
@@ -73,14 +73,14 @@ struct Inner {
     id: ConnectionId,
     peer: PeerName,
     token: Option<JoinTokenId>,
-    /// Set at the end, unless this side has closed the connection.
+    /// Why the connection ended. It stays unset if this side closed it.
     end: OnceLock<ConnectionError>,
     class: Class,
     outbox: Outbox,
     /// Cancelled by [`Connection::close`].
     closing: CancellationToken,
     in_flight: AtomicUsize,
-    /// Told when a call is answered that the reader or the shutdown may wait for.
+    /// Wakes the reader or the shutdown, which may be waiting for calls to be answered.
     answered: Notify,
     counters: Arc<Counters>,
 }
@@ -109,7 +109,7 @@ impl Connection {
         self.inner.token
     }
 
-    /// Whether the peer has ended the connection in order, and did not just fall silent.
+    /// Whether the peer closed the connection cleanly.
     pub fn has_left(&self) -> bool {
         matches!(self.inner.end.get(), Some(ConnectionError::ApplicationClosed(_)))
     }
@@ -145,8 +145,8 @@ impl Connection {
         self.inner.outbox.is_closed()
     }
 
-    /// Takes no further call, and closes the connection once what is queued is sent, or the peer has had its time to read it.
-    /// The reconnect shows the peer that it missed something.
+    /// Stops reading calls, and closes the connection once the queue is sent or a timeout passes. Having to reconnect
+    /// shows the peer that it may have missed notices.
     pub fn close(&self, reason: &'static str) {
         tracing::info!(peer = %self.peer(), reason, "closing a connection");
         self.inner.closing.cancel();
@@ -243,7 +243,7 @@ impl Server {
         };
         let gauge = self.counters.connected(connection.class());
         tracing::debug!(peer = %connection.peer(), class = connection.class().as_str(), "accepted a connection");
-        // Whatever happens, a panic of the service included, it is told of the end.
+        // This guard calls `Service::closed` however the connection ends, even if the service panics.
         let end = End { service: &*self.service, connection: &connection };
         let mut reader = FrameReader::new(into);
         let (code, reason): (VarInt, String) = {
@@ -331,7 +331,7 @@ impl Connection {
         tracing::debug!(peer = %self.peer(), "received a call that this release does not support");
         let refusal = Refusal::Invalid("this release does not support the call".to_owned());
         let answer = Frame::Answer { id, answer: Answer::Refused(refusal) };
-        // Closed: nobody waits for the answer.
+        // The push fails only if the connection is closed.
         let _closed = self.inner.outbox.push(&answer, Bound::Unlimited);
     }
 
@@ -370,8 +370,8 @@ async fn read_calls(
             connection.has_room().await;
             match &call {
                 Call::Introduce(introduction) => service.introduced(connection, Some(introduction))?,
-                // All that the first release says before it gets to work. It has to be answered: a connection that never came about
-                // is lost without the reason in that one's log.
+                // The first release sends a ping instead of an introduction. Answer it even if that peer is too old: it
+                // logs the reason for a close only on an established connection.
                 Call::Ping => {}
                 _ if !is_introduced => service.introduced(connection, None)?,
                 _ => {}

@@ -11,7 +11,7 @@ use super::{
 
 /// Room for one read: many small frames at once.
 const READ_BYTES: usize = 64 * 1024;
-/// A buffer that one large frame has grown beyond this is given back.
+/// A buffer that one large frame has grown beyond this is freed.
 const KEEP_BYTES: usize = 1024 * 1024;
 
 #[derive(Debug, thiserror::Error)]
@@ -53,7 +53,7 @@ impl FrameReader {
         if self.buffer.is_empty() { Ok(false) } else { Err(ReadFrameError::Truncated) }
     }
 
-    /// The next frame of what has arrived.
+    /// Decodes the next complete frame in the buffer.
     pub fn next_frame(&mut self) -> Result<Option<Frame>, CodecError> {
         decode_frame(&mut self.buffer)
     }

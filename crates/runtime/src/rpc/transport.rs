@@ -20,12 +20,12 @@ use tokio_util::sync::CancellationToken;
 use super::Class;
 use crate::{PeerName, tls::Identity};
 
-/// Batches under way in memory. More wait in the outbox, which has the bound in bytes.
+/// The capacity of an in-memory connection, in batches. More wait in the outbox, which is bounded in bytes.
 const BATCHES: usize = 4;
 /// Connections that a role has not accepted yet.
 const VISITORS: usize = 64;
 
-/// One connection, as both of its sides have it.
+/// A handle on one connection, for either side.
 pub(super) enum Transport {
     Quic(quinn::Connection),
     Memory(Arc<CloseState>),
@@ -98,7 +98,7 @@ impl Out {
         }
     }
 
-    /// Says that nothing follows, and waits until the peer has it all.
+    /// Ends the stream, and waits until the peer has received all of it.
     pub async fn finish(&mut self) {
         if let Self::Quic(stream) = self
             && stream.finish().is_ok()
@@ -142,11 +142,11 @@ pub struct Neighbours {
 
 struct LocalListener {
     connect: mpsc::Sender<LocalConnection>,
-    /// Until the role begins to accept.
+    /// Held here until the role takes it to accept connections.
     backlog: Mutex<Option<mpsc::Receiver<LocalConnection>>>,
 }
 
-/// A role that connects to another.
+/// A connection from an identified peer, for the server to run.
 pub(super) struct LocalConnection {
     pub peer: PeerName,
     pub token: Option<JoinTokenId>,
@@ -170,16 +170,17 @@ impl Neighbours {
         Self { listeners: Arc::new(names.into_iter().map(listener).collect()) }
     }
 
-    /// Who comes to this role, to be asked for once. None does where it shares its process with nobody.
+    /// Takes the receiver of a role's in-memory connections. It yields nothing if it was taken before, or the role runs
+    /// alone.
     pub(super) fn backlog(&self, name: PeerName) -> mpsc::Receiver<LocalConnection> {
         let waiting = self.listeners.get(&name).and_then(|listener| {
-            // Nothing can panic while it is held.
+            // No code that can panic runs under this lock.
             listener.backlog.lock().unwrap_or_else(PoisonError::into_inner).take()
         });
         waiting.unwrap_or_else(|| mpsc::channel(1).1)
     }
 
-    /// `None` where the peer is not in this process.
+    /// Connects through memory. Returns `None` if the peer is not in this process.
     pub(super) fn connect(
         &self,
         from: &Identity,

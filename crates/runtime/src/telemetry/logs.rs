@@ -39,7 +39,7 @@ pub(crate) fn log_as(role: &Arc<str>) {
     });
 }
 
-/// Who speaks, on this thread.
+/// The name for this thread's log lines: its role, or else the process.
 fn speaker(process: &Arc<str>) -> Arc<str> {
     ROLE.with(|role| role.get().unwrap_or(process).clone())
 }
@@ -66,7 +66,7 @@ pub fn init_logs(config: &LogConfig, process: &str) -> Result<(), TelemetryError
     .map_err(TelemetryError::Logger)
 }
 
-/// An object a line, the name of the process first.
+/// One JSON object per line, starting with the process's name.
 struct Json {
     inner: format::Format<format::Json>,
     process: Arc<str>,
@@ -109,9 +109,9 @@ struct Text {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum TimeForm {
-    /// For who watches: hours to milliseconds.
+    /// The time of day with milliseconds, for a terminal.
     OfDay,
-    /// For a file.
+    /// The full timestamp, for a file.
     Whole,
 }
 
@@ -131,7 +131,7 @@ where
     ) -> fmt::Result {
         let mut time = String::new();
         SystemTime.format_time(&mut format::Writer::new(&mut time))?;
-        // 2026-12-18T02:51:10.123456Z
+        // `time` looks like 2026-12-18T02:51:10.123456Z.
         let time = match self.time {
             TimeForm::OfDay => time.get(11..23).unwrap_or(&time),
             TimeForm::Whole => &time,

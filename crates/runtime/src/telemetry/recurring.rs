@@ -8,9 +8,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Between two lines while it lasts.
+/// The interval between log lines while failures continue.
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
-/// Without a failure for so long, a success ends it: others may still fail.
+/// A success counts as recovery only after this long without a failure, because other requests may still be failing.
 const SETTLED: Duration = Duration::from_secs(5);
 
 /// Tracks a recurring failure. It is cheap while nothing fails.

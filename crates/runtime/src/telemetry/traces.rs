@@ -27,8 +27,7 @@ use export::{Ended, Export, Value};
 
 use crate::config::TracesConfig;
 
-/// Clients may want their own traces recorded. So many a second, of all of a process; beyond, the dice decide as for
-/// everybody.
+/// The most traces per second that a process records at clients' request. Further ones are sampled like any other.
 const ASKED_PER_SECOND: u32 = 20;
 
 /// Records the steps of sampled traces. The default records nothing. Cheap to clone.
@@ -57,7 +56,7 @@ impl Traces {
         }
     }
 
-    /// The same for a retried command. It keeps the sampling decision from [`Step::decided`].
+    /// Like [`begin`](Self::begin), for a retried command. It keeps the sampling decision from [`Step::decided`].
     pub fn begin_again(&self, name: &'static str, trace: Trace) -> Step {
         match &self.0 {
             Some(recorder) if recorder.sampler.took(&trace) => Step::open(recorder, name, trace, SystemTime::now()),
@@ -93,7 +92,7 @@ impl fmt::Debug for Traces {
 #[derive(Default)]
 pub struct Step {
     trace: Option<Trace>,
-    /// Boxed: few are recorded, and the others are to be small.
+    /// Boxed to keep the many unsampled steps small.
     open: Option<Box<Open>>,
 }
 
@@ -169,20 +168,20 @@ impl Drop for Step {
     }
 }
 
-/// A wish that was not granted is forgotten.
+/// Stores the sampling decision in the trace, by clearing a request for sampling that was not granted.
 fn decided(trace: Trace, is_recorded: bool) -> Trace {
     if is_recorded { trace } else { Trace { span: None, ..trace } }
 }
 
-/// Which traces are recorded. A command that is tried again is recorded whole, or not at all: the dice say the same of
-/// the same id, and whoever tries remembers what became of a wish.
+/// Decides which traces are recorded. A command's retries get the same decision: sampling is a hash of the trace id,
+/// and the caller keeps the result of a client's request.
 struct Sampler {
-    /// Ids are spread evenly over 64 bits; those up to here are taken. `None`: none.
+    /// A trace is sampled if the hash of its id is at most this. `None` samples nothing.
     up_to: Option<u64>,
-    /// Clients may choose their ids: not so that they are always taken.
+    /// Keeps clients from choosing ids that are always sampled.
     salt: u64,
     began: Instant,
-    /// A second since then, and how many were asked for in it: 32 bits each.
+    /// The current second and the number of sampling requests in it, packed as 32 bits each.
     asked: AtomicU64,
 }
 
@@ -246,7 +245,7 @@ mod tests {
     fn clients_get_what_they_ask_for_within_bounds() {
         let sampler = Sampler::new(0.0);
         let taken = (1..=1_000).filter(|id| sampler.takes(&trace(*id, Some(1)))).count();
-        // The second may change in between.
+        // The test may cross into the next second, which resets the quota.
         assert!((1..=2).any(|seconds| taken == seconds * ASKED_PER_SECOND as usize), "{taken}");
     }
 

@@ -1,4 +1,4 @@
-//! Processes in miniature: an endpoint with an identity, and a service that does as it is told.
+//! Minimal processes for tests: an endpoint with an identity, and a scripted service.
 
 use std::{
     net::{IpAddr, Ipv4Addr, SocketAddr},
@@ -50,7 +50,7 @@ impl Authority {
         this
     }
 
-    /// By another, with certificates of its own.
+    /// Replaces the CA and all its certificates with new ones.
     pub fn replace(&self) {
         for file in std::fs::read_dir(self.dir()).unwrap() {
             std::fs::remove_file(file.unwrap().path()).unwrap();
@@ -58,7 +58,7 @@ impl Authority {
         DevPki::create(self.dir(), None, [NODE, OTHER_NODE, ROUTER]).unwrap();
     }
 
-    /// Issues the certificate anew, where it is of another cluster.
+    /// Loads an identity, and reissues its certificate if that names another cluster.
     pub fn identity_in(&self, cluster: Option<&str>, name: PeerName) -> Arc<Identity> {
         let cluster = cluster.map(|it| ClusterName::try_from(it.to_owned()).unwrap());
         let pki = DevPki::create(self.dir(), cluster.as_ref(), [name]).unwrap();
@@ -136,7 +136,7 @@ pub struct Scripted {
     pub connections: Mutex<Vec<Connection>>,
     held: Mutex<Vec<Responder>>,
     closed: Mutex<Vec<PeerName>>,
-    /// What everybody is told who introduces itself.
+    /// If set, every peer that introduces itself is rejected with this error.
     pub outdated: Mutex<Option<Outdated>>,
 }
 
@@ -211,7 +211,7 @@ pub fn numbered(number: u64) -> Notice {
     })
 }
 
-/// Waits for a state, and fails where it does not come.
+/// Waits for a link state, and panics on timeout.
 pub async fn reach(state: &mut watch::Receiver<LinkState>, wanted: LinkState, within: Duration) {
     let reached = timeout(within, state.wait_for(|state| *state == wanted)).await;
     assert!(reached.is_ok(), "no {wanted:?} within {within:?}");
@@ -281,7 +281,7 @@ pub async fn send_raw(authority: &Authority, server: SocketAddr, bytes: &[u8]) -
     timeout(SOON, connection.closed()).await.expect("the connection stayed open").to_string()
 }
 
-/// As a router.
+/// Opens a bare QUIC connection with a router's certificate.
 pub async fn connect_raw(authority: &Authority, server: SocketAddr) -> quinn::Connection {
     let read = |file: &str| std::fs::read(authority.dir().join(file)).unwrap();
     let mut roots = rustls::RootCertStore::empty();

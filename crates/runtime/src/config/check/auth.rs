@@ -16,7 +16,7 @@ pub(super) fn check(auth: &AuthConfig, check: &Check<'_>) -> Result<(), ConfigEr
     for (name, key) in &auth.api_keys {
         check_name("auth.api_keys", name, check)?;
         let section = format!("auth.api_keys.{name}");
-        // Otherwise it would be unclear whose limits apply.
+        // Reject two entries with the same hash and different limits: it would be unclear which apply.
         if let Some((first, _)) = auth.api_keys.iter().find(|(other, it)| *other < name && it.hash == key.hash)
             && auth.api_keys[first] != *key
         {
@@ -85,7 +85,7 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
     Ok(())
 }
 
-/// An empty list could mean all or none.
+/// Rejects empty lists, which could be read as either all or none.
 fn check_api_key(section: &str, key: &ApiKeyConfig, check: &Check<'_>) -> Result<(), ConfigError> {
     if key.scopes.as_ref().is_some_and(Vec::is_empty) {
         return check.refuse(

@@ -4,7 +4,7 @@ use super::{Check, is_web_url};
 use crate::config::{ConfigError, DeskConfig};
 
 const SESSION_KEY_BYTES_MIN: usize = 32;
-/// A day. A change of somebody's groups at the provider takes this long to count.
+/// A day. A change of a person's groups at the provider takes effect only at their next sign-in.
 const SESSION_MINUTES_MAX: u32 = 1440;
 
 pub(super) fn check(desk: &DeskConfig, check: &Check<'_>) -> Result<(), ConfigError> {

@@ -6,7 +6,7 @@ use super::{Check, is_web_url};
 use crate::config::{Config, ConfigError};
 
 const LISTS_MAX: usize = 32;
-/// Half of what a REST request is held at most.
+/// Half of the longest time that a REST request waits for its result.
 const HOOK_TIMEOUT_MS_MAX: u64 = 2_500;
 
 pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigError> {
@@ -21,12 +21,12 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
         }
     }
     let Some(url) = &hook.url else { return Ok(()) };
-    // The commit needs the rest of the time.
+    // The hook gets at most half of a command's deadline, to leave time for the commit.
     let longest_ms = HOOK_TIMEOUT_MS_MAX.min(config.router.hold_ms / 2);
     check.range("moderation.hook.timeout_ms", hook.timeout_ms, 10..=longest_ms)?;
     check.range("moderation.hook.calls_max", hook.calls_max, 1..=16_384)?;
     if !is_web_url(url) {
-        // Not what was found: it may have a password.
+        // Do not show the URL: it may contain a password.
         return check.refuse_because("moderation.hook.url", "invalid value", "an https:// or http:// URL");
     }
     match hook.secret {

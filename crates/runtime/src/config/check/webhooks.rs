@@ -25,7 +25,7 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
         check.range("webhooks.request_timeout_ms", webhooks.request_timeout_ms, 100..=longest_ms)?;
         let has_scheme = |scheme: &str| receiver.url.strip_prefix(scheme).is_some_and(|rest| !rest.is_empty());
         if !has_scheme("https://") && !has_scheme("http://") {
-            // Without the value, which may have a password.
+            // Do not show the URL: it may contain a password.
             return check.refuse_because(&receiver.key("url"), "invalid value", "an https:// or http:// URL");
         }
         if receiver.secret.is_none() {
@@ -36,7 +36,7 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
     Ok(())
 }
 
-/// Whether an environment variable can name it.
+/// Whether the name can be part of an environment variable's name.
 pub(super) fn is_name(name: &str) -> bool {
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9'));
     name.len() <= NAME_BYTES_MAX && name.split('_').all(is_word)

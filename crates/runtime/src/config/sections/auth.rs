@@ -16,7 +16,6 @@ use crate::config::{Expiry, Network, Scope, Secret, Sha256Hash};
 /// Where `tertuliactl pki` puts the public key for tokens, unless `tls.dir` is changed.
 const DEVELOPMENT_PUBLIC_KEY_FILE: &str = ".tertulia/pki/jwt.pub.pem";
 
-/// `[auth]`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct AuthConfig {
@@ -92,7 +91,7 @@ impl Default for IssuerConfig {
     }
 }
 
-/// `[auth.issuers.NAME.keys.KID]`: has exactly one of the two.
+/// `[auth.issuers.NAME.keys.KID]`: has exactly one of its two fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TokenKeyConfig {
@@ -113,7 +112,8 @@ pub struct ApiKeyConfig {
     pub networks: Option<Vec<Network>>,
 }
 
-/// An empty variable unsets other optional keys. Here it is an error, because a key would lose its limit by a slip in a script.
+/// Reads a limit of an API key. An empty variable is an error here, instead of unsetting the limit, so that a mistake
+/// in a script cannot widen the key's rights.
 fn limit<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
     T::deserialize(deserializer).map(Some)
 }

@@ -93,7 +93,6 @@ pub struct RouterConfig {
     pub peer_address: Option<Address>,
 }
 
-/// `[redis]`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RedisConfig {

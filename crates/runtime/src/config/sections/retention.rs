@@ -17,7 +17,7 @@ pub struct RetentionConfig {
     pub file_grace_ms: u64,
 }
 
-/// What one kind of conversation has in place of the cluster's rules.
+/// Overrides the cluster's retention for one kind of conversation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct KindRetention {
@@ -47,7 +47,7 @@ impl RetentionConfig {
         self.kinds().map(|kind| ms(kind.days.unwrap_or(self.days)))
     }
 
-    /// How many messages they keep. `None` for all.
+    /// How many messages direct conversations, groups and large groups keep. `None` for all.
     pub fn keep_messages(&self) -> [Option<i64>; 3] {
         self.kinds().map(|kind| Some(i64::from(kind.messages.unwrap_or(self.messages))).filter(|count| *count > 0))
     }

@@ -25,12 +25,12 @@ use opentelemetry_sdk::{
 
 use crate::metrics::SPANS_TOTAL;
 
-/// Between two requests, unless a whole batch waits.
+/// The interval between exports. A full batch is sent at once.
 const EXPORT_EVERY: Duration = Duration::from_secs(1);
 const BATCH_SPANS: usize = 512;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const FINISH_WITHIN: Duration = Duration::from_secs(1);
-/// Where OTLP has traces, below what is configured.
+/// OTLP's path for traces, appended to the configured endpoint.
 const PATH: &str = "/v1/traces";
 
 #[derive(Debug, thiserror::Error)]
@@ -127,7 +127,7 @@ impl Export {
     }
 
     pub fn finish(&self) {
-        // Whoever has no collector to send it to has been told so.
+        // An unreachable collector was already logged.
         let _late = self.processor.shutdown_with_timeout(FINISH_WITHIN);
     }
 }
@@ -136,7 +136,7 @@ fn count(outcome: &'static str, spans: usize) {
     metrics::counter!(SPANS_TOTAL, "outcome" => outcome).increment(spans as u64);
 }
 
-/// Says what became of the spans, and that the collector is away: once, not with every request.
+/// Counts exported and failed spans, and logs an unreachable collector once instead of for every request.
 struct Counted {
     exporter: opentelemetry_otlp::SpanExporter,
     waiting: Arc<AtomicUsize>,
