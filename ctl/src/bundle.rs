@@ -11,11 +11,11 @@ use tertulia_shard_map::ShardMap;
 
 use crate::{doctor::Examination, processes::Process};
 
-const METRICS_LIMIT: Duration = Duration::from_secs(3);
+const METRICS_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub async fn write(file: &Path, found: &Examination) -> anyhow::Result<()> {
     // Load no CA certificates: the machine may have none, and these requests are plain HTTP.
-    let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(METRICS_LIMIT).build()?;
+    let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(METRICS_TIMEOUT).build()?;
     let scrape = async |process: &Process| {
         let url = format!("http://{}/metrics", process.metrics_address.as_ref()?);
         let text = async { http.get(url).send().await?.error_for_status()?.text().await }.await;

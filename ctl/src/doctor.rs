@@ -32,7 +32,7 @@ use crate::{
 };
 
 /// Longer than slots take to change their owner, and processes to connect again.
-const HAND_OVER_LIMIT: Duration = Duration::from_secs(3);
+const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
 pub struct DoctorArgs {
@@ -119,7 +119,7 @@ pub fn needs_issuer(map: &ShardMap) -> bool {
 }
 
 async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
-    let deadline = Instant::now() + HAND_OVER_LIMIT;
+    let deadline = Instant::now() + HAND_OVER_TIMEOUT;
     let (statuses, map) = loop {
         let (statuses, map) = tokio::join!(nodes.statuses(), nodes.newest_map());
         let is_unserved = map.as_ref().is_ok_and(|map| unserved_slots(map, &statuses) > 0);

@@ -23,7 +23,7 @@ use tokio::time::sleep;
 use crate::{
     discover::{Seed, add_node, ask_seeds},
     doctor,
-    init::{ADOPT_LIMIT, Initialisation, RETRY_INTERVAL},
+    init::{ADOPT_TIMEOUT, Initialisation, RETRY_INTERVAL},
     membership::with_nodes,
     nodes::operator,
 };
@@ -180,7 +180,7 @@ async fn ask(config: &Config, founding: &Founding) -> anyhow::Result<Result<Init
             doctor::require(nodes, &[node], call::processes::CheckLocation { store, location: location.clone() })
                 .await?;
         }
-        match nodes.ask(node, founding.clone(), ADOPT_LIMIT).await {
+        match nodes.ask(node, founding.clone(), ADOPT_TIMEOUT).await {
             Ok(cluster) => Ok(Ok(Initialisation::Made(cluster))),
             Err(CallError::Refused(refusal)) if !refusal.is_transient() => {
                 bail!("node-{node} rejected the request: {refusal}")

@@ -41,9 +41,9 @@ pub struct InitArgs {
 }
 
 /// The call waits for an election and for the first map to be applied.
-const INITIALISE_LIMIT: Duration = Duration::from_secs(15);
+const INITIALISE_TIMEOUT: Duration = Duration::from_secs(15);
 /// Adopting takes longer than initialising, because the node first reads every store.
-pub const ADOPT_LIMIT: Duration = Duration::from_secs(60);
+pub const ADOPT_TIMEOUT: Duration = Duration::from_secs(60);
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A new cluster of the configured stores.
@@ -122,8 +122,8 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
                 asked = true;
                 // Always ask the same node: two nodes asked at once could make two clusters.
                 let made = match adopts {
-                    true => nodes.ask(first, call::Adopt, ADOPT_LIMIT).await,
-                    false => nodes.ask(first, call::Initialise, INITIALISE_LIMIT).await,
+                    true => nodes.ask(first, call::Adopt, ADOPT_TIMEOUT).await,
+                    false => nodes.ask(first, call::Initialise, INITIALISE_TIMEOUT).await,
                 };
                 match made {
                     Ok(cluster) => return Ok(Initialisation::Made(cluster)),

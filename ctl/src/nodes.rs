@@ -19,22 +19,22 @@ use tertulia_wire::cluster::{
 use tokio::time::{Instant, sleep, timeout};
 
 /// Nodes answer from memory, so one that takes longer is considered down.
-const CALL_LIMIT: Duration = Duration::from_secs(2);
-const PROPOSE_LIMIT: Duration = Duration::from_secs(3);
+const CALL_TIMEOUT: Duration = Duration::from_secs(2);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(3);
 /// A node that joins has to receive the whole map first.
-const MEMBERSHIP_LIMIT: Duration = Duration::from_secs(45);
+const MEMBERSHIP_TIMEOUT: Duration = Duration::from_secs(45);
 /// Longer than an election.
-const LEADER_LIMIT: Duration = Duration::from_secs(5);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 const LEADER_POLL: Duration = Duration::from_millis(100);
 /// Longer than a restart of the nodes.
-const SILENCE_LIMIT: Duration = Duration::from_secs(30);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(30);
 /// For a call that reads or writes a store.
-const OWNER_CALL_LIMIT: Duration = Duration::from_secs(10);
+const OWNER_CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// For how long a slot may be without an owner.
-const OWNER_LIMIT: Duration = Duration::from_secs(60);
+const OWNER_TIMEOUT: Duration = Duration::from_secs(60);
 const OWNER_POLL: Duration = Duration::from_millis(500);
 /// Longer than a node waits for the checks of other processes.
-const CHECK_LIMIT: Duration = Duration::from_secs(20);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub fn operator(config: &Config) -> anyhow::Result<Identity> {
     Identity::load(PeerName::Operator, &config.tls)
@@ -82,10 +82,10 @@ impl Nodes {
     }
 
     async fn call_owner(&self, map: &mut ShardMap, slot: Slot, call: Call) -> anyhow::Result<Answer> {
-        let deadline = Instant::now() + OWNER_LIMIT;
+        let deadline = Instant::now() + OWNER_TIMEOUT;
         loop {
             let answer = match map.owner(slot) {
-                Some(owner) => self.call(owner.node, call.clone(), OWNER_CALL_LIMIT).await,
+                Some(owner) => self.call(owner.node, call.clone(), OWNER_CALL_TIMEOUT).await,
                 None => Err(CallError::Unreachable),
             };
             match answer {
@@ -112,7 +112,7 @@ impl Nodes {
 
     /// Calls all nodes concurrently, so that their timeouts overlap. The results are in id order.
     async fn ask_all<R: Request + Clone>(&self, request: R) -> Vec<(NodeId, Result<R::Answer, CallError>)> {
-        let asked: Vec<_> = self.ids().map(|id| self.ask(id, request.clone(), CALL_LIMIT)).collect();
+        let asked: Vec<_> = self.ids().map(|id| self.ask(id, request.clone(), CALL_TIMEOUT)).collect();
         let answers = join_all(asked).await;
         self.ids().zip(answers).collect()
     }
@@ -140,7 +140,7 @@ impl Nodes {
 
     /// The newest map of those that come no later than `others_within` after the first.
     pub async fn prompt_map(&self, others_within: Duration) -> Option<Box<ShardMap>> {
-        let ask = |id| self.ask(id, call::WatchMap { have: MapVersion::ZERO }, CALL_LIMIT);
+        let ask = |id| self.ask(id, call::WatchMap { have: MapVersion::ZERO }, CALL_TIMEOUT);
         let answers: FuturesUnordered<_> = self.ids().map(ask).collect();
         let mut maps = answers.filter_map(|answer| std::future::ready(answer.ok()));
         let mut newest = maps.next().await?;
@@ -159,13 +159,13 @@ impl Nodes {
     }
 
     pub async fn check(&self, node: NodeId, request: impl Request<Answer = Vec<Check>>) -> anyhow::Result<Vec<Check>> {
-        self.ask(node, request, CHECK_LIMIT).await.with_context(|| format!("node-{node}"))
+        self.ask(node, request, CHECK_TIMEOUT).await.with_context(|| format!("node-{node}"))
     }
 
     /// The newest map, for a command that watches work in progress. The work survives a stall or restart of the nodes,
     /// so the command waits for them.
     pub async fn next_map(&self) -> anyhow::Result<Box<ShardMap>> {
-        let deadline = Instant::now() + SILENCE_LIMIT;
+        let deadline = Instant::now() + SILENCE_TIMEOUT;
         loop {
             match self.newest_map().await {
                 Err(_) if Instant::now() < deadline => sleep(LEADER_POLL).await,
@@ -176,7 +176,7 @@ impl Nodes {
 
     /// Has the leader apply the change. It is no error if the change is already in force, as after a lost answer.
     pub async fn propose(&self, change: Change) -> anyhow::Result<()> {
-        match self.ask_the_leader(change.clone(), PROPOSE_LIMIT).await {
+        match self.ask_the_leader(change.clone(), PROPOSE_TIMEOUT).await {
             Err(CallError::Refused(Refusal::Invalid(reason))) => {
                 let is_unchanged = reason == ChangeRefused::Unchanged.to_string();
                 if is_unchanged || is_in_force(&change, &*self.newest_map().await?) {
@@ -202,13 +202,13 @@ impl Nodes {
 
     /// Has the leader change Raft's membership.
     pub async fn change_membership(&self, change: MembershipChange) -> anyhow::Result<()> {
-        self.ask_the_leader(change, MEMBERSHIP_LIMIT).await?;
+        self.ask_the_leader(change, MEMBERSHIP_TIMEOUT).await?;
         Ok(())
     }
 
     /// Fetches the moves' progress from the node that drives them.
     pub async fn moves(&self) -> anyhow::Result<Vec<MoveProgress>> {
-        Ok(self.ask_the_leader(call::Moves, CALL_LIMIT).await?)
+        Ok(self.ask_the_leader(call::Moves, CALL_TIMEOUT).await?)
     }
 
     /// Calls the leader, waiting a few seconds for one if necessary.
@@ -217,7 +217,7 @@ impl Nodes {
     }
 
     async fn call_the_leader(&self, call: Call, limit: Duration) -> Result<Answer, CallError> {
-        let deadline = Instant::now() + LEADER_LIMIT;
+        let deadline = Instant::now() + LEADER_TIMEOUT;
         loop {
             let mut refusal = CallError::Unreachable;
             for id in self.ids() {

@@ -26,7 +26,7 @@ use crate::{
     progress::{Progress, bar},
 };
 
-const CALL_LIMIT: Duration = Duration::from_secs(10);
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(500);
 const DOWNLOAD_SILENCE: Duration = Duration::from_secs(60);
 
@@ -168,7 +168,7 @@ async fn export(jobs: &mut Jobs<'_>, args: &ExportArgs) -> anyhow::Result<()> {
     if let Some(problem) = problem {
         bail!("the export has failed: {problem}");
     }
-    let http = reqwest::Client::builder().connect_timeout(CALL_LIMIT).read_timeout(DOWNLOAD_SILENCE).build()?;
+    let http = reqwest::Client::builder().connect_timeout(CALL_TIMEOUT).read_timeout(DOWNLOAD_SILENCE).build()?;
     for part in parts {
         let path = args.to.join(Path::new(&part.name).file_name().context("a part has no name")?);
         download(&http, &part, &path).await.with_context(|| format!("cannot download {}", path.display()))?;

@@ -15,7 +15,7 @@ use tertulia_wire::cluster::{Check, PROBES, ProcessEntry, ProcessLevel, call::pr
 use crate::nodes::{Nodes, Statuses, answering, supporting};
 
 /// Longer than a node waits for the other processes.
-const DESCRIBE_LIMIT: Duration = Duration::from_secs(5);
+const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most processes to name for one value of a setting.
 const NAMED_MAX: usize = 3;
 
@@ -44,7 +44,7 @@ pub struct Process {
 
 pub async fn list(nodes: &Nodes, statuses: &Statuses) -> Vec<Process> {
     let asked = supporting(statuses, PROBES);
-    let describe = |(index, node)| nodes.ask(node, Describe { with_others: index == 0 }, DESCRIBE_LIMIT);
+    let describe = |(index, node)| nodes.ask(node, Describe { with_others: index == 0 }, DESCRIBE_TIMEOUT);
     let entries = join_all(asked.into_iter().enumerate().map(describe)).await.into_iter().flatten().flatten();
     let seen =
         answering(statuses).filter_map(|status| status.levels.as_ref()).flat_map(|it| it.processes.iter().cloned());

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep};
 use crate::{nodes::Nodes, output};
 
 const POLL: Duration = Duration::from_millis(300);
-const TEST_LIMIT: Duration = Duration::from_secs(30);
+const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Subcommand)]
 pub enum PushCommand {
@@ -82,7 +82,7 @@ async fn test(config: &Config, nodes: &Nodes, map: &mut ShardMap, user: UserId) 
     let job = Job { id: format!("{user}:test:{at_ms}"), payload: encode_job(&DeviceJob::Test { user, at_ms }) };
     let queue = Producer::new(redis_client(&config.redis)?, QueueName::Push);
     queue.offer(&[job]).await.context("the queue cannot be reached")?;
-    let deadline = Instant::now() + TEST_LIMIT;
+    let deadline = Instant::now() + TEST_TIMEOUT;
     while Instant::now() < deadline {
         sleep(POLL).await;
         let mut recorded = explain(nodes, map, user).await?.recorded;
@@ -91,7 +91,7 @@ async fn test(config: &Config, nodes: &Nodes, map: &mut ShardMap, user: UserId) 
             return Ok(recorded);
         }
     }
-    bail!("no result after {} s: check that a worker runs, and `tertuliactl queue list push`", TEST_LIMIT.as_secs())
+    bail!("no result after {} s: check that a worker runs, and `tertuliactl queue list push`", TEST_TIMEOUT.as_secs())
 }
 
 async fn explain(nodes: &Nodes, map: &mut ShardMap, user: UserId) -> anyhow::Result<PushExplanation> {

@@ -20,8 +20,8 @@ use crate::{
 };
 
 /// Planning a recovery takes long, because the node reads every store.
-const PLAN_LIMIT: Duration = Duration::from_secs(60);
-const INSTALL_LIMIT: Duration = Duration::from_secs(10);
+const PLAN_TIMEOUT: Duration = Duration::from_secs(60);
+const INSTALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 pub struct RecoverArgs {
@@ -97,16 +97,16 @@ async fn recover(nodes: &Nodes, survivors: &BTreeSet<NodeId>) -> anyhow::Result<
     let statuses = nodes.statuses().await;
     let highest = |of: fn(&NodeStatus) -> u64| answering(&statuses).map(of).max().unwrap_or_default();
     let newest = answering(&statuses).max_by_key(|it| it.map_version).context("no node is responding")?.node;
-    let planned = nodes.ask(newest, PlanRecovery { survivors: survivors.clone() }, PLAN_LIMIT).await;
+    let planned = nodes.ask(newest, PlanRecovery { survivors: survivors.clone() }, PLAN_TIMEOUT).await;
     let map = planned.with_context(|| format!("nothing was changed: node-{newest}"))?;
     let version = map.version();
     let state = RecoveredState { map, term: highest(|it| it.raft_term), index: highest(|it| it.raft_applied) };
-    let installs = join_all(survivors.iter().map(|node| nodes.ask(*node, state.clone(), INSTALL_LIMIT))).await;
+    let installs = join_all(survivors.iter().map(|node| nodes.ask(*node, state.clone(), INSTALL_TIMEOUT))).await;
     // One success is enough: that node replicates the state to the others.
     if installs.iter().all(Result::is_err) {
         installs.into_iter().collect::<Result<(), _>>()?;
     }
-    let deadline = Instant::now() + INSTALL_LIMIT;
+    let deadline = Instant::now() + INSTALL_TIMEOUT;
     while nodes.prompt_map(RETRY_INTERVAL).await.is_none_or(|map| map.version() < version) {
         ensure!(Instant::now() < deadline, "no node has the recovered shard map: repeat this command");
         sleep(RETRY_INTERVAL).await;

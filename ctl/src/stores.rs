@@ -27,9 +27,9 @@ use crate::{
 const OPENED_WITHIN: Duration = Duration::from_secs(6);
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 const OPENED_POLL: Duration = Duration::from_millis(200);
-const PRIMARY_WITHIN: Duration = Duration::from_secs(5);
+const PRIMARY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Identifies a running primary and its database. It differs even between a server and its copy.
-const PLACE: &str =
+const PRIMARY_IDENTITY: &str =
     "SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), current_schema())";
 
 #[derive(Debug, Subcommand)]
@@ -247,8 +247,8 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
 async fn primary_of(store: &StoreConfig) -> Option<String> {
     let mut dsn = Dsn::parse(store.dsn.expose()).ok()?;
     dsn.target_session_attrs(TargetSessionAttrs::ReadWrite);
-    let ask = async { dsn.connect().await?.query_one(PLACE, &[]).await?.try_get(0) };
-    timeout(PRIMARY_WITHIN, ask).await.ok()?.ok()
+    let ask = async { dsn.connect().await?.query_one(PRIMARY_IDENTITY, &[]).await?.try_get(0) };
+    timeout(PRIMARY_TIMEOUT, ask).await.ok()?.ok()
 }
 
 async fn remove(nodes: &Nodes, args: &RemoveArgs) -> anyhow::Result<ExitCode> {

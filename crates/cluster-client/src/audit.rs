@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::{Key, Routes};
 
-const APPEND_WITHIN: Duration = Duration::from_secs(2);
+const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Routes {
     /// Starts this process's auditor.
@@ -20,7 +20,7 @@ impl Routes {
         Auditor::start(supervisor, move |acts| {
             let routes = routes.clone();
             async move {
-                let deadline = Instant::now() + APPEND_WITHIN;
+                let deadline = Instant::now() + APPEND_TIMEOUT;
                 routes.ask_once(Key::Slot(SLOT), call::audit::Append(acts), deadline, None).await.map_err(|_| NotStored)
             }
         })

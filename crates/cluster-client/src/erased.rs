@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use super::{Routes, ask::ask_each};
 
 const ASK_EVERY: Duration = Duration::from_secs(2);
-const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Routes {
     /// Calls every node, and returns the answers that arrive in time.
@@ -20,7 +20,7 @@ impl Routes {
             return Vec::new();
         }
         let nodes = self.table().clients.values().filter(|it| it.generation().is_some()).cloned().collect();
-        ask_each(nodes, request, ANSWER_WITHIN).await
+        ask_each(nodes, request, ANSWER_TIMEOUT).await
     }
 
     /// Keeps evicting erased users' external ids from the cache. Each erasure evicts only once, because the app may

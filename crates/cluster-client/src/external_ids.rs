@@ -22,9 +22,9 @@ use tokio::time::{Instant, timeout_at};
 use super::{HoldReason, Key, Routes, Unanswered};
 
 /// How long a fetch waits for an owner: longer than a take-over.
-const FETCH_WITHIN: Duration = Duration::from_secs(2);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
 /// An external id is stored again after this time, in case its store has lost its newest commits.
-const BELIEVED_FOR: Duration = Duration::from_secs(600);
+const STORED_TTL: Duration = Duration::from_secs(600);
 const STORED_PER_GENERATION: usize = 131_072;
 const SLOTS_AT_ONCE: usize = 32;
 
@@ -44,7 +44,7 @@ impl StoredExternalIds {
     pub fn lacking(&self, mut users: Vec<UserId>) -> Vec<UserId> {
         if !users.is_empty() {
             let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);
-            users.retain(|user| since.get_mut(user).is_none_or(|at| at.elapsed() >= BELIEVED_FOR));
+            users.retain(|user| since.get_mut(user).is_none_or(|at| at.elapsed() >= STORED_TTL));
         }
         users
     }
@@ -75,7 +75,7 @@ impl Routes {
     /// Fetches these users' external ids into the process's cache. An id that is not stored is skipped. If one owner
     /// does not answer, the others are still asked.
     pub async fn fetch_texts(&self, users: &[UserId], trace: Option<Trace>) -> Result<(), Unanswered> {
-        let deadline = Instant::now() + FETCH_WITHIN;
+        let deadline = Instant::now() + FETCH_TIMEOUT;
         self.slot_by_slot(users, |slot, users| async move {
             let texts = self.ask_directly(slot, call::UserTexts { slot, users }, deadline, trace).await?;
             // Parsing an external id also adds it to the process's cache.

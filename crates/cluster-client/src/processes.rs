@@ -8,7 +8,7 @@ use tertulia_wire::cluster::{Check, ProcessFacts, ProcessReport, TOPOLOGY, call}
 
 use crate::{Offers, Routes, ask::ask_each};
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// More than one, because a router that has just started may not have reached them all.
 const NODES_ASKED: usize = 3;
 
@@ -26,13 +26,13 @@ impl Routes {
         let checking = async {
             loop {
                 offers.check_wanted.notified().await;
-                ask_each(self.nodes_with_directory(), call::processes::Findings(check().await), ANSWER_WITHIN).await;
+                ask_each(self.nodes_with_directory(), call::processes::Findings(check().await), ANSWER_TIMEOUT).await;
             }
         };
         let describing = async {
             loop {
                 offers.facts_wanted.notified().await;
-                ask_each(self.nodes_with_directory(), describe().await, ANSWER_WITHIN).await;
+                ask_each(self.nodes_with_directory(), describe().await, ANSWER_TIMEOUT).await;
             }
         };
         tokio::join!(reporting, checking, describing);
@@ -41,7 +41,7 @@ impl Routes {
     /// The client ports of the routers that are connected to nodes. `None` if no node answers.
     pub async fn routers(&self) -> Option<BTreeMap<RouterId, String>> {
         let nodes = self.nodes_with_directory().into_iter().take(NODES_ASKED).collect();
-        let answers = ask_each(nodes, call::processes::Routers, ANSWER_WITHIN).await;
+        let answers = ask_each(nodes, call::processes::Routers, ANSWER_TIMEOUT).await;
         (!answers.is_empty()).then(|| answers.into_iter().flatten().collect())
     }
 

@@ -110,7 +110,7 @@ pub struct Routes {
     /// The newest map version that a node has named in a refusal.
     newest_known: watch::Sender<MapVersion>,
     /// Limits the log lines about owners that are connected but fail requests.
-    disabled_owners: Recurring,
+    failing_owners: Recurring,
     stored_texts: Arc<StoredExternalIds>,
 }
 
@@ -120,7 +120,7 @@ impl Routes {
             table: ArcSwap::default(),
             changes: watch::Sender::new(0),
             newest_known: watch::Sender::new(MapVersion::ZERO),
-            disabled_owners: Recurring::default(),
+            failing_owners: Recurring::default(),
             stored_texts: Arc::default(),
         })
     }
@@ -268,13 +268,13 @@ impl Routes {
         let now = std::time::Instant::now();
         match attempt_outcome {
             AttemptOutcome::Hold { reason: reason @ (HoldReason::StoreUnavailable | HoldReason::NoAnswer), .. } => {
-                if let Some(Trouble { failures, .. }) = self.disabled_owners.failed(now) {
+                if let Some(Trouble { failures, .. }) = self.failing_owners.failed(now) {
                     tracing::warn!(%node, reason = reason.as_str(), failures, "requests to a node are failing");
                 }
             }
             AttemptOutcome::Hold { .. } => {}
             AttemptOutcome::Answered(_) | AttemptOutcome::Refused(_) => {
-                if let Some(Trouble { failures, seconds }) = self.disabled_owners.worked(now) {
+                if let Some(Trouble { failures, seconds }) = self.failing_owners.worked(now) {
                     tracing::info!(failures, seconds, "nodes have recovered");
                 }
             }

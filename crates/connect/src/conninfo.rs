@@ -21,7 +21,7 @@ impl Dsn {
         let now = self.current();
         let path = |path: &PathBuf| path.display().to_string();
         let mode = match now.options.mode {
-            SslMode::Unsaid | SslMode::Disable => "disable",
+            SslMode::Unset | SslMode::Disable => "disable",
             SslMode::Prefer => "prefer",
             SslMode::Require => "require",
             SslMode::VerifyCa => "verify-ca",
@@ -55,7 +55,7 @@ impl Dsn {
         let config = self.current();
         let sslmode = match config.options.mode {
             SslMode::Disable => "disable",
-            SslMode::Unsaid | SslMode::Prefer => "prefer",
+            SslMode::Unset | SslMode::Prefer => "prefer",
             SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => "require",
         };
         let channel_binding = match config.get_channel_binding() {

@@ -15,7 +15,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
-    carry::carry,
+    drive::drive,
     lineage::PrimaryRefused,
     options::{self, InvalidOption, SslMode, TlsOptions},
     primary::Newest,
@@ -169,14 +169,14 @@ impl Dsn {
     /// Connects, and also returns the task that ends with the connection.
     pub async fn open(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
         let mut moves = self.moved_to.subscribe();
-        let (client, carrying) = loop {
+        let (client, driver) = loop {
             let now = self.current();
             tokio::select! {
                 opened = now.open_here() => break opened?,
                 _moved = moves.changed() => {}
             }
         };
-        let carrying = end_on_move(carrying, moves);
+        let driver = end_on_move(driver, moves);
         let (schema, ()) = tokio::try_join!(schema::enter(&client), self.set_own_options(&client))?;
         if let Some(schema) = schema {
             let database = self.get_dbname();
@@ -184,7 +184,7 @@ impl Dsn {
                 tracing::warn!(database, schema, "ignoring search_path: the store's tables are in another schema");
             });
         }
-        Ok((client, carrying))
+        Ok((client, driver))
     }
 
     async fn set_own_options(&self, client: &Client) -> Result<(), tokio_postgres::Error> {
@@ -199,7 +199,7 @@ impl Dsn {
             return self.newest.connect(&self.hosts(TargetSessionAttrs::ReadWrite), &self.tls).await;
         }
         let (client, connection) = self.config.connect(self.tls.clone()).await?;
-        Ok((client, tokio::spawn(carry(connection))))
+        Ok((client, tokio::spawn(drive(connection))))
     }
 
     /// Why the last attempt to connect rejected a host that claims to be the primary.
@@ -261,7 +261,7 @@ fn read(text: &str) -> Result<(Config, TlsOptions), InvalidDsn> {
         return Err(InvalidOption::Form.into());
     }
     config.ssl_mode(match options.mode {
-        SslMode::Unsaid | SslMode::Disable => config::SslMode::Disable,
+        SslMode::Unset | SslMode::Disable => config::SslMode::Disable,
         SslMode::Prefer => config::SslMode::Prefer,
         SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => config::SslMode::Require,
     });
@@ -332,11 +332,11 @@ fn copy_own_settings(from: &Config, to: &mut Config) {
         .target_session_attrs(from.get_target_session_attrs());
 }
 
-fn end_on_move(carrying: JoinHandle<()>, mut moves: watch::Receiver<Option<Arc<Dsn>>>) -> JoinHandle<()> {
-    let carrying = AbortOnDropHandle::new(carrying);
+fn end_on_move(driver: JoinHandle<()>, mut moves: watch::Receiver<Option<Arc<Dsn>>>) -> JoinHandle<()> {
+    let driver = AbortOnDropHandle::new(driver);
     tokio::spawn(async move {
         tokio::select! {
-            _ended = carrying => {}
+            _ended = driver => {}
             // An error means that the last `Dsn` was dropped. Ignore it, because a client may outlive its `Dsn`.
             Ok(()) = moves.changed() => {}
         }

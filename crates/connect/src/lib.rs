@@ -2,8 +2,8 @@
 //!
 //! Not here: pools, timeouts and retries for Postgres, which are up to the caller.
 
-mod carry;
 mod conninfo;
+mod drive;
 mod dsn;
 mod lineage;
 mod location;

@@ -10,7 +10,7 @@ pub enum SslMode {
     /// No `sslmode` is given, so TLS is off. libpq would try it, but rustls may reject a certificate that libpq
     /// accepts.
     #[default]
-    Unsaid,
+    Unset,
     Disable,
     /// Uses TLS if the server offers it. `allow` is treated the same way.
     Prefer,
@@ -54,7 +54,7 @@ pub enum InvalidOption {
 
 /// Splits the string into its non-TLS part, in the same syntax, and its TLS options.
 pub fn part(text: &str) -> Result<(String, TlsOptions), InvalidOption> {
-    let (rest, about_tls) = if is_url(text) { part_url(text)? } else { part_words(text)? };
+    let (rest, about_tls) = if is_url(text) { split_url(text)? } else { split_keywords(text)? };
     Ok((rest, read(about_tls)?))
 }
 
@@ -68,7 +68,7 @@ fn is_about_tls(key: &str) -> bool {
 
 type Pairs = Vec<(String, String)>;
 
-fn part_url(text: &str) -> Result<(String, Pairs), InvalidOption> {
+fn split_url(text: &str) -> Result<(String, Pairs), InvalidOption> {
     // A password may contain a question mark.
     let has_login = text.split('/').nth(2).is_some_and(|authority| authority.contains('@'));
     let (login, address) = text.split_at(text.find('@').filter(|_| has_login).unwrap_or(0));
@@ -88,7 +88,7 @@ fn part_url(text: &str) -> Result<(String, Pairs), InvalidOption> {
 }
 
 /// Splits the `key = value` form. Spaces around `=` are optional, and values with spaces are quoted.
-fn part_words(text: &str) -> Result<(String, Pairs), InvalidOption> {
+fn split_keywords(text: &str) -> Result<(String, Pairs), InvalidOption> {
     let (mut left, mut rest, mut about_tls) = (text.trim_start(), Vec::new(), Vec::new());
     while !left.is_empty() {
         let (key, after) = left.split_once('=').ok_or(InvalidOption::Form)?;
@@ -155,9 +155,9 @@ fn read(pairs: Pairs) -> Result<TlsOptions, InvalidOption> {
     }
     match (mode, &roots) {
         // Anybody can get a certificate from a public CA, so only its name proves anything.
-        (SslMode::Unsaid | SslMode::VerifyFull, Roots::System) => mode = SslMode::VerifyFull,
+        (SslMode::Unset | SslMode::VerifyFull, Roots::System) => mode = SslMode::VerifyFull,
         (_, Roots::System) => return Err(InvalidOption::WeakMode),
-        (SslMode::Unsaid, _) if roots != Roots::None || certificate.is_some() => mode = SslMode::Prefer,
+        (SslMode::Unset, _) if roots != Roots::None || certificate.is_some() => mode = SslMode::Prefer,
         // As in libpq, `require` with a CA file verifies the certificate.
         (SslMode::Require, Roots::File(_)) => mode = SslMode::VerifyCa,
         (SslMode::VerifyCa, Roots::None) => return Err(InvalidOption::NoRoots("verify-ca")),
@@ -204,7 +204,7 @@ mod tests {
     #[test]
     fn without_a_word_of_tls_there_is_none() {
         let mode = |text| part(text).unwrap().1.mode;
-        assert_eq!(mode("host=db"), SslMode::Unsaid);
+        assert_eq!(mode("host=db"), SslMode::Unset);
         assert_eq!(mode("host=db sslcert=c.pem sslkey=k.pem"), SslMode::Prefer);
     }
 

@@ -13,7 +13,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
-    carry::carry,
+    drive::drive,
     lineage::{Identity, Lineage, PrimaryRefused},
 };
 
@@ -27,7 +27,7 @@ const GRACE: Duration = Duration::from_millis(300);
 const OTHER_SYSTEM_GRACE: Duration = Duration::from_millis(1500);
 /// The interval at which hosts are polled.
 const PAUSE: Duration = Duration::from_millis(500);
-const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What is known of a database's primaries. Clones are cheap and share it.
 #[derive(Clone, Default)]
@@ -38,7 +38,7 @@ pub struct Newest {
 
 struct Primary {
     client: Client,
-    carrying: JoinHandle<()>,
+    driver: JoinHandle<()>,
     identity: Identity,
 }
 
@@ -53,7 +53,7 @@ impl Newest {
             }
             self.refusal.send_replace(refusal);
             if let Some(found) = best?.filter(|_| refusal.is_none()) {
-                return Ok((found.client, self.end_with(found.identity, found.carrying)));
+                return Ok((found.client, self.end_with(found.identity, found.driver)));
             }
             sleep(PAUSE).await;
         }
@@ -80,7 +80,7 @@ impl Newest {
                 let identity = identity(&client).await?;
                 Ok::<_, Error>((client, identity))
             };
-            if let Ok(Ok((client, identity))) = timeout(ANSWER_WITHIN, asking).await {
+            if let Ok(Ok((client, identity))) = timeout(ANSWER_TIMEOUT, asking).await {
                 kept = Some(client);
                 self.lineage.send_if_modified(|lineage| identity.is_some_and(|identity| lineage.saw(identity)));
             }
@@ -89,12 +89,12 @@ impl Newest {
     }
 
     /// Returns a task that ends when the connection does. It closes the connection if a newer primary appears.
-    fn end_with(&self, identity: Identity, carrying: JoinHandle<()>) -> JoinHandle<()> {
-        let (mut lineage, carrying) = (self.lineage.subscribe(), AbortOnDropHandle::new(carrying));
+    fn end_with(&self, identity: Identity, driver: JoinHandle<()>) -> JoinHandle<()> {
+        let (mut lineage, driver) = (self.lineage.subscribe(), AbortOnDropHandle::new(driver));
         tokio::spawn(async move {
             let mut deposed = pin!(lineage.wait_for(|lineage| lineage.is_replaced(identity)));
             tokio::select! {
-                _ended = carrying => {}
+                _ended = driver => {}
                 // An error only means that nothing tracks the primary any more, so the connection stays open.
                 Ok(_newer) = &mut deposed => {
                     tracing::debug!(?identity, "the primary has changed; closing a connection to the old one");
@@ -131,14 +131,14 @@ impl Newest {
 
 /// Fails for a standby, which takes no writes. `None` if the host has just become one.
 async fn primary(host: &Config, tls: &MakeRustlsConnect) -> Result<Option<Primary>, Error> {
-    let (client, carrying) = connect(host, tls).await?;
+    let (client, driver) = connect(host, tls).await?;
     let identity = identity(&client).await?;
-    Ok(identity.map(|identity| Primary { client, carrying, identity }))
+    Ok(identity.map(|identity| Primary { client, driver, identity }))
 }
 
 async fn connect(host: &Config, tls: &MakeRustlsConnect) -> Result<(Client, JoinHandle<()>), Error> {
     let (client, connection) = host.connect(tls.clone()).await?;
-    Ok((client, tokio::spawn(carry(connection))))
+    Ok((client, tokio::spawn(drive(connection))))
 }
 
 /// Returns `None` for a standby.

@@ -10,7 +10,7 @@ use tokio_postgres::{Row, config::TargetSessionAttrs};
 
 use crate::Dsn;
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(4);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
 const VERSION_MIN: i32 = 15;
 /// The replication slots and workers that a move uses: one for its stream, and two for the tables being copied.
 const PER_MOVE: i64 = 3;
@@ -81,7 +81,7 @@ pub async fn check_store(subject: &str, dsn: &Dsn, purpose: StoreUse, slots: Slo
     let mut dsn = dsn.clone();
     dsn.target_session_attrs(TargetSessionAttrs::ReadWrite).application_name("tertulia doctor");
     let ask = async { Facts::of(&dsn.connect().await?.query_one(FACTS, &[]).await?) };
-    let cause = match timeout(ANSWER_WITHIN, ask).await {
+    let cause = match timeout(ANSWER_TIMEOUT, ask).await {
         Ok(Ok(facts)) => return facts.judge(subject, purpose, slots),
         Ok(Err(error)) => error.source().map_or_else(|| error.to_string(), ToString::to_string),
         Err(_) => "no answer".to_owned(),

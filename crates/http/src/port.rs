@@ -27,7 +27,7 @@ const HEADERS_MAX: usize = 64;
 /// The most connections to an admin port.
 const CONNECTIONS_MAX: usize = 256;
 /// How long requests in flight may take to finish after an admin port closes.
-const CLOSE_WITHIN: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Wait after an error of `accept` that will not go away by itself (no more files, no memory).
 const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 /// The shortest interval between warnings about `accept` errors.
@@ -115,7 +115,7 @@ pub async fn serve(listener: TcpListener, app: Router, stop: CancellationToken) 
     drop(acceptor);
     let all_end = async { while connections.join_next().await.is_some() {} };
     // Connections that are still open after the timeout are aborted when their task set is dropped.
-    let _in_time = timeout(CLOSE_WITHIN, all_end).await;
+    let _in_time = timeout(CLOSE_TIMEOUT, all_end).await;
 }
 
 async fn connection(stream: TcpStream, app: Router, stop: CancellationToken) {

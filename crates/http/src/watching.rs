@@ -13,16 +13,16 @@ use tertulia_runtime::{
     telemetry::Metrics,
 };
 
-/// One route for each [`Probe`]. `look` is called only if the answer depends on it.
-pub fn health<S>(look: impl Fn() -> Findings + Clone + Send + Sync + 'static) -> Router<S>
+/// One route for each [`Probe`]. `self_check` is called only if the answer depends on it.
+pub fn health<S>(self_check: impl Fn() -> Findings + Clone + Send + Sync + 'static) -> Router<S>
 where
     S: Clone + Send + Sync + 'static,
 {
     let health = Health::default();
     Probe::ALL.into_iter().fold(Router::new(), |router, probe| {
-        let (health, look) = (health.clone(), look.clone());
+        let (health, self_check) = (health.clone(), self_check.clone());
         let answer = move || {
-            let report = health.report(probe, look);
+            let report = health.report(probe, self_check);
             let status = if report.is_well() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
             ready((status, [(header::CACHE_CONTROL, "no-store")], Json(report)).into_response())
         };

@@ -27,9 +27,9 @@ use crate::{
 const WAITING_MAX: usize = 16_384;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// How long to wait for the commit. It allows for a failover of the log's slot.
-const RECORD_WITHIN: Duration = Duration::from_secs(3);
+const RECORD_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a stopping process waits for the log.
-const FLUSH_WITHIN: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the audit log is unavailable")]
@@ -66,7 +66,7 @@ impl Auditor {
         let (last, stop) = (auditor.clone(), supervisor.token());
         supervisor.spawn(TaskSpec::fatal("audit log flush"), async move {
             stop.cancelled().await;
-            if last.wait_for(None, FLUSH_WITHIN).await.is_err() {
+            if last.wait_for(None, FLUSH_TIMEOUT).await.is_err() {
                 tracing::warn!("audit log entries were lost: failed to write them before shutdown");
             }
             Ok(())
@@ -89,7 +89,7 @@ impl Auditor {
 
     /// Returns once the act is committed. After an error it may still be stored later.
     pub async fn record(&self, act: Act) -> Result<(), NotStored> {
-        self.wait_for(Some(stamp(act)), RECORD_WITHIN).await
+        self.wait_for(Some(stamp(act)), RECORD_TIMEOUT).await
     }
 
     async fn wait_for(&self, act: Option<Stamped>, limit: Duration) -> Result<(), NotStored> {
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!(auditor.wait_for(Some(stamp(act(0))), RETRY_PAUSE).await, Err(NotStored));
         (1..=WAITING_MAX + 5).for_each(|number| auditor.note(act(number)));
         *log.lock().unwrap() = Some(Vec::new());
-        while auditor.wait_for(None, RECORD_WITHIN).await.is_err() {
+        while auditor.wait_for(None, RECORD_TIMEOUT).await.is_err() {
             sleep(RETRY_PAUSE).await;
         }
         assert_eq!(auditor.record(act(WAITING_MAX + 1)).await, Ok(()));

@@ -84,15 +84,15 @@ pub struct Health {
 }
 
 impl Health {
-    /// `look` is called only if the answer depends on it.
-    pub fn report(&self, probe: Probe, look: impl FnOnce() -> Findings) -> Report {
+    /// `self_check` is called only if the answer depends on it.
+    pub fn report(&self, probe: Probe, self_check: impl FnOnce() -> Findings) -> Report {
         if probe == Probe::Live {
             return Report::well(Status::Live);
         }
         if probe == Probe::Startup && self.has_started.load(Ordering::Relaxed) {
             return Report::well(Status::Started);
         }
-        let Findings { has_started, reasons, warnings } = look();
+        let Findings { has_started, reasons, warnings } = self_check();
         if has_started {
             self.has_started.store(true, Ordering::Relaxed);
         }

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The interval at which the configuration is read again.
-const PAUSE: Duration = Duration::from_secs(2);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 /// A changed configuration must read the same after this time, or else it is still being written.
 const SETTLE: Duration = Duration::from_millis(100);
 
@@ -69,7 +69,7 @@ pub fn follow(
     let mut last = config.clone();
     // The file contents that `last` was parsed from, to skip parsing while they are unchanged.
     let mut parsed = None;
-    repeat(format!("[{section}]"), PAUSE, supervisor, move || {
+    repeat(format!("[{section}]"), RELOAD_INTERVAL, supervisor, move || {
         let contents = Some(last.file_contents());
         if contents != parsed {
             let config = source.load()?;

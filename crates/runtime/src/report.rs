@@ -19,7 +19,7 @@ use crate::{
     tls::unix_time,
 };
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// The report is repeated at this interval, so that nodes can detect clock skew.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
@@ -41,7 +41,7 @@ pub async fn keep_reporting<T>(
             let Some(generation) = node.generation().filter(|now| Some(*now) != known) else { continue };
             let report = ProcessReport { clock_ms: unix_time().as_millis() as i64, ..report.clone() };
             calls.push(async move {
-                node.ask(report, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
+                node.ask(report, CallOptions::within(ANSWER_TIMEOUT)).await.ok()?;
                 Some((node.peer(), (generation, Instant::now())))
             });
         }

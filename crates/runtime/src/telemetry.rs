@@ -39,7 +39,7 @@ pub enum TelemetryError {
 #[derive(Clone)]
 pub struct Metrics {
     handle: PrometheusHandle,
-    look: Arc<OnceLock<Collector>>,
+    collect: Arc<OnceLock<Collector>>,
     /// Whether to export the process's statistics. If roles share a process, only one does.
     shows_process: bool,
 }
@@ -55,7 +55,7 @@ impl Metrics {
         let builder = builder()?;
         let handle = if config.enabled { builder.install_recorder()? } else { builder.build_recorder().handle() };
         introduce(version);
-        Ok(Self { handle, look: Arc::default(), shows_process: true })
+        Ok(Self { handle, collect: Arc::default(), shows_process: true })
     }
 
     /// Creates the metrics of one of this process's roles, whose threads must [join](RoleRecorder::join) first.
@@ -70,12 +70,12 @@ impl Metrics {
         if let Some(recorder) = own.0 {
             with_local_recorder(recorder, || introduce(version));
         }
-        Ok((Self { handle, look: Arc::default(), shows_process }, own))
+        Ok((Self { handle, collect: Arc::default(), shows_process }, own))
     }
 
-    /// Registers `look` to record gauges before each scrape. Only the first registration counts.
-    pub fn before_scrape(&self, look: impl Fn() + Send + Sync + 'static) {
-        self.look.get_or_init(|| Box::new(look));
+    /// Registers `collect` to record gauges before each scrape. Only the first registration counts.
+    pub fn before_scrape(&self, collect: impl Fn() + Send + Sync + 'static) {
+        self.collect.get_or_init(|| Box::new(collect));
     }
 
     /// Keeps memory bounded between scrapes.
@@ -95,8 +95,8 @@ impl Metrics {
     pub fn render(&self) -> String {
         let status = self.shows_process.then(ProcessStatus::read).flatten();
         status.as_ref().inspect(|status| status.record());
-        if let Some(look) = self.look.get() {
-            look();
+        if let Some(collect) = self.collect.get() {
+            collect();
         }
         let mut text = self.handle.render();
         if let Some(status) = status {

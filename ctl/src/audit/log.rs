@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::nodes::Nodes;
 
-const CALL_LIMIT: Duration = Duration::from_secs(5);
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Long enough for a failover, and for a new cluster to reach the level that has the audit log.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(200);
@@ -88,7 +88,7 @@ impl Log {
         let (started, mut owner) = (Instant::now(), self.map.owner(slot));
         loop {
             let error = match owner {
-                Some(owner) => match self.nodes.call(owner.node, call.clone(), CALL_LIMIT).await {
+                Some(owner) => match self.nodes.call(owner.node, call.clone(), CALL_TIMEOUT).await {
                     Ok(answer) => return Ok(answer),
                     Err(error) => error,
                 },

@@ -18,7 +18,7 @@ use crate::{
     nodes::Nodes,
 };
 
-const CALL_LIMIT: Duration = Duration::from_secs(2);
+const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Describes a command line. It leaves out the global flags, which may hold secrets, and gives users by their internal id.
 pub fn act_of(mut command: &Command, mut given: &ArgMatches, reason: Option<String>) -> Act {
@@ -82,7 +82,7 @@ impl Recorder {
     async fn record(&self, outcome: Outcome) -> bool {
         let Some(nodes) = &self.nodes else { return false };
         let note = call::audit::Note(stamp(Act { outcome, ..self.act.clone() }));
-        let status = async |node| Ok::<_, CallError>((node, nodes.ask(node, call::Status, CALL_LIMIT).await?));
+        let status = async |node| Ok::<_, CallError>((node, nodes.ask(node, call::Status, CALL_TIMEOUT).await?));
         let (mut statuses, mut is_too_old) = (nodes.ids().map(status).collect::<FuturesUnordered<_>>(), false);
         while let Some(answer) = statuses.next().await {
             let Ok((node, status)) = answer else { continue };
@@ -91,7 +91,7 @@ impl Recorder {
             if status.levels.and_then(|it| it.processes.first().map(|own| own.level)).is_none_or(|own| own < SAFETY) {
                 is_too_old = true;
             } else if status.raft_members.iter().any(|member| member.node == node)
-                && nodes.ask(node, note.clone(), CALL_LIMIT).await.is_ok()
+                && nodes.ask(node, note.clone(), CALL_TIMEOUT).await.is_ok()
             {
                 return true;
             }

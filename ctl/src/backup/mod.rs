@@ -38,7 +38,7 @@ const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 const EXPORT: &str = "SELECT pg_export_snapshot(), current_schema()::text";
 /// How long a dump may go without growing. `pg_dump` would wait for a frozen server for ever, but also writes nothing
 /// for minutes while it reads the catalogue.
-const STALL_LIMIT: Duration = Duration::from_secs(15 * 60);
+const STALL_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Debug, Args)]
 pub struct BackupArgs {
@@ -128,7 +128,7 @@ async fn dump(config: &Config, snapshot: &Snapshot, folder: &Path) -> anyhow::Re
     command.args(["--schema", &quoted(&snapshot.schema), "--file"]).arg(&file);
     tokio::select! {
         ended = run_on(config, snapshot.store, command) => ended,
-        () = stalled(&file, STALL_LIMIT) => bail!("store {} has sent nothing for {} minutes", snapshot.store, STALL_LIMIT.as_secs() / 60),
+        () = stalled(&file, STALL_TIMEOUT) => bail!("store {} has sent nothing for {} minutes", snapshot.store, STALL_TIMEOUT.as_secs() / 60),
     }
 }
 

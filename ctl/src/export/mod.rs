@@ -31,7 +31,7 @@ use crate::{
     verify::{
         cluster::Cluster,
         fence::{FenceStatus, compare},
-        store::{self, Snapshot, ways},
+        store::{self, Snapshot, accesses},
     },
 };
 
@@ -115,9 +115,9 @@ struct Exporter {
 }
 
 pub async fn run(config: &Config, args: &ExportArgs) -> anyhow::Result<()> {
-    let ways = ways(config, STATEMENT_TIMEOUT)?;
+    let accesses = accesses(config, STATEMENT_TIMEOUT)?;
     with_nodes(config, async |nodes| {
-        let mut cluster = Cluster::new(nodes.newest_map().await?, nodes, &ways);
+        let mut cluster = Cluster::new(nodes.newest_map().await?, nodes, &accesses);
         let slots = args.slots.clone().unwrap_or_else(|| cluster.map.slot_count().slots().collect());
         if let Some(slot) = slots.iter().find(|slot| cluster.map.get(**slot).is_none()) {
             bail!("the cluster has no slot {slot}");

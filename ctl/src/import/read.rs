@@ -21,8 +21,8 @@ use crate::lines::{Id, Line, VERSION, text::TextLines};
 
 /// Large enough to give each of 256 slots an efficient batch. At most three chunks are in memory: one being read, one
 /// queued and one being sent.
-const PORTION_LINES: u64 = 64 * 1024;
-const PORTION_BYTES: usize = 32 * 1024 * 1024;
+const CHUNK_LINES: u64 = 64 * 1024;
+const CHUNK_BYTES: usize = 32 * 1024 * 1024;
 const REASON_BYTES_MAX: usize = 500;
 
 /// Where a line is.
@@ -123,7 +123,7 @@ impl Reader {
             }
             let translated = line.and_then(|line| self.translator.line(line));
             self.add(position, translated);
-            if self.chunk.lines >= PORTION_LINES || self.chunk.bytes >= PORTION_BYTES {
+            if self.chunk.lines >= CHUNK_LINES || self.chunk.bytes >= CHUNK_BYTES {
                 self.hand_over()?;
             }
         }

@@ -22,10 +22,10 @@ const IMPORTS_PER_NODE: usize = 2;
 const IMPORT_BYTES_MAX: usize = 512 * 1024;
 /// Concurrent calls that store profiles and external ids. Nodes commit them in batches.
 const USER_CALLS: usize = 128;
-const CALL_LIMIT: Duration = Duration::from_secs(30);
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
 /// A new cluster rises to its processes' level within seconds.
-const LEVEL_WITHIN: Duration = Duration::from_secs(20);
+const LEVEL_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub struct Sender<'a> {
     nodes: &'a Nodes,
@@ -52,7 +52,7 @@ impl<'a> Sender<'a> {
                 return Ok(());
             }
             ensure!(
-                started.elapsed() < LEVEL_WITHIN,
+                started.elapsed() < LEVEL_TIMEOUT,
                 "the cluster is at level {level}, and this import needs {needed}: upgrade all its processes first"
             );
             sleep(PAUSE).await;
@@ -135,7 +135,7 @@ impl<'a> Sender<'a> {
         let deadline = Instant::now() + self.timeout;
         loop {
             let answer = match self.owner(slot) {
-                Some(node) => self.nodes.call(node, call.clone(), CALL_LIMIT).await,
+                Some(node) => self.nodes.call(node, call.clone(), CALL_TIMEOUT).await,
                 None => Err(CallError::Unreachable),
             };
             let error = match answer {

@@ -28,7 +28,7 @@ pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<ViolationKey>
         match store.lookup().query(READ, &[]).await {
             Ok(rows) => {
                 for row in &rows {
-                    known.extend(place(row)?);
+                    known.extend(violation_key(row)?);
                 }
             }
             // The table does not exist until a node of this release has migrated the store.
@@ -40,7 +40,7 @@ pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<ViolationKey>
 }
 
 /// Returns `None` for a check that this release does not have.
-fn place(row: &Row) -> anyhow::Result<Option<ViolationKey>> {
+fn violation_key(row: &Row) -> anyhow::Result<Option<ViolationKey>> {
     let name: &str = row.try_get(0)?;
     let Some(check) = Check::ALL.into_iter().find(|check| check.name() == name) else { return Ok(None) };
     let is_there = |column| Ok::<_, tokio_postgres::Error>(row.try_get::<_, Option<uuid::Uuid>>(column)?.is_some());
@@ -53,14 +53,18 @@ fn place(row: &Row) -> anyhow::Result<Option<ViolationKey>> {
     }))
 }
 
-pub async fn accept(ways: &BTreeMap<StoreId, StoreAccess>, violations: &[Violation], why: &str) -> anyhow::Result<()> {
+pub async fn accept(
+    accesses: &BTreeMap<StoreId, StoreAccess>,
+    violations: &[Violation],
+    why: &str,
+) -> anyhow::Result<()> {
     let who = ["SUDO_USER", "USER"].into_iter().find_map(|name| env::var(name).ok());
     let who = who.unwrap_or_else(|| "somebody".to_owned());
     let mut by_store: BTreeMap<StoreId, Vec<&Violation>> = BTreeMap::new();
     violations.iter().for_each(|it| by_store.entry(it.store).or_default().push(it));
     for (store, violations) in by_store {
-        let way = ways.get(&store).with_context(|| format!("the configuration has no [stores.{store}]"))?;
-        let mut client = way.primary.connect().await.with_context(|| format!("store {store} cannot be reached"))?;
+        let access = accesses.get(&store).with_context(|| format!("the configuration has no [stores.{store}]"))?;
+        let mut client = access.primary.connect().await.with_context(|| format!("store {store} cannot be reached"))?;
         // Use one transaction, so that a store's violations are accepted all or none.
         let writing = client.transaction().await?;
         for Violation { check, slot, conversation, user, what, .. } in violations {

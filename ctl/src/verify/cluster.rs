@@ -18,15 +18,15 @@ const AWAY: Duration = Duration::from_secs(30);
 pub struct Cluster<'a> {
     pub map: Box<ShardMap>,
     nodes: &'a Nodes,
-    ways: &'a BTreeMap<StoreId, StoreAccess>,
+    accesses: &'a BTreeMap<StoreId, StoreAccess>,
     stores: BTreeMap<StoreId, Store>,
     /// The unreachable stores, with the time and the error.
     away: BTreeMap<StoreId, (Instant, String)>,
 }
 
 impl<'a> Cluster<'a> {
-    pub fn new(map: Box<ShardMap>, nodes: &'a Nodes, ways: &'a BTreeMap<StoreId, StoreAccess>) -> Self {
-        Self { map, nodes, ways, stores: BTreeMap::new(), away: BTreeMap::new() }
+    pub fn new(map: Box<ShardMap>, nodes: &'a Nodes, accesses: &'a BTreeMap<StoreId, StoreAccess>) -> Self {
+        Self { map, nodes, accesses, stores: BTreeMap::new(), away: BTreeMap::new() }
     }
 
     /// Fetches the map again. If no node answers, the old one is kept.
@@ -47,8 +47,8 @@ impl<'a> Cluster<'a> {
         if let Some((_, why)) = self.away.get(&id).filter(|(since, _)| since.elapsed() < AWAY) {
             bail!("{why}");
         }
-        let way = self.ways.get(&id).with_context(|| format!("the configuration has no [stores.{id}]"))?;
-        match Store::connect(way, id, &self.map).await {
+        let access = self.accesses.get(&id).with_context(|| format!("the configuration has no [stores.{id}]"))?;
+        match Store::connect(access, id, &self.map).await {
             Ok(store) => {
                 self.stores.insert(id, store);
                 Ok(())
@@ -82,8 +82,8 @@ impl<'a> Cluster<'a> {
     }
 
     /// Opens a snapshot for single rows of a slot. Returns `None` if the slot has moved or its store does not answer.
-    pub async fn glance(&self, slot: Slot) -> Option<Snapshot<'_>> {
-        let snapshot = self.store_of(slot).ok()?.glance(slot).await.ok()??;
+    pub async fn lookup_snapshot(&self, slot: Slot) -> Option<Snapshot<'_>> {
+        let snapshot = self.store_of(slot).ok()?.lookup_snapshot(slot).await.ok()??;
         if compare(&snapshot.fence, &self.map, slot) == FenceStatus::Fits {
             return Some(snapshot);
         }

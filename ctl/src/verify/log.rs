@@ -224,7 +224,7 @@ pub async fn check(
         }
     }
     reactions(snapshot, store, findings).await?;
-    places(snapshot, store, slots, findings).await?;
+    placement(snapshot, store, slots, findings).await?;
     Ok(volume)
 }
 
@@ -277,7 +277,7 @@ fn sent_reactions(bodies: &[&[u8]]) -> Result<BTreeSet<String>, BodyError> {
 }
 
 /// Checks that ids hash to this slot, and that a direct conversation's id derives from its two users.
-async fn places(
+async fn placement(
     snapshot: &Snapshot<'_>,
     store: StoreId,
     slots: SlotCount,

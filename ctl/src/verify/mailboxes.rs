@@ -21,7 +21,7 @@ use super::{
 };
 
 /// The inbox rows compared in one batch. It is large, because they are spread over all slots.
-const TOGETHER: usize = 16_384;
+const BATCH_ROWS: usize = 16_384;
 /// The most differing rows that are rechecked. Further ones are reported as not checked.
 const SUSPECTS_MAX: usize = 100_000;
 /// The delay before each recheck. Their sum exceeds the longest recovery time (invariant I9).
@@ -42,7 +42,7 @@ const PAUSES: [Duration; 7] = [
 /// conversation without events has no rows. In a direct conversation the peer's watermarks are the sum of both minus
 /// the user's own, unless a merge has closed it or it has a key. In a group the highest watermarks are an upper bound.
 /// Deleting a conversation moves the rows of all present and former members to that event.
-macro_rules! dues {
+macro_rules! expected_rows {
     ($of_events:literal, $of_members:literal) => {
         concat!(
             "WITH newest AS (SELECT e.conversation_id, max(e.seq) AS seq FROM event_s{slot} e WHERE ",
@@ -87,8 +87,8 @@ macro_rules! dues {
         )
     };
 }
-const DUES: &str = dues!("true", "true");
-const DUES_OF: &str = dues!("e.conversation_id = ANY ($1)", "m.conversation_id = ANY ($1)");
+const EXPECTED_ROWS: &str = expected_rows!("true", "true");
+const EXPECTED_ROWS_OF: &str = expected_rows!("e.conversation_id = ANY ($1)", "m.conversation_id = ANY ($1)");
 
 const KEYS: &str = "SELECT user_id, conversation_id FROM {inbox} t";
 /// Uses the primary key.
@@ -122,7 +122,7 @@ pub struct Lagging {
 
 #[derive(Default)]
 pub struct Mailboxes {
-    dues: Vec<ExpectedRow>,
+    expected_rows: Vec<ExpectedRow>,
     keys: Vec<RowKey>,
     suspects: Vec<Suspect>,
     strangers: Vec<RowKey>,
@@ -137,17 +137,17 @@ impl Mailboxes {
         cluster: &Cluster<'_>,
         findings: &mut Findings,
     ) -> anyhow::Result<()> {
-        let mut rows = pin!(snapshot.rows(DUES).await?);
+        let mut rows = pin!(snapshot.rows(EXPECTED_ROWS).await?);
         while let Some(row) = rows.try_next().await? {
-            self.dues.push(due(&row)?);
-            if self.dues.len() >= TOGETHER {
+            self.expected_rows.push(due(&row)?);
+            if self.expected_rows.len() >= BATCH_ROWS {
                 self.compare(cluster, findings).await;
             }
         }
         let mut rows = pin!(snapshot.rows(KEYS).await?);
         while let Some(row) = rows.try_next().await? {
             self.keys.push(key(&row)?);
-            if self.keys.len() >= TOGETHER {
+            if self.keys.len() >= BATCH_ROWS {
                 self.find_members(cluster, findings).await;
             }
         }
@@ -158,7 +158,7 @@ impl Mailboxes {
     pub fn forget(&mut self, map: &ShardMap, slot: Slot) {
         let is_of_log = |key: &RowKey| map.slot_of_conversation(key.conversation) == slot;
         let is_row = |key: &RowKey| map.slot_of_user(key.user) == slot;
-        self.dues.retain(|due| !is_of_log(&due.key));
+        self.expected_rows.retain(|due| !is_of_log(&due.key));
         self.suspects.retain(|suspect| !is_of_log(&suspect.due.key));
         self.keys.retain(|key| !is_row(key));
         self.strangers.retain(|key| !is_row(key));
@@ -166,12 +166,12 @@ impl Mailboxes {
 
     /// Compares the collected rows for the first time, and keeps those that differ for a recheck.
     async fn compare(&mut self, cluster: &Cluster<'_>, findings: &mut Findings) {
-        findings.checked(Check::Inboxes, self.dues.len() as u64);
-        let dues = std::mem::take(&mut self.dues);
-        for (slot, dues) in by_slot(dues, |due| cluster.map.slot_of_user(due.key.user)) {
-            let keys: Vec<RowKey> = dues.iter().map(|due| due.key).collect();
+        findings.checked(Check::Inboxes, self.expected_rows.len() as u64);
+        let expected_rows = std::mem::take(&mut self.expected_rows);
+        for (slot, expected_rows) in by_slot(expected_rows, |due| cluster.map.slot_of_user(due.key.user)) {
+            let keys: Vec<RowKey> = expected_rows.iter().map(|due| due.key).collect();
             let rows = self::rows(cluster, slot, &keys).await.unwrap_or_default();
-            let differing = dues.into_iter().filter(|due| !due.is_met_by(rows.get(&due.key)));
+            let differing = expected_rows.into_iter().filter(|due| !due.is_met_by(rows.get(&due.key)));
             for due in differing {
                 self.lagging.rows += 1;
                 if self.suspects.len() < SUSPECTS_MAX {
@@ -212,7 +212,7 @@ impl Mailboxes {
             sleep(pause).await;
             cluster.refresh().await;
             cluster.connect_all().await;
-            self.look_again(cluster, findings).await;
+            self.recheck(cluster, findings).await;
             self.look_for_members(cluster, findings).await;
         }
         for suspect in self.suspects.drain(..) {
@@ -229,7 +229,7 @@ impl Mailboxes {
         self.lagging
     }
 
-    async fn look_again(&mut self, cluster: &Cluster<'_>, findings: &mut Findings) {
+    async fn recheck(&mut self, cluster: &Cluster<'_>, findings: &mut Findings) {
         let mut found: HashMap<RowKey, Option<Row>> = HashMap::new();
         let suspects = std::mem::take(&mut self.suspects);
         let keys = suspects.iter().map(|suspect| suspect.due.key);
@@ -242,17 +242,17 @@ impl Mailboxes {
         for (slot, suspects) in by_slot(suspects, |it| cluster.map.slot_of_conversation(it.due.key.conversation)) {
             let rows: Vec<(RowKey, Option<Row>)> =
                 suspects.iter().filter_map(|it| Some((it.due.key, *found.get(&it.due.key)?))).collect();
-            let sights = match cluster.glance(slot).await {
+            let observations = match cluster.lookup_snapshot(slot).await {
                 Some(snapshot) => {
-                    let sights = sights(&snapshot, &rows).await;
+                    let observations = observations(&snapshot, &rows).await;
                     drop(snapshot.end().await);
-                    sights.unwrap_or_default()
+                    observations.unwrap_or_default()
                 }
                 None => HashMap::new(),
             };
             for mut suspect in suspects {
                 let key = suspect.due.key;
-                let Some(observation) = sights.get(&key) else {
+                let Some(observation) = observations.get(&key) else {
                     suspect.verdict = None;
                     self.suspects.push(suspect);
                     continue;
@@ -275,7 +275,7 @@ impl Mailboxes {
     async fn look_for_members(&mut self, cluster: &Cluster<'_>, findings: &mut Findings) {
         let strangers = std::mem::take(&mut self.strangers);
         for (slot, keys) in by_slot(strangers, |key| cluster.map.slot_of_conversation(key.conversation)) {
-            let found = match cluster.glance(slot).await {
+            let found = match cluster.lookup_snapshot(slot).await {
                 Some(snapshot) => {
                     let found = members(snapshot.client, slot, &keys).await;
                     drop(snapshot.end().await);
@@ -341,7 +341,7 @@ async fn members(client: &Client, slot: Slot, keys: &[RowKey]) -> anyhow::Result
 }
 
 /// Pairs each inbox row with the current state of its conversation's log.
-async fn sights(
+async fn observations(
     snapshot: &Snapshot<'_>,
     rows: &[(RowKey, Option<Row>)],
 ) -> anyhow::Result<HashMap<RowKey, Observation>> {
@@ -350,9 +350,13 @@ async fn sights(
     let mut nows: HashMap<RowKey, ExpectedRow> = HashMap::new();
     let wanted: HashMap<RowKey, Option<Row>> = rows.iter().copied().collect();
     let parameters: [&(dyn ToSql + Sync); 1] = [&distinct];
-    let mut dues =
-        pin!(snapshot.client.query_raw(&of_slot(&snapshot.with_journal(DUES_OF), snapshot.slot), parameters).await?);
-    while let Some(row) = dues.try_next().await? {
+    let mut expected_rows = pin!(
+        snapshot
+            .client
+            .query_raw(&of_slot(&snapshot.with_journal(EXPECTED_ROWS_OF), snapshot.slot), parameters)
+            .await?
+    );
+    while let Some(row) = expected_rows.try_next().await? {
         let now = due(&row)?;
         if wanted.contains_key(&now.key) {
             nows.insert(now.key, now);

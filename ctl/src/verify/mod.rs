@@ -86,23 +86,24 @@ pub struct VerifyArgs {
 
 /// Exit code 1 on a violation, or else 3 if not everything could be read.
 pub async fn run(config: &Config, args: &VerifyArgs) -> anyhow::Result<ExitCode> {
-    let ways = store::ways(config, Duration::from_secs(args.statement_timeout.into()))?;
+    let accesses = store::accesses(config, Duration::from_secs(args.statement_timeout.into()))?;
     with_nodes(config, async |nodes| {
         let map = match nodes.newest_map().await {
             Ok(map) => map,
-            Err(error) => return Ok(complain(&error, EXIT_INCOMPLETE)),
+            Err(error) => return Ok(report_failure(&error, EXIT_INCOMPLETE)),
         };
         let selected = match selected(&map, args.slots.as_ref()) {
             Ok(selected) => selected,
-            Err(error) => return Ok(complain(&error, EXIT_USAGE)),
+            Err(error) => return Ok(report_failure(&error, EXIT_USAGE)),
         };
         let stores_short = short(config, &nodes.statuses().await);
-        let mut report = Report { stores_short, ..Verification::new(map, nodes, &ways, args).run(&selected).await? };
+        let mut report =
+            Report { stores_short, ..Verification::new(map, nodes, &accesses, args).run(&selected).await? };
         if let Some(why) = &args.accept {
             let found = report.findings.described();
             ensure!(found.len() as u64 == report.findings.violations(), "too many violations to accept");
             let has_some = !found.is_empty();
-            accepted::accept(&ways, found, why).await?;
+            accepted::accept(&accesses, found, why).await?;
             report.has_accepted = has_some;
         }
         if args.output.json {
@@ -120,7 +121,7 @@ pub async fn run(config: &Config, args: &VerifyArgs) -> anyhow::Result<ExitCode>
 }
 
 /// Prints a failure with its own exit code, so that it is not mistaken for a violation.
-fn complain(error: &anyhow::Error, code: u8) -> ExitCode {
+fn report_failure(error: &anyhow::Error, code: u8) -> ExitCode {
     eprintln!("{}: {error:#}", crate::BINARY);
     ExitCode::from(code)
 }
@@ -151,7 +152,12 @@ struct Verification<'a> {
 }
 
 impl<'a> Verification<'a> {
-    fn new(map: Box<ShardMap>, nodes: &'a Nodes, ways: &'a BTreeMap<StoreId, StoreAccess>, args: &VerifyArgs) -> Self {
+    fn new(
+        map: Box<ShardMap>,
+        nodes: &'a Nodes,
+        accesses: &'a BTreeMap<StoreId, StoreAccess>,
+        args: &VerifyArgs,
+    ) -> Self {
         let report = Report {
             cluster: map.cluster(),
             map_version: map.version(),
@@ -167,7 +173,7 @@ impl<'a> Verification<'a> {
             elapsed_ms: 0,
         };
         Self {
-            cluster: Cluster::new(map, nodes, ways),
+            cluster: Cluster::new(map, nodes, accesses),
             mailboxes: Mailboxes::default(),
             findings: Findings::new(if args.accept.is_some() { ACCEPTED_MAX } else { args.describe.into() }),
             report,

@@ -39,7 +39,7 @@ const WRITTEN: &str = "SELECT pg_current_wal_flush_lsn()::text";
 const HAS_PLAYED_BACK: &str = "SELECT coalesce(pg_last_wal_replay_lsn() >= $1::text::pg_lsn, false)";
 /// A standby that takes longer to catch up is not used.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(1);
-const LOOK_AGAIN: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// How a store is reached.
 pub struct StoreAccess {
@@ -49,7 +49,7 @@ pub struct StoreAccess {
 }
 
 /// The connection settings of all configured stores.
-pub fn ways(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<StoreId, StoreAccess>, Unusable> {
+pub fn accesses(config: &Config, statement_timeout: Duration) -> Result<BTreeMap<StoreId, StoreAccess>, Unusable> {
     let parse = |(&id, store): (&StoreId, &tertulia_runtime::config::StoreConfig)| {
         let mut dsn =
             Dsn::parse(store.dsn.expose()).map_err(|error| Unusable::value(format!("stores.{id}.dsn"), error))?;
@@ -83,9 +83,9 @@ pub struct Store {
 }
 
 impl Store {
-    pub async fn connect(way: &StoreAccess, id: StoreId, map: &ShardMap) -> anyhow::Result<Self> {
-        let (reader, lookup) = (connect(&way.primary).await?, connect(&way.primary).await?);
-        let standby = match &way.standby {
+    pub async fn connect(access: &StoreAccess, id: StoreId, map: &ShardMap) -> anyhow::Result<Self> {
+        let (reader, lookup) = (connect(&access.primary).await?, connect(&access.primary).await?);
+        let standby = match &access.standby {
             Some(dsn) => connect(dsn).await.ok(),
             None => None,
         };
@@ -136,14 +136,14 @@ impl Store {
             if standby.query_one(HAS_PLAYED_BACK, &[&written]).await?.try_get(0)? {
                 return Ok(true);
             }
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
         self.standby_is_behind.store(true, Ordering::Relaxed);
         Ok(false)
     }
 
     /// Opens a second snapshot, for single rows.
-    pub async fn glance(&self, slot: Slot) -> anyhow::Result<Option<Snapshot<'_>>> {
+    pub async fn lookup_snapshot(&self, slot: Slot) -> anyhow::Result<Option<Snapshot<'_>>> {
         Snapshot::begin(&self.lookup, slot).await
     }
 }

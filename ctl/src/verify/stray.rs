@@ -16,7 +16,7 @@ use super::{
 };
 
 /// Data counts as stray only if this many scans all find it, because a move may start or end during one.
-const LOOKS: usize = 3;
+const SCANS: usize = 3;
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Lists the tables that are named like a slot's partition, whether attached or not.
@@ -42,7 +42,7 @@ pub async fn check(
 ) -> BTreeMap<StoreId, anyhow::Error> {
     let mut left: Option<Found> = None;
     let mut failed = BTreeMap::new();
-    for look in 0..LOOKS {
+    for look in 0..SCANS {
         if look > 0 {
             sleep(PAUSE).await;
         }

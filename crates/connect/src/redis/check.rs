@@ -10,7 +10,7 @@ use super::{RedisClient, RedisLink, link::within, server::RedisMode, servers::Fo
 /// The name under which processes report the number of their Redis database.
 pub const REDIS_DATABASE: &str = "the database in redis.url";
 const SUBJECT: &str = "Redis";
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl RedisClient {
     /// Reports which server answers. Writes nothing.
@@ -28,7 +28,7 @@ impl RedisClient {
             let found = self.0.get().find().await?;
             let mut write = redis::cmd("EVAL");
             write.arg("return redis.call('SET', KEYS[1], 1, 'PX', 1)").arg(1).arg("tertulia:doctor");
-            RedisLink::required(self.clone()).command::<()>(&write, ANSWER_WITHIN).await.map(|()| found)
+            RedisLink::required(self.clone()).command::<()>(&write, ANSWER_TIMEOUT).await.map(|()| found)
         };
         // A busy machine can miss one deadline.
         let tried = match attempt().await {
@@ -59,7 +59,7 @@ impl RedisClient {
 
 /// Reads `INFO`, because managed services refuse `CONFIG`.
 async fn info(connection: &mut MultiplexedConnection) -> RedisResult<InfoDict> {
-    within(ANSWER_WITHIN, redis::cmd("INFO").query_async(connection)).await
+    within(ANSWER_TIMEOUT, redis::cmd("INFO").query_async(connection)).await
 }
 
 fn unusable(error: &RedisError) -> Check {

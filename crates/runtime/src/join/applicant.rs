@@ -109,7 +109,7 @@ impl Joiner {
         if self.name.is_none() {
             self.join_or_become_first(SocketAddr::new(listen, self.join.cluster_port), config).await?;
         } else if self.usable_keys().is_none() {
-            self.renew_patiently().await?;
+            self.renew_with_retries().await?;
         }
         let join = &config.join;
         let own = |port| Address::new(&listen.to_string(), port);
@@ -145,7 +145,7 @@ impl Joiner {
             pending.set(0.0);
             sleep((self.keys.as_ref().map(Keys::time_left).unwrap_or_default() / 2).max(USABLE_FOR)).await;
             pending.set(1.0);
-            self.renew_patiently().await?;
+            self.renew_with_retries().await?;
             endpoint.set_identity(self.identity()?)?;
             tracing::debug!("renewed the certificate");
         }
@@ -175,13 +175,13 @@ impl Joiner {
             // Poll the listener first, so that a node whose port is in use fails before it becomes a member.
             biased;
             chosen = wait_to_be_chosen(listen, config, inspect) => chosen?,
-            joined = self.renew_patiently() => return joined,
+            joined = self.renew_with_retries() => return joined,
         }
         self.name = Some(PeerName::Node(NodeId::new(1)));
         self.renew().await
     }
 
-    async fn renew_patiently(&mut self) -> anyhow::Result<()> {
+    async fn renew_with_retries(&mut self) -> anyhow::Result<()> {
         let (mut retry, trouble, mut refused_since) = (RETRY, Recurring::default(), None);
         loop {
             let Err(error) = self.renew().await else { return Ok(()) };
@@ -258,7 +258,7 @@ impl Joiner {
             };
             match asked.await.with_context(|| address.to_string()) {
                 Ok(issued) => return Ok(issued),
-                Err(error) if weight_of(&error) >= weight_of(&failure) => failure = error,
+                Err(error) if rank_of(&error) >= rank_of(&failure) => failure = error,
                 Err(_) => {}
             }
         }
@@ -329,7 +329,7 @@ fn folder(config: &Config) -> PathBuf {
 }
 
 /// Ranks errors for reporting: a node's refusal is more informative than a timeout.
-fn weight_of(error: &anyhow::Error) -> u8 {
+fn rank_of(error: &anyhow::Error) -> u8 {
     match error.downcast_ref() {
         Some(JoinRefusal::Never(_)) => 2,
         Some(JoinRefusal::NotNow(_)) => 1,

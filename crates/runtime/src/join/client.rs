@@ -20,14 +20,14 @@ use tertulia_shard_map::{NodeId, ProcessRole};
 use tertulia_wire::cluster::join::{self, ANSWER_BYTES_MAX, Answer, JoinRefusal, Request};
 use tokio::{net::lookup_host, time::timeout};
 
-use super::{EXCHANGE_WITHIN, TokenText};
+use super::{EXCHANGE_TIMEOUT, TokenText};
 use crate::{
     ClusterName, Holder, PeerName,
     rpc::{self, IDLE_TIMEOUT},
     tls::{Identity, Keys, holder_of, provider, verify},
 };
 
-const RESOLVE_WITHIN: Duration = Duration::from_secs(5);
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The error for a node without an issuer, which aborts the handshake of any peer that has no certificate.
 const NO_ISSUER: &str =
     "this node has no issuer: name one that has it in --join, or put issuer.pem and issuer.key into its tls.dir";
@@ -38,7 +38,8 @@ const OTHER_CA: &str =
 /// Every socket address that these `host:port` stand for. A name that does not resolve is left out.
 pub async fn resolve<A: AsRef<str>>(addresses: impl IntoIterator<Item = A>) -> BTreeSet<SocketAddr> {
     let one = async |address: A| {
-        let found: Vec<SocketAddr> = timeout(RESOLVE_WITHIN, lookup_host(address.as_ref())).await.ok()?.ok()?.collect();
+        let found: Vec<SocketAddr> =
+            timeout(RESOLVE_TIMEOUT, lookup_host(address.as_ref())).await.ok()?.ok()?.collect();
         // A name such as localhost resolves to IPv4 and IPv6, but the node listens on only one. Prefer IPv4.
         let has_ipv4 = found.iter().any(SocketAddr::is_ipv4);
         Some(found.into_iter().filter(move |address| address.is_ipv4() == has_ipv4))
@@ -110,7 +111,7 @@ impl Contact {
             send.finish()?;
             join::decode(&receive.read_to_end(ANSWER_BYTES_MAX).await?).context("unreadable answer")
         };
-        let answer = timeout(EXCHANGE_WITHIN, exchange).await.context("no answer")?;
+        let answer = timeout(EXCHANGE_TIMEOUT, exchange).await.context("no answer")?;
         answer.map_err(|error| match self.connection.close_reason() {
             Some(ConnectionError::ConnectionClosed(close))
                 if close.error_code == TransportErrorCode::crypto(AlertDescription::CertificateRequired.into()) =>

@@ -22,4 +22,4 @@ pub use token::{InvalidToken, TokenText};
 use std::time::Duration;
 
 /// The timeout of one connection with all its requests. It allows for the Raft commit that adds a node.
-const EXCHANGE_WITHIN: Duration = Duration::from_secs(10);
+const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(10);

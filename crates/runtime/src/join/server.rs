@@ -5,7 +5,7 @@ use rustls_pki_types::CertificateDer;
 use tertulia_wire::cluster::join::{self, Answer, JoinRefusal, REQUEST_BYTES_MAX, Request};
 use tokio::time::timeout;
 
-use super::EXCHANGE_WITHIN;
+use super::EXCHANGE_TIMEOUT;
 use crate::{ClusterName, Holder, rpc::chain_of, tls::holder_of};
 
 /// The most requests per connection: one for the CAs, and one for a certificate.
@@ -35,6 +35,6 @@ pub async fn serve<F: Future<Output = Answer>>(
         // Closing first could lose the last answer.
         Some(connection.closed().await)
     };
-    let _ended_or_late = timeout(EXCHANGE_WITHIN, exchange).await;
+    let _ended_or_late = timeout(EXCHANGE_TIMEOUT, exchange).await;
     connection.close(0_u8.into(), b"ended");
 }

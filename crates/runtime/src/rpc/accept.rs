@@ -16,7 +16,7 @@ use super::{
     counters::Counters,
     credentials::Credentials,
     server::Server,
-    transport::{In, LocalConnection, Out, Transport, alpn_of},
+    transport::{In, Out, PeerConnection, Transport, alpn_of},
 };
 use crate::{
     tasks::{Supervisor, TaskSpec},
@@ -45,18 +45,18 @@ pub(super) async fn accept(endpoint: quinn::Endpoint, acceptor: Arc<Acceptor>, s
 
 /// Accepts connections from other roles of this process.
 pub(super) async fn receive(
-    mut backlog: mpsc::Receiver<LocalConnection>,
+    mut backlog: mpsc::Receiver<PeerConnection>,
     acceptor: Arc<Acceptor>,
     supervisor: Supervisor,
 ) {
-    while let Some(local) = backlog.recv().await {
+    while let Some(accepted) = backlog.recv().await {
         // Drop connections that arrive during shutdown.
         if acceptor.server.stop.is_cancelled() {
             continue;
         }
         let acceptor = acceptor.clone();
         supervisor.spawn(TaskSpec::log_and_end("in-process connection"), async move {
-            acceptor.server.run(local).await;
+            acceptor.server.run(accepted).await;
             Ok(())
         });
     }
@@ -69,7 +69,7 @@ pub(super) struct Acceptor {
 }
 
 enum Arrival {
-    Member(LocalConnection),
+    Member(PeerConnection),
     Joining(quinn::Connection),
 }
 
@@ -101,7 +101,7 @@ impl Acceptor {
     async fn serve(&self, incoming: Incoming) {
         let address = incoming.remote_address();
         match timeout(CONNECT_TIMEOUT, self.welcome(incoming)).await.unwrap_or(Err(AcceptError::Timeout)) {
-            Ok(Arrival::Member(local)) => self.server.run(local).await,
+            Ok(Arrival::Member(accepted)) => self.server.run(accepted).await,
             Ok(Arrival::Joining(quic)) => self.admit(&quic).await,
             Err(error) => {
                 let error = anyhow::Error::from(error);
@@ -138,7 +138,7 @@ impl Acceptor {
             quic.close(close::PROTOCOL_ERROR, b"unknown traffic class");
             return Err(AcceptError::UnknownClass(class[0]));
         };
-        Ok(Arrival::Member(LocalConnection {
+        Ok(Arrival::Member(PeerConnection {
             peer,
             token,
             class,

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The interval at which the files are reloaded.
-const PAUSE: Duration = Duration::from_secs(60);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Clone)]
 struct Held {
@@ -89,7 +89,7 @@ impl Credentials {
 
     /// Reloads the files periodically, so that replacing them needs no restart.
     pub fn keep_renewing(self, endpoint: quinn::Endpoint, supervisor: &Supervisor) {
-        reload::repeat("certificates".to_owned(), PAUSE, supervisor, move || Ok(self.renew(&endpoint)?));
+        reload::repeat("certificates".to_owned(), RELOAD_INTERVAL, supervisor, move || Ok(self.renew(&endpoint)?));
     }
 }
 

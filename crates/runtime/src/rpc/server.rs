@@ -30,7 +30,7 @@ use super::{
     counters::{CallEnd, Counters},
     outbox::{Bound, Outbox, PushError},
     stream::{FrameReader, ReadFrameError, write_batches},
-    transport::LocalConnection,
+    transport::PeerConnection,
 };
 use crate::{Holder, PeerName};
 
@@ -52,7 +52,8 @@ pub trait Service: Send + Sync + 'static {
     /// Answers a request of the join protocol. `from` is the holder of the peer's certificate, if it has shown one.
     fn join(&self, from: Option<Holder>, request: join::Request) -> BoxFuture<'static, join::Answer> {
         let (_from, _request) = (from, request);
-        std::future::ready(join::Answer::Refused(join::Refused::NotNow("the peer admits nobody".to_owned()))).boxed()
+        std::future::ready(join::Answer::Refused(join::JoinRefusal::NotNow("the peer admits nobody".to_owned())))
+            .boxed()
     }
 
     /// Called once when a connection has ended, after its last call.
@@ -225,8 +226,8 @@ pub(super) struct Server {
 
 impl Server {
     /// Serves one connection until it ends.
-    pub async fn run(&self, local: LocalConnection) {
-        let LocalConnection { peer, token, class, transport, mut out, into } = local;
+    pub async fn run(&self, accepted: PeerConnection) {
+        let PeerConnection { peer, token, class, transport, mut out, into } = accepted;
         let connection = Connection {
             inner: Arc::new(Inner {
                 id: ConnectionId(self.last_id.fetch_add(1, Ordering::Relaxed) + 1),

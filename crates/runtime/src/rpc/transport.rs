@@ -23,7 +23,7 @@ use crate::{PeerName, tls::Identity};
 /// The capacity of an in-memory connection, in batches. More wait in the outbox, which is bounded in bytes.
 const BATCHES: usize = 4;
 /// Connections that a role has not accepted yet.
-const VISITORS: usize = 64;
+const BACKLOG_MAX: usize = 64;
 
 /// A handle on one connection, for either side.
 pub(super) enum Transport {
@@ -141,13 +141,13 @@ pub struct Neighbours {
 }
 
 struct LocalListener {
-    connect: mpsc::Sender<LocalConnection>,
+    connect: mpsc::Sender<PeerConnection>,
     /// Held here until the role takes it to accept connections.
-    backlog: Mutex<Option<mpsc::Receiver<LocalConnection>>>,
+    backlog: Mutex<Option<mpsc::Receiver<PeerConnection>>>,
 }
 
 /// A connection from an identified peer, for the server to run.
-pub(super) struct LocalConnection {
+pub(super) struct PeerConnection {
     pub peer: PeerName,
     pub token: Option<JoinTokenId>,
     pub class: Class,
@@ -164,7 +164,7 @@ pub(super) struct NotListening;
 impl Neighbours {
     pub fn new(names: impl IntoIterator<Item = PeerName>) -> Self {
         let listener = |name| {
-            let (connect, backlog) = mpsc::channel(VISITORS);
+            let (connect, backlog) = mpsc::channel(BACKLOG_MAX);
             (name, LocalListener { connect, backlog: Mutex::new(Some(backlog)) })
         };
         Self { listeners: Arc::new(names.into_iter().map(listener).collect()) }
@@ -172,7 +172,7 @@ impl Neighbours {
 
     /// Takes the receiver of a role's in-memory connections. It yields nothing if it was taken before, or the role runs
     /// alone.
-    pub(super) fn backlog(&self, name: PeerName) -> mpsc::Receiver<LocalConnection> {
+    pub(super) fn backlog(&self, name: PeerName) -> mpsc::Receiver<PeerConnection> {
         let waiting = self.listeners.get(&name).and_then(|listener| {
             // No code that can panic runs under this lock.
             listener.backlog.lock().unwrap_or_else(PoisonError::into_inner).take()
@@ -191,7 +191,7 @@ impl Neighbours {
         let ((there, from_here), (here, from_there)) = (mpsc::channel(BATCHES), mpsc::channel(BATCHES));
         let ending = Arc::new(CloseState::default());
         let transport = Transport::Memory(ending.clone());
-        let local = LocalConnection {
+        let accepted = PeerConnection {
             peer: from.name(),
             token: from.token(),
             class,
@@ -199,7 +199,7 @@ impl Neighbours {
             out: Out::Memory(here),
             into: In::Memory(from_here),
         };
-        let opened = listener.connect.try_send(local).map_err(|_| NotListening);
+        let opened = listener.connect.try_send(accepted).map_err(|_| NotListening);
         Some(opened.map(|()| (Transport::Memory(ending), Out::Memory(there), In::Memory(from_there))))
     }
 }

@@ -40,7 +40,7 @@ pub(crate) fn log_as(role: &Arc<str>) {
 }
 
 /// The name for this thread's log lines: its role, or else the process.
-fn speaker(process: &Arc<str>) -> Arc<str> {
+fn source_name(process: &Arc<str>) -> Arc<str> {
     ROLE.with(|role| role.get().unwrap_or(process).clone())
 }
 
@@ -94,7 +94,7 @@ where
         self.inner.format_event(context, format::Writer::new(&mut line), event)?;
         match line.strip_prefix('{') {
             // A name is letters, digits and dashes: nothing in it needs escaping.
-            Some(rest) => write!(writer, "{{\"process\":\"{}\",{rest}", speaker(&self.process)),
+            Some(rest) => write!(writer, "{{\"process\":\"{}\",{rest}", source_name(&self.process)),
             None => writer.write_str(&line),
         }
     }
@@ -136,7 +136,7 @@ where
             TimeForm::OfDay => time.get(11..23).unwrap_or(&time),
             TimeForm::Whole => &time,
         };
-        let (process, level) = (speaker(&self.process), event.metadata().level());
+        let (process, level) = (source_name(&self.process), event.metadata().level());
         if writer.has_ansi_escapes() {
             let colour = match *level {
                 Level::ERROR => 31,

@@ -29,7 +29,7 @@ use crate::metrics::SPANS_TOTAL;
 const EXPORT_EVERY: Duration = Duration::from_secs(1);
 const BATCH_SPANS: usize = 512;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-const FINISH_WITHIN: Duration = Duration::from_secs(1);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(1);
 /// OTLP's path for traces, appended to the configured endpoint.
 const PATH: &str = "/v1/traces";
 
@@ -128,7 +128,7 @@ impl Export {
 
     pub fn finish(&self) {
         // An unreachable collector was already logged.
-        let _late = self.processor.shutdown_with_timeout(FINISH_WITHIN);
+        let _late = self.processor.shutdown_with_timeout(FINISH_TIMEOUT);
     }
 }
 

@@ -6,7 +6,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_postgres::{AsyncMessage, Connection, error::DbError};
 
 /// Drives the connection until it or its client ends. The client's calls report either.
-pub async fn carry<S, T>(mut connection: Connection<S, T>)
+pub async fn drive<S, T>(mut connection: Connection<S, T>)
 where
     S: AsyncRead + AsyncWrite + Unpin,
     T: AsyncRead + AsyncWrite + Unpin,
