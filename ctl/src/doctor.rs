@@ -100,7 +100,7 @@ pub fn refuse(checks: Vec<Check>) -> anyhow::Result<()> {
     let mut checks = Check::tidy(checks);
     checks.retain(|check| check.severity != Severity::Ok);
     eprint!("{}", as_text(&checks));
-    ensure!(!checks.iter().any(is_problem), "nothing was changed: mend the problems above first");
+    ensure!(!checks.iter().any(is_problem), "nothing was changed: fix the problems above first");
     Ok(())
 }
 

@@ -210,7 +210,7 @@ async fn until_removed(nodes: &Nodes, watching: &Watching, node: NodeId, has_joi
                 writeln!(out, "node-{node} is removed, and stops by itself: delete its {rest}")
             });
         }
-        ensure!(map.topology().leaving.contains(&node), "somebody has told node-{node} to stay");
+        ensure!(map.topology().leaving.contains(&node), "the removal of node-{node} was cancelled");
         if watching.no_wait {
             return output::print(|out| writeln!(out, "node-{node} is leaving"));
         }

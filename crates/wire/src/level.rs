@@ -29,7 +29,7 @@ pub const OPEN_FIELDS: Level = Level::new(2);
 /// The level of relayed commands, and of search.
 pub const SEARCH: Level = Level::new(3);
 
-/// The level of user ids that are no ULIDs, of signing out, and of imports.
+/// The level of user ids that are not ULIDs, of signing out, and of imports.
 pub const APP_USERS: Level = Level::new(4);
 
 /// The level of moderation, the audit log, retention, and of exporting and erasing a person's data.

@@ -52,8 +52,10 @@ pub trait Service: Send + Sync + 'static {
     /// Answers a request of the join protocol. `from` is the holder of the peer's certificate, if it has shown one.
     fn join(&self, from: Option<Holder>, request: join::Request) -> BoxFuture<'static, join::Answer> {
         let (_from, _request) = (from, request);
-        std::future::ready(join::Answer::Refused(join::JoinRefusal::NotNow("the peer admits nobody".to_owned())))
-            .boxed()
+        std::future::ready(join::Answer::Refused(join::JoinRefusal::NotNow(
+            "the peer does not accept join requests".to_owned(),
+        )))
+        .boxed()
     }
 
     /// Called once when a connection has ended, after its last call.

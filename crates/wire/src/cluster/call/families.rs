@@ -29,7 +29,7 @@ pub mod audit {
                 => { from: EVERYBODY, level: SAFETY, rate: None, users: [] }
             Read(read: AuditRead) -> AuditAnswer::Page(AuditPage)
                 => { from: ROUTERS | OPERATORS, level: SAFETY, rate: None, users: [] }
-            /// Records the act and deletes a portion of the lines below `before`. Repeat it until the answer is `Done`.
+            /// Records the act and deletes one batch of the lines below `before`. Repeat it until the answer is `Done`.
             Trim { by: Stamped, before: u64 } -> AuditAnswer
                 => { from: OPERATORS, level: SAFETY, rate: None, users: [] }
             /// Queues an entry on any node, which appends it when it can. Operators also act while the log's store is

@@ -16,7 +16,7 @@
 //! | `from` | the [`Callers`] that a node takes it from |
 //! | `level` | the cluster level below which routers and workers hold it back. Nodes and `tertuliactl` check the level themselves, so their calls have `ANY`, as have those of the first release |
 //! | `rate` | the [rate limit](rate::Rate) that a router counts it against |
-//! | `users` | the users whose ids it can bring into a store for the first time. If such an id is no ULID, its text is stored first |
+//! | `users` | the users whose ids it can bring into a store for the first time. If such an id is not a ULID, its text is stored first |
 
 #[macro_use]
 mod macros;
