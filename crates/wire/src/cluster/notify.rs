@@ -58,7 +58,7 @@ pub struct PushAttempt {
     pub subject: PushSubject,
     /// `None` if the attempt ended before a device was chosen.
     pub device: Option<DeviceId>,
-    /// `docs/reference/notifications.md` lists them.
+    /// One of the outcomes listed in `docs/reference/notifications.md`.
     pub outcome: String,
     /// The error, if there was one.
     pub detail: Option<String>,
