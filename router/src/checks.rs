@@ -9,7 +9,7 @@ use tokio::time::timeout;
 
 use crate::{attachments::Attachments, auth::Verifier, edge::ClientTls, session::Registry};
 
-const BUCKET_WITHIN: Duration = Duration::from_secs(8);
+const BUCKET_TIMEOUT: Duration = Duration::from_secs(8);
 
 pub struct Checks {
     pub setup: Setup,
@@ -34,7 +34,7 @@ impl Checks {
     pub async fn run(&self) -> Vec<Check> {
         let bucket = async {
             let silent = |_| Check::problem("bucket", "does not answer", "check attachments.endpoint");
-            Some(timeout(BUCKET_WITHIN, self.attachments.as_ref()?.check()).await.unwrap_or_else(silent))
+            Some(timeout(BUCKET_TIMEOUT, self.attachments.as_ref()?.check()).await.unwrap_or_else(silent))
         };
         let (bucket, mut checks, ()) = tokio::join!(bucket, self.redis.check(), self.verifier.fetch_keys());
         checks.extend(self.verifier.key_checks());

@@ -11,9 +11,9 @@ use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_shard_map::{DeviceId, UserId};
 use tertulia_wire::device_owners::{SHARED, key};
 
-const PATIENCE: Duration = Duration::from_secs(1);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longer than an app is not started that is notified still.
-const KEPT: Duration = Duration::from_secs(180 * 24 * 60 * 60);
+const OWNERS_TTL: Duration = Duration::from_secs(180 * 24 * 60 * 60);
 
 pub struct DeviceOwners(RedisLink);
 
@@ -24,19 +24,19 @@ impl DeviceOwners {
 
     /// Makes the user the only owner. Returns the other owners that Redis knew.
     pub async fn take(&self, device: DeviceId, user: UserId) -> RedisResult<Vec<UserId>> {
-        let (key, kept) = (key(device), KEPT.as_secs().cast_signed());
+        let (key, kept) = (key(device), OWNERS_TTL.as_secs().cast_signed());
         let mut take = redis::pipe();
         take.atomic().smembers(&key).del(&key).ignore();
         take.sadd(&key, user.to_string()).ignore().expire(&key, kept).ignore();
-        let (owners,): (Vec<String>,) = self.0.pipeline(&take, PATIENCE).await?;
+        let (owners,): (Vec<String>,) = self.0.pipeline(&take, REDIS_TIMEOUT).await?;
         Ok(owners.iter().filter_map(|owner| owner.parse().ok()).filter(|owner| *owner != user).collect())
     }
 
     /// Adds the user to the device's owners, keeping the others.
     pub async fn share(&self, device: DeviceId, user: UserId) -> RedisResult<()> {
-        let (key, kept) = (key(device), KEPT.as_secs().cast_signed());
+        let (key, kept) = (key(device), OWNERS_TTL.as_secs().cast_signed());
         let mut share = redis::pipe();
         share.atomic().sadd(&key, user.to_string()).ignore().sadd(&key, SHARED).ignore().expire(&key, kept).ignore();
-        self.0.pipeline(&share, PATIENCE).await
+        self.0.pipeline(&share, REDIS_TIMEOUT).await
     }
 }

@@ -37,14 +37,14 @@ const RETRY_AFTER_SECONDS_MAX: u16 = 5;
 
 /// Why a handshake is refused: an HTTP status, and a text for the developer.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Refused {
+pub struct HandshakeRefusal {
     status: StatusCode,
     reason: &'static str,
     text: &'static str,
 }
 
-const fn refused(status: StatusCode, reason: &'static str, text: &'static str) -> Refused {
-    Refused { status, reason, text }
+const fn refused(status: StatusCode, reason: &'static str, text: &'static str) -> HandshakeRefusal {
+    HandshakeRefusal { status, reason, text }
 }
 
 /// What the headers of an acceptable handshake say.
@@ -80,7 +80,7 @@ pub struct Upgrading {
 }
 
 /// Checks a handshake of the native transport; an `Err` is to be the answer to a bad one.
-pub fn handshake(mut request: Request) -> Result<Handshake, Refused> {
+pub fn handshake(mut request: Request) -> Result<Handshake, HandshakeRefusal> {
     let format = tokens(request.headers(), header::SEC_WEBSOCKET_PROTOCOL).find_map(Format::from_subprotocol);
     let Upgrade { connection, permit, bearer, trace, mut response } = accept(&mut request)?;
     let format = format.ok_or(NO_SUBPROTOCOL)?;
@@ -92,13 +92,13 @@ pub fn handshake(mut request: Request) -> Result<Handshake, Refused> {
 }
 
 /// Accepts a handshake of another transport, or says why not.
-pub(crate) fn upgrade(request: &mut Request, draining: &CancellationToken) -> Result<Upgrade, Refused> {
-    goes_on(draining)?;
+pub(crate) fn upgrade(request: &mut Request, draining: &CancellationToken) -> Result<Upgrade, HandshakeRefusal> {
+    refuse_if_draining(draining)?;
     accept(request)
 }
 
 /// Refuses where the router is stopping.
-pub(crate) fn goes_on(draining: &CancellationToken) -> Result<(), Refused> {
+pub(crate) fn refuse_if_draining(draining: &CancellationToken) -> Result<(), HandshakeRefusal> {
     if draining.is_cancelled() {
         return Err(refused(
             StatusCode::SERVICE_UNAVAILABLE,
@@ -109,7 +109,7 @@ pub(crate) fn goes_on(draining: &CancellationToken) -> Result<(), Refused> {
     Ok(())
 }
 
-fn accept(request: &mut Request) -> Result<Upgrade, Refused> {
+fn accept(request: &mut Request) -> Result<Upgrade, HandshakeRefusal> {
     let Accepted { accept_key, bearer, trace } = check(request.method(), request.headers())?;
     let permit = request.extensions().get::<ConnectionPermit>().cloned();
     let not_upgradable = refused(StatusCode::UPGRADE_REQUIRED, "not_upgradable", "the connection cannot be upgraded");
@@ -177,7 +177,7 @@ pub(crate) async fn websocket(stream: Carrier, ahead: Bytes, message_bytes_max: 
     }
 }
 
-impl IntoResponse for Refused {
+impl IntoResponse for HandshakeRefusal {
     fn into_response(self) -> Response {
         metrics::counter!(HANDSHAKES, "outcome" => self.reason).increment(1);
         let version = (HeaderName::from_static("sec-websocket-version"), HeaderValue::from_static("13"));
@@ -190,8 +190,8 @@ impl IntoResponse for Refused {
     }
 }
 
-fn check(method: &Method, headers: &HeaderMap) -> Result<Accepted, Refused> {
-    const NOT_WEBSOCKET: Refused =
+fn check(method: &Method, headers: &HeaderMap) -> Result<Accepted, HandshakeRefusal> {
+    const NOT_WEBSOCKET: HandshakeRefusal =
         refused(StatusCode::UPGRADE_REQUIRED, "not_websocket", "expected a WebSocket upgrade request");
     if method != Method::GET || !has_token(headers, header::CONNECTION, "upgrade") {
         return Err(NOT_WEBSOCKET);
@@ -209,15 +209,15 @@ fn check(method: &Method, headers: &HeaderMap) -> Result<Accepted, Refused> {
     Ok(Accepted { accept_key, bearer: bearer(headers)?, trace: trace(headers) })
 }
 
-const NO_SUBPROTOCOL: Refused = refused(
+const NO_SUBPROTOCOL: HandshakeRefusal = refused(
     StatusCode::BAD_REQUEST,
     "subprotocol",
     "offer the WebSocket subprotocol tertulia.v1.json or tertulia.v1.msgpack",
 );
 
 /// The token of `Authorization: Bearer`, if there is one. Whether it is any good is seen at `hello`.
-pub(crate) fn bearer(headers: &HeaderMap) -> Result<Option<Box<str>>, Refused> {
-    const BAD: Refused =
+pub(crate) fn bearer(headers: &HeaderMap) -> Result<Option<Box<str>>, HandshakeRefusal> {
+    const BAD: HandshakeRefusal =
         refused(StatusCode::BAD_REQUEST, "authorization", "expected `Authorization: Bearer TOKEN` or no such header");
     let Some(value) = headers.get(header::AUTHORIZATION) else { return Ok(None) };
     let (scheme, token) = value.to_str().ok().and_then(|value| value.split_once(' ')).ok_or(BAD)?;

@@ -40,7 +40,7 @@ use crate::{
     limits::Limits,
     metrics, moderation, personal,
     polling::{Hops, Lifetime, Polling},
-    session::{self, Detacher, Drain, HeldBytes, Meter, Pace, Policy, Registry, RouterInbox, Sessions, Shared},
+    session::{self, DelayPolicy, Detacher, Drain, HeldBytes, Meter, Policy, Registry, RouterInbox, Sessions, Shared},
 };
 
 /// Bytes of sends without an answer that one router holds, of all its sessions.
@@ -126,7 +126,7 @@ pub async fn start(
         routes: routes.clone(),
         held,
         meter,
-        pace: Pace::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
+        pace: DelayPolicy::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
         traces: traces.clone(),
     });
     let sessions = Sessions { shared, routes: routes.clone(), registry: registry.clone(), detacher: detacher.clone() };
@@ -237,20 +237,20 @@ async fn stop(
     closing.draining.cancelled().await;
     let (now, sessions) = (Instant::now(), registry.len());
     let drain = Drain::new(drain, handshakes_per_second, now);
-    if drain.hurries(sessions, now) {
+    if drain.exceeds_pace(sessions, now) {
         tracing::warn!(
             sessions,
             "sessions are draining faster than other routers can accept them; increase router.drain_ms"
         );
     }
     // A balancer asks for the health only now and then, and sends clients here until it has heard.
-    tokio::join!(session::let_go(&registry, drain), sleep(drain.notice()));
+    tokio::join!(session::drain_sessions(&registry, drain), sleep(drain.notice()));
     let _in_time = timeout(LAST_POLL, polling.emptied()).await;
     closing.closed.cancel();
     tasks.close();
     // A handshake that was under way may still have become a session.
     while timeout(DRAIN_POLL, tasks.wait()).await.is_err() {
-        session::let_go(&registry, drain).await;
+        session::drain_sessions(&registry, drain).await;
     }
 }
 

@@ -7,7 +7,7 @@ use tertulia_test_support::eventually;
 
 use crate::fake::{
     Cluster,
-    rest::{Answer, Asker, GROUP, raw},
+    rest::{Answer, GROUP, RestClient, raw},
 };
 
 fn hash(key: &str) -> Sha256Hash {
@@ -40,7 +40,8 @@ fn assert_refused(answer: &Answer, status: u16, detail: &str) {
 async fn a_key_is_refused_on_every_route_outside_its_scopes() {
     let cluster = start(&[("sender", "scopes=messages:write"), ("reader", "scopes=messages:read")], &[]).await;
     let node = cluster.node(1).await;
-    let [sender, reader] = ["sender", "reader"].map(|key| Asker { token: key.into(), ..Asker::app(&cluster) });
+    let [sender, reader] =
+        ["sender", "reader"].map(|key| RestClient { token: key.into(), ..RestClient::app(&cluster) });
     let (document, mut refused) = (sender.get("/v1/openapi.json").await.good(200), 0);
     for (route, operations) in document["paths"].as_object().unwrap() {
         let path: Vec<&str> = route.split('/').map(|step| if step.starts_with('{') { GROUP } else { step }).collect();

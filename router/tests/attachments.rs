@@ -22,7 +22,7 @@ use crate::fake::{
     Cluster,
     client::{TestClient, user},
     node::{FakeNode, event},
-    rest::{Answer, Asker, GROUP, api_key},
+    rest::{Answer, GROUP, RestClient, api_key},
 };
 
 /// A router with a bucket, which may be anything that listens.
@@ -42,7 +42,7 @@ async fn cluster(endpoint: &str, more: &[&str]) -> Cluster {
 }
 
 /// What a client does with files.
-impl Asker {
+impl RestClient {
     async fn announce(&self, filename: &str, content_type: &str, size: usize) -> Answer {
         let body = json!({ "filename": filename, "content_type": content_type, "size_bytes": size });
         self.post("/v1/attachments", body).await
@@ -113,7 +113,7 @@ async fn a_file_goes_from_its_sender_to_those_who_read_the_message() {
     let (bucket, name) = (Bucket::start().await, "el café 🐈.PNG");
     let cluster = cluster(&bucket.endpoint(), &["attachments.server_side_encryption=AES256"]).await;
     let node = cluster.node(1).await;
-    let (ana, bea) = (Asker::user(&cluster, "ana").await, Asker::user(&cluster, "bea").await);
+    let (ana, bea) = (RestClient::user(&cluster, "ana").await, RestClient::user(&cluster, "bea").await);
 
     let announced = ana.announce(name, "Application/Octet-Stream; x=y", 5).await.success();
     let (url, id) = (announced["upload_url"].as_str().unwrap(), announced["attachment_id"].as_str().unwrap());
@@ -165,7 +165,7 @@ async fn an_upload_url_takes_only_what_was_announced() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &["attachments.server_side_encryption=AES256"]).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let announced = ana.announce("a.png", "image/png", 5).await.success();
     let url = announced["upload_url"].as_str().unwrap();
     assert_eq!(ana.upload(&announced, b"bytes", &[("content-type", "text/html")]).await, StatusCode::FORBIDDEN);
@@ -206,7 +206,7 @@ async fn what_came_by_another_way_than_the_url_is_not_completed() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &[]).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let announced = ana.announce("a.png", "image/png", 5).await.success();
     let upload = format!("uploads/{}/{}/a.png", ana.user, announced["attachment_id"].as_str().unwrap());
     bucket.put(&upload, b"more bytes");
@@ -225,7 +225,7 @@ async fn what_was_completed_does_not_change_any_more() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &[]).await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let announced = ana.announce("a.txt", "text/plain", 5).await.success();
     assert_eq!(ana.upload(&announced, b"first", &[]).await, StatusCode::OK);
     let file = ana.complete(&announced, "a.txt").await.success();
@@ -244,7 +244,7 @@ async fn a_message_names_only_what_its_sender_has_uploaded() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &[]).await;
     let node = cluster.node(1).await;
-    let (ana, bea) = (Asker::user(&cluster, "ana").await, Asker::user(&cluster, "bea").await);
+    let (ana, bea) = (RestClient::user(&cluster, "ana").await, RestClient::user(&cluster, "bea").await);
     let file = ana.file("a.txt", "text/plain", b"bytes").await;
     let with = |field: &str, value: Value| {
         let mut file = file.clone();
@@ -269,7 +269,7 @@ async fn a_message_names_only_what_its_sender_has_uploaded() {
     let edit = json!({ "temp_id": "e", "attachments": [with("size_bytes", json!(6))] });
     let path = format!("/v1/conversations/{GROUP}/messages/{}", AttachmentId::from_u128(1));
     assert_eq!(ana.ask("PUT", &path, Some(edit)).await.problem(422), "bad_request");
-    let app = Asker::app(&cluster);
+    let app = RestClient::app(&cluster);
     let path = format!("/v1/app/conversations/{GROUP}/messages");
     let body = json!({ "temp_id": "a", "attachments": [file] });
     assert_eq!(app.post(&path, body.clone()).await.problem(422), "bad_request", "the app is not ana");
@@ -304,7 +304,7 @@ async fn the_app_has_files_of_its_own_and_reads_all() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &[]).await;
     let node = cluster.node(1).await;
-    let app = Asker::app(&cluster);
+    let app = RestClient::app(&cluster);
     let body = json!({ "filename": "plan.pdf", "content_type": "application/pdf", "size_bytes": 5 });
     let announced = app.post("/v1/app/attachments", body).await.success();
     assert_eq!(app.upload(&announced, b"bytes", &[]).await, StatusCode::OK);
@@ -325,7 +325,7 @@ async fn a_name_cannot_lead_out_of_its_folder() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &[]).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let long = format!("{}.txt", "x".repeat(250));
     let names = [
         ("../../../etc/passwd", "passwd"),
@@ -357,7 +357,7 @@ async fn only_files_of_the_configured_types_and_sizes_are_taken() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &["attachments.content_types=image/*,text/plain"]).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     for (content_type, size) in [
         ("text/html", 5),
         ("application/pdf", 5),
@@ -379,7 +379,7 @@ async fn a_file_is_read_as_long_as_its_message_may_be() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &[]).await;
     let node = cluster.node(1).await;
-    let (ana, bea) = (Asker::user(&cluster, "ana").await, Asker::user(&cluster, "bea").await);
+    let (ana, bea) = (RestClient::user(&cluster, "ana").await, RestClient::user(&cluster, "bea").await);
     let file = ana.file("a.txt", "text/plain", b"bytes").await;
     ana.send("t", json!([file])).await.success();
     remember(&node);
@@ -413,7 +413,7 @@ async fn with_a_cdn_a_link_is_the_cdns() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &["attachments.cdn_base_url=https://files.example.org/x/"]).await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let file = ana.file("a.txt", "text/plain", b"bytes").await;
     ana.send("t", json!([file])).await.success();
     remember(&node);
@@ -455,12 +455,12 @@ async fn uploads_have_a_limit() {
     let bucket = Bucket::start().await;
     let cluster = cluster(&bucket.endpoint(), &["limits.enabled=true", "limits.uploads=2"]).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     for _ in 0..2 {
         ana.announce("a.png", "image/png", 5).await.success();
     }
     assert_eq!(ana.announce("a.png", "image/png", 5).await.problem(429), "rate_limited");
-    Asker::user(&cluster, "bea").await.announce("a.png", "image/png", 5).await.success();
+    RestClient::user(&cluster, "bea").await.announce("a.png", "image/png", 5).await.success();
     cluster.stop().await;
 }
 
@@ -468,7 +468,7 @@ async fn uploads_have_a_limit() {
 async fn without_a_bucket_nobody_uploads_and_attachments_are_passed_on() {
     let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     assert_eq!(ana.announce("a.png", "image/png", 5).await.problem(404), "unknown_type");
     let path = format!("/v1/attachments/{}/complete", AttachmentId::from_u128(1));
     assert_eq!(ana.post(&path, json!({ "filename": "a.png" })).await.problem(404), "unknown_type");

@@ -115,7 +115,7 @@ async fn live(address: SocketAddr) -> bool {
 
 /// When a client was told to go, and when it was closed.
 struct Left {
-    told: Duration,
+    notified: Duration,
     closed: Duration,
 }
 
@@ -146,18 +146,18 @@ async fn a_stopping_router_lets_its_sessions_go_a_few_at_a_time() {
         .map(async |mut client| {
             let Push::GoAway(goaway) = client.push().await else { panic!("no goaway") };
             assert_eq!(goaway.retry_after_ms, 1000);
-            let told = began.elapsed();
+            let notified = began.elapsed();
             let id = client.send(&Command::Ping).await;
             assert_eq!(client.reply(id).await, Reply::Pong, "it still serves");
             assert_eq!(u16::from(client.closed().await.code), 1001);
-            Left { told, closed: began.elapsed() }
+            Left { notified, closed: began.elapsed() }
         })
         .buffer_unordered(SESSIONS)
         .collect()
         .await;
-    let told_by = |at_ms: u64| left.iter().filter(|left| left.told < Duration::from_millis(at_ms)).count();
-    assert!(told_by(250) <= 30, "{} were told at once", told_by(250));
-    assert!(left.iter().all(|left| left.told < DRAIN), "all are told in time");
+    let notified_by = |at_ms: u64| left.iter().filter(|left| left.notified < Duration::from_millis(at_ms)).count();
+    assert!(notified_by(250) <= 30, "{} were told at once", notified_by(250));
+    assert!(left.iter().all(|left| left.notified < DRAIN), "all are told in time");
     assert!(left.iter().all(|left| left.closed >= DRAIN / 4), "each has a second to go by itself");
     let took = timeout(WITHIN, stopped).await.unwrap().unwrap();
     assert!(took < DRAIN, "{took:?}");

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::fake::{Cluster, rest::Asker};
+use crate::fake::{Cluster, rest::RestClient};
 use serde_json::{Value, json};
 use tertulia_shard_map::{KeyDeviceId, UserId};
 use tertulia_wire::cluster::{Call, KeysRead, KeysWrite};
@@ -10,7 +10,7 @@ use tertulia_wire::cluster::{Call, KeysRead, KeysWrite};
 const USERS: u128 = 40;
 
 async fn ask(cluster: &Cluster, path: &str, body: &Value) -> (u16, Value) {
-    let answer = Asker::user(cluster, "ana").await.post(path, body.clone()).await;
+    let answer = RestClient::user(cluster, "ana").await.post(path, body.clone()).await;
     (answer.status, answer.json())
 }
 

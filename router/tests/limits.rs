@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_router::limits::{Action, Deed, Limits};
+use tertulia_router::limits::{Action, LimitKey, Limits};
 use tertulia_runtime::config::LimitsConfig;
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{Cluster, DEADLINE, Member, becomes, eventually};
@@ -20,12 +20,12 @@ const COUNT: u32 = 7;
 const ROUTERS: usize = 6;
 
 /// More than Redis usually takes on a machine that does much else.
-const PATIENCE: Duration = Duration::from_secs(1);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// As one router has them.
-fn router(cluster: &Cluster, stop: &CancellationToken, patience: Duration) -> Limits {
+fn router(cluster: &Cluster, stop: &CancellationToken, timeout: Duration) -> Limits {
     let client = redis::Client::open(format!("redis://{}/0", cluster.address(Member::Redis))).unwrap();
-    let (window_ms, redis_patience_ms) = (WINDOW.as_millis() as u64, patience.as_millis() as u64);
+    let (window_ms, redis_patience_ms) = (WINDOW.as_millis() as u64, timeout.as_millis() as u64);
     let config = LimitsConfig {
         enabled: true,
         window_ms,
@@ -39,8 +39,8 @@ fn router(cluster: &Cluster, stop: &CancellationToken, patience: Duration) -> Li
     limits
 }
 
-fn deed(user: u128) -> Deed {
-    Deed::of_user(UserId::from_u128(user), Action::Send)
+fn limit_key(user: u128) -> LimitKey {
+    LimitKey::of_user(UserId::from_u128(user), Action::Send)
 }
 
 /// Waits until the routers count together: what each of them admits alone would be as much.
@@ -50,7 +50,7 @@ async fn together(routers: &[Limits]) {
         user += 1;
         let mut admitted = 0;
         for limits in routers.iter().cycle().take(2 * COUNT as usize) {
-            admitted += u32::from(limits.admit(deed(user)).await.is_ok());
+            admitted += u32::from(limits.admit(limit_key(user)).await.is_ok());
         }
         admitted
     })
@@ -72,7 +72,7 @@ async fn never_more_than_the_limit_in_any_window_at_all_routers_together() {
     let routers: Vec<Limits> = (0..ROUTERS).map(|_| router(&cluster, &stop, DEADLINE)).collect();
     together(&routers).await;
     cluster.restart(Member::Redis).await;
-    let (upload, mut uploads) = (Deed::of_user(UserId::from_u128(1), Action::UploadOfDay), 0);
+    let (upload, mut uploads) = (LimitKey::of_user(UserId::from_u128(1), Action::UploadOfDay), 0);
     for limits in routers.iter().cycle().take(2 * COUNT as usize) {
         uploads += u32::from(limits.admit(upload).await.is_ok());
     }
@@ -89,7 +89,7 @@ async fn never_more_than_the_limit_in_any_window_at_all_routers_together() {
             while count.load(Ordering::Relaxed) < WANTED {
                 assert!(start.elapsed() < DEADLINE, "after {DEADLINE:?} only {count:?} were admitted");
                 let not_before = Instant::now();
-                match limits.admit(deed(user)).await {
+                match limits.admit(limit_key(user)).await {
                     Ok(_) => {
                         count.fetch_add(1, Ordering::Relaxed);
                         admitted.push(Admitted { not_before, not_after: Instant::now() });
@@ -118,25 +118,25 @@ async fn never_more_than_the_limit_in_any_window_at_all_routers_together() {
 async fn a_router_goes_on_alone_while_redis_is_away_and_forgets_nothing() {
     let cluster = Cluster::builder().nodes(0).routers(0).start().await;
     let stop = CancellationToken::new();
-    let routers = [router(&cluster, &stop, PATIENCE), router(&cluster, &stop, PATIENCE)];
+    let routers = [router(&cluster, &stop, REDIS_TIMEOUT), router(&cluster, &stop, REDIS_TIMEOUT)];
     together(&routers).await;
 
     for away in ["gone", "hanging"] {
         let user = if away == "gone" { 2 } else { 3 };
         let start = Instant::now();
-        assert!(routers[0].admit(deed(user)).await.is_ok());
+        assert!(routers[0].admit(limit_key(user)).await.is_ok());
         match away {
             "gone" => cluster.kill(Member::Redis),
             _ => cluster.pause(Member::Redis),
         }
         let mut admitted = 1;
         for _ in 0..2 * COUNT {
-            admitted += u32::from(routers[0].admit(deed(user)).await.is_ok());
+            admitted += u32::from(routers[0].admit(limit_key(user)).await.is_ok());
         }
         let elapsed = start.elapsed();
         let windows = 1 + u32::try_from(elapsed.as_millis() / WINDOW.as_millis()).unwrap();
         assert!((COUNT..=windows * COUNT).contains(&admitted), "{away}: {admitted} in {elapsed:?}");
-        assert!(elapsed < COUNT * PATIENCE, "{away}: each of them has waited for Redis");
+        assert!(elapsed < COUNT * REDIS_TIMEOUT, "{away}: each of them has waited for Redis");
         match away {
             "gone" => cluster.start(Member::Redis),
             _ => cluster.resume(Member::Redis),
@@ -153,7 +153,7 @@ async fn a_router_goes_on_alone_while_redis_is_away_and_forgets_nothing() {
 async fn whoever_waits_as_long_as_told_is_admitted() {
     let cluster = Cluster::builder().nodes(0).routers(0).start().await;
     let stop = CancellationToken::new();
-    let routers = [router(&cluster, &stop, PATIENCE)];
+    let routers = [router(&cluster, &stop, REDIS_TIMEOUT)];
     together(&routers).await;
     for (number, redis) in ["here", "away"].into_iter().cycle().take(12).enumerate() {
         match redis {
@@ -168,13 +168,13 @@ async fn whoever_waits_as_long_as_told_is_admitted() {
         }
         let user = 77 + number as u128;
         let refused = loop {
-            if let Err(limited) = routers[0].admit(deed(user)).await {
+            if let Err(limited) = routers[0].admit(limit_key(user)).await {
                 break limited;
             }
         };
         sleep(Duration::from_millis(refused.error().retry_after_ms.unwrap())).await;
         routers[0]
-            .admit(deed(user))
+            .admit(limit_key(user))
             .await
             .unwrap_or_else(|again| panic!("with Redis {redis}: {again:?} after {refused:?}"));
         if redis == "away" {

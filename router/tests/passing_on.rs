@@ -32,7 +32,7 @@ async fn polls_posts_and_the_upgrade_reach_the_session_through_another_router() 
 
     let (alice, welcome) = Poller::sign_in(first, "alice").await;
     let alice = alice.through(second.address);
-    alice.say(&format!("421{}", json!(["dm:send", send("t")]))).await;
+    alice.send_raw(&format!("421{}", json!(["dm:send", send("t")]))).await;
     alice.until("dm:ack").await;
     let mut alice = alice.upgrade().await;
     assert_eq!(alice.call(2, "dm:send", send("u")).await["type"], "dm:ack");
@@ -55,7 +55,7 @@ async fn a_session_is_unknown_if_its_router_is_gone_not_listed_or_not_the_one_th
     assert_eq!(of_second.through(first).poll().await, None, "router 1 does not list router 2");
 
     let (alice, bob) = (Poller::open(first, &[]).await.through(second.address), NativePoller::open(first).await);
-    alice.say("3").await;
+    alice.send_raw("3").await;
     for sid in [alice.sid.replacen('1', "3", 1), alice.sid.replacen('1', "4", 1), format!("1.{:032x}", 7), "1.".into()]
     {
         assert_eq!(Poller { sid, ..alice.clone() }.poll().await, None);

@@ -31,16 +31,16 @@ async fn a_socket_io_client_chats_by_polling_alone() {
         (&json!(["websocket"]), &json!(CLIENT_FRAME_BYTES))
     );
     let sends: Vec<String> = (0..40).map(|n| format!("42{n}{}", json!(["dm:send", send(&format!("t{n}"))]))).collect();
-    alice.say("6").await;
-    alice.say(&sends.join("\x1e")).await;
+    alice.send_raw("6").await;
+    alice.send_raw(&sends.join("\x1e")).await;
     let acks = alice.until("\"t39\"").await;
     assert_eq!(acks.len(), 40);
     assert!(acks.iter().enumerate().all(|(n, ack)| ack.starts_with(&format!("43{n}[")) && ack.contains("¡hola!")));
     node.push(session(&welcome), 50, "hi");
     alice.until("dm:new").await;
-    alice.say("451-77[\"dm:send\",{\"_placeholder\":true,\"num\":0}]\x1ebAQID").await;
+    alice.send_raw("451-77[\"dm:send\",{\"_placeholder\":true,\"num\":0}]\x1ebAQID").await;
     alice.until("bad_request").await;
-    alice.say("1").await;
+    alice.send_raw("1").await;
     node.until("the session is detached", |memory| memory.detached.contains(&session(&welcome))).await;
     eventually("the session to be unknown", async || alice.poll().await.is_none().then_some(())).await;
     cluster.stop().await;
@@ -61,7 +61,7 @@ async fn an_upgrade_loses_and_repeats_nothing_and_a_failed_one_leaves_polling_wo
     (2..=9).for_each(|seq| node.push(session(&welcome), seq, &"x".repeat(16_000)));
     let mut upgraded = alice.upgrade().await;
     // A noop, as the Swift client may send.
-    upgraded.say("6").await;
+    upgraded.send_raw("6").await;
     for seq in 2..=9 {
         assert_eq!(upgraded.event().await.1["message"]["seq"], seq);
     }
@@ -118,7 +118,7 @@ async fn polling_sessions_are_admitted_like_sockets() {
     let first = Poller::open(cluster.router.address, &["x-forwarded-for: 192.0.2.1"]).await;
     assert_eq!(open(&cluster, "192.0.2.1").await, "too many connections from this address");
     assert!(open(&cluster, "192.0.2.2").await.starts_with('0'));
-    first.say("1").await;
+    first.send_raw("1").await;
     first.poll().await;
     let is_back = async || {
         first.poll().await;
@@ -226,7 +226,7 @@ async fn a_token_may_come_with_the_first_request() {
     let (_node, address) = (cluster.node(1).await, cluster.router.address);
     let alice = Poller::open(address, &[&format!("authorization: Bearer {}", token(address, "alice").await)]).await;
     let mut alice = alice.upgrade().await;
-    alice.say("40").await;
+    alice.send_raw("40").await;
     assert!(matches!(alice.next().await, Packet::Connected(_)));
     cluster.stop().await;
 }

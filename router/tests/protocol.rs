@@ -46,17 +46,17 @@ async fn everything_that_is_pushed_has_its_type_in_both_formats() {
     let node = cluster.node(1).await;
     for format in Format::ALL {
         let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", format).await;
-        let tell = |item| node.push_item(welcome.session_id, item);
+        let deliver = |item| node.push_item(welcome.session_id, item);
         let bob = user("bob");
 
         let reaction = encode_reaction(&ReactionBody { emoji: "!".into(), change: ReactionChange::Add });
         let group = encode_group(&GroupBody { name: Some("us".into()), ..GroupBody::default() });
         let message = encode_message(&Default::default());
-        tell(PushItem::Event(event(1, EventKind::Message, message.clone())));
-        tell(PushItem::Event(event(2, EventKind::Edit, message)));
-        tell(PushItem::Event(event(3, EventKind::Delete, Bytes::new())));
-        tell(PushItem::Event(event(4, EventKind::Reaction, reaction)));
-        tell(PushItem::Event(event(5, EventKind::Renamed, group)));
+        deliver(PushItem::Event(event(1, EventKind::Message, message.clone())));
+        deliver(PushItem::Event(event(2, EventKind::Edit, message)));
+        deliver(PushItem::Event(event(3, EventKind::Delete, Bytes::new())));
+        deliver(PushItem::Event(event(4, EventKind::Reaction, reaction)));
+        deliver(PushItem::Event(event(5, EventKind::Renamed, group)));
         let Push::New(new) = alice.push().await else { panic!() };
         assert_eq!(new.message.kind, ClientEventKind::Message);
         let Push::Edited(push) = alice.push().await else { panic!() };
@@ -70,19 +70,19 @@ async fn everything_that_is_pushed_has_its_type_in_both_formats() {
 
         let (delivered_seq, read_seq, read_message_no) = (Seq::new(3), Seq::new(2), MessageNo::new(1));
         let standing = Standing { user: bob, delivered_seq, read_seq, read_message_no, blocks_peer: true };
-        tell(PushItem::Receipt { conversation: CONVERSATION, standing });
+        deliver(PushItem::Receipt { conversation: CONVERSATION, standing });
         let (conversation_id, user_id) = (CONVERSATION, bob);
         let receipt = Receipt { conversation_id, user_id, delivered_seq, read_seq, read_message_no };
         assert_eq!(alice.push().await, Push::Receipt(receipt));
 
-        tell(PushItem::Blocked { user: bob, change: BlockChange::Block });
+        deliver(PushItem::Blocked { user: bob, change: BlockChange::Block });
         assert_eq!(alice.push().await, Push::BlockChanged(BlockChanged { user_id: bob, blocked: true }));
         for (typing, expires_in_ms) in [(true, 6000), (false, 0)] {
-            tell(PushItem::Typing(Typing { conversation: CONVERSATION, user: bob, origin: None, typing }));
+            deliver(PushItem::Typing(Typing { conversation: CONVERSATION, user: bob, origin: None, typing }));
             let state = TypingState { conversation_id, user_id, typing, expires_in_ms };
             assert_eq!(alice.push().await, Push::Typing(state));
         }
-        tell(PushItem::Profile(profile(user("alice"))));
+        deliver(PushItem::Profile(profile(user("alice"))));
         let Push::ProfileChanged(changed) = alice.push().await else { panic!() };
         assert_eq!((changed.user_id, changed.shares_presence), (user("alice"), Some(true)));
     }
@@ -237,11 +237,11 @@ async fn watches_follow_the_map_and_what_changed_is_told() {
     two.until("both are watched there", |memory| watched(memory) == 2).await;
     assert!(two.memory().watches.iter().all(|it| it.session == welcome.session_id && it.watcher == user("alice")));
     // Beside the word that the session's own mailbox moved.
-    let mut told = Vec::new();
-    while told.is_empty() {
-        told.extend(pushed(&mut alice).await.into_iter().filter(|push| matches!(push, Push::Presence(_))));
+    let mut received = Vec::new();
+    while received.is_empty() {
+        received.extend(pushed(&mut alice).await.into_iter().filter(|push| matches!(push, Push::Presence(_))));
     }
-    assert_eq!(told, [Push::Presence(state("carol", true))]);
+    assert_eq!(received, [Push::Presence(state("carol", true))]);
     cluster.stop().await;
 }
 

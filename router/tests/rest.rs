@@ -17,7 +17,7 @@ use crate::fake::{
     Cluster, WITHIN,
     client::{http, user},
     node::{Act, event},
-    rest::{Asker, GROUP, api_key, raw},
+    rest::{GROUP, RestClient, api_key, raw},
 };
 
 async fn cluster() -> Cluster {
@@ -53,7 +53,7 @@ fn row(number: u128, last_at_ms: i64) -> InboxRow {
 async fn a_message_is_sent_once_however_often_it_is_posted() {
     let (cluster, path) = (cluster().await, format!("/v1/conversations/{GROUP}/messages"));
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     node.script([Act::Refuse(Refusal::NotServing)]);
     let first = ana.ask("POST", &path, text("t1", "hello")).await;
     let ack = first.good(201);
@@ -75,7 +75,7 @@ async fn a_message_is_sent_once_however_often_it_is_posted() {
 async fn what_is_left_of_a_limit_is_in_the_headers_and_the_app_has_none() {
     let cluster = Cluster::start(&[&api_key(), "limits.enabled=true", "limits.sends=2", "limits.reads=2"]).await;
     let _node = cluster.node(1).await;
-    let (ana, path) = (Asker::user(&cluster, "ana").await, format!("/v1/conversations/{GROUP}/messages"));
+    let (ana, path) = (RestClient::user(&cluster, "ana").await, format!("/v1/conversations/{GROUP}/messages"));
     for left in [1, 0] {
         let sent = ana.ask("POST", &path, text(&format!("t{left}"), "hi")).await;
         sent.good(201);
@@ -95,7 +95,7 @@ async fn what_is_left_of_a_limit_is_in_the_headers_and_the_app_has_none() {
     }
     assert_eq!(ana.get("/v1/conversations").await.problem(429), "rate_limited");
 
-    let app = Asker::app(&cluster);
+    let app = RestClient::app(&cluster);
     for number in 0..4 {
         app.ask("POST", &format!("/v1/app/conversations/{GROUP}/messages"), text(&format!("a{number}"), "hi"))
             .await
@@ -108,7 +108,7 @@ async fn what_is_left_of_a_limit_is_in_the_headers_and_the_app_has_none() {
 async fn every_user_command_has_its_request() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let (group, event, bea) = (format!("/v1/conversations/{GROUP}"), EventId::from_u128(1), user("bea"));
     let once = Some(json!({ "temp_id": "t" }));
     let requests = [
@@ -174,7 +174,7 @@ async fn every_user_command_has_its_request() {
 async fn the_conversation_list_pages_over_ties_without_a_hole() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     node.memory().inbox = (1..=7).map(|number| row(number, if number < 3 { 50 } else { 40 })).collect();
     let (mut found, mut cursor) = (Vec::new(), String::new());
     loop {
@@ -201,8 +201,8 @@ async fn the_conversation_list_pages_over_ties_without_a_hole() {
 async fn who_is_not_known_gets_nothing_but_401() {
     let cluster = cluster().await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
-    let stranger = Asker { token: "x.y.z".into(), ..ana.clone() };
+    let ana = RestClient::user(&cluster, "ana").await;
+    let stranger = RestClient { token: "x.y.z".into(), ..ana.clone() };
     for path in ["/v1/conversations", "/v1/conversations/nonsense", "/v1/app/conversations/nonsense"] {
         assert_eq!(stranger.get(path).await.problem(401), "unauthorized");
         let bare = raw(ana.address, "GET", path, &[], "").await;
@@ -211,7 +211,7 @@ async fn who_is_not_known_gets_nothing_but_401() {
     }
     // A token is no key, and a key is no token.
     assert_eq!(ana.get(&format!("/v1/app/conversations/{GROUP}")).await.problem(401), "unauthorized");
-    assert_eq!(Asker::app(&cluster).get("/v1/conversations").await.problem(401), "unauthorized");
+    assert_eq!(RestClient::app(&cluster).get("/v1/conversations").await.problem(401), "unauthorized");
     cluster.stop().await;
 }
 
@@ -219,7 +219,7 @@ async fn who_is_not_known_gets_nothing_but_401() {
 async fn a_disabled_user_is_refused_and_an_unknown_one_is_signed_in() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let (ana, app) = (Asker::user(&cluster, "ana").await, Asker::app(&cluster));
+    let (ana, app) = (RestClient::user(&cluster, "ana").await, RestClient::app(&cluster));
     let path = format!("/v1/app/users/{}", user("ana"));
     ana.get("/v1/sync").await.good(200);
     assert_eq!(node.memory().attaches, 0, "whom the cluster knows is not signed in again");
@@ -229,7 +229,7 @@ async fn a_disabled_user_is_refused_and_an_unknown_one_is_signed_in() {
     ana.get("/v1/sync").await.good(200);
 
     node.memory().unknown.push(user("bea"));
-    let bea = Asker::user(&cluster, "bea").await;
+    let bea = RestClient::user(&cluster, "bea").await;
     bea.get("/v1/sync").await.good(200);
     assert_eq!(node.memory().attaches, 1);
     assert_eq!(node.memory().detached.len(), 1);
@@ -240,7 +240,7 @@ async fn a_disabled_user_is_refused_and_an_unknown_one_is_signed_in() {
 async fn the_app_speaks_for_itself_and_for_its_users() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let (app, bot) = (Asker::app(&cluster), user("bot"));
+    let (app, bot) = (RestClient::app(&cluster), user("bot"));
     let group = format!("/v1/app/conversations/{GROUP}");
     let own = app.ask("POST", &format!("{group}/messages"), text("a", "maintenance at noon")).await.good(201);
     assert_eq!(own["message"]["sender_id"], "0".repeat(26));
@@ -285,7 +285,7 @@ async fn the_app_speaks_for_itself_and_for_its_users() {
 async fn whatever_is_wrong_is_a_problem() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let messages = format!("/v1/conversations/{GROUP}/messages");
     let bearer = format!("authorization: Bearer {}", ana.token);
     let post = async |content_type: &str, body: &str| {
@@ -338,7 +338,7 @@ async fn whatever_is_wrong_is_a_problem() {
 #[tokio::test]
 async fn a_request_is_held_for_a_while_and_then_unavailable() {
     let cluster = Cluster::start(&["router.hold_ms=300", &api_key()]).await;
-    let answer = Asker::app(&cluster).get(&format!("/v1/app/conversations/{GROUP}")).await;
+    let answer = RestClient::app(&cluster).get(&format!("/v1/app/conversations/{GROUP}")).await;
     assert_eq!(answer.problem(503), "unavailable");
     assert_eq!((answer.header("retry-after"), &answer.json()["retryable"]), (Some("1"), &json!(true)));
     cluster.stop().await;
@@ -348,7 +348,7 @@ async fn a_request_is_held_for_a_while_and_then_unavailable() {
 async fn a_body_that_does_not_come_is_given_up() {
     let cluster = cluster().await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let head = format!("POST /v1/conversations HTTP/1.1\r\ncontent-length: 9\r\nauthorization: Bearer {}", ana.token);
     let answer = http(ana.address, &head, "{").await;
     assert!(answer.starts_with("HTTP/1.1 408"), "{answer}");
@@ -363,8 +363,8 @@ async fn a_body_that_does_not_come_is_given_up() {
 async fn a_user_has_so_many_requests_at_once() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
-    let bea = Asker::user(&cluster, "bea").await;
+    let ana = RestClient::user(&cluster, "ana").await;
+    let bea = RestClient::user(&cluster, "bea").await;
     let path = format!("/v1/conversations/{GROUP}/messages");
     ana.get("/v1/sync").await.good(200);
     node.script((0..32).map(|_| Act::Hang));
@@ -388,8 +388,8 @@ async fn a_user_has_so_many_requests_at_once() {
 async fn who_does_not_read_the_answers_has_no_more_than_some_of_them() {
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
-    let bea = Asker::user(&cluster, "bea").await;
+    let ana = RestClient::user(&cluster, "ana").await;
+    let bea = RestClient::user(&cluster, "bea").await;
     // As JSON six times as long: some 3 MB in all.
     let body = encode_message(&MessageBody { content: Some("\u{1}".repeat(16_000)), ..MessageBody::default() });
     node.memory().history = (1..=32).map(|seq| event(seq, EventKind::Message, body.clone())).collect();
@@ -437,7 +437,7 @@ async fn a_trace_is_carried_along_and_named_in_the_answer() {
     const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
     let cluster = cluster().await;
     let node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let headers = [&format!("authorization: Bearer {}", ana.token), &format!("x-trace-id: {TRACE}")];
     let answer = raw(ana.address, "GET", "/v1/sync", &headers.map(String::as_str), "").await;
     assert_eq!((answer.header("x-trace-id"), answer.header("cache-control")), (Some(TRACE), Some("no-store")));

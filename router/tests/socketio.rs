@@ -54,7 +54,7 @@ async fn a_client_connects_is_welcome_and_its_callbacks_get_the_replies() {
     let answer = alice.call(0, "dm:send", send("t1")).await;
     assert_eq!(answer["type"], "dm:ack");
     assert_eq!((&answer["data"]["temp_id"], &answer["data"]["message"]["seq"]), (&json!("t1"), &json!(1)));
-    alice.say(r#"421["ping"]"#).await;
+    alice.send_raw(r#"421["ping"]"#).await;
     assert_eq!(alice.next().await, Packet::Ack(1, json!({"type": "pong"})));
     node.push(session(&welcome), 5, "hi");
     let (kind, data) = alice.event().await;
@@ -76,7 +76,7 @@ async fn without_a_callback_the_reply_is_an_event_of_its_type() {
     alice.emit("history", json!({"conversation_id": "nonsense"})).await;
     let (kind, data) = alice.event().await;
     assert_eq!((kind.as_str(), &data["code"], &data["retryable"]), ("error", &json!("bad_request"), &json!(false)));
-    alice.say(r#"42["ping"]"#).await;
+    alice.send_raw(r#"42["ping"]"#).await;
     assert_eq!(alice.event().await, ("pong".to_owned(), Value::Null));
     cluster.stop().await;
 }
@@ -87,7 +87,7 @@ async fn sends_keep_their_order() {
     let node = cluster.node(1).await;
     let (mut alice, _) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
     for n in 0..50 {
-        alice.say(&format!("42{n}{}", json!(["dm:send", send(&format!("t{n}"))]))).await;
+        alice.send_raw(&format!("42{n}{}", json!(["dm:send", send(&format!("t{n}"))]))).await;
     }
     for n in 0..50 {
         let Packet::Ack(id, answer) = alice.next().await else { panic!("no answer") };
@@ -119,10 +119,10 @@ async fn who_has_no_good_token_is_refused_and_may_try_again() {
     let Packet::Refused(error) = answer else { panic!("it was not refused: {answer:?}") };
     assert!(error["message"].as_str().unwrap().starts_with("client_outdated: "), "{error}");
     let mut stranger = SocketIoClient::open(address).await;
-    stranger.say("40").await;
+    stranger.send_raw("40").await;
     assert!(matches!(stranger.next().await, Packet::Refused(_)));
     let token = fake::client::token(address, "alice").await;
-    stranger.say(&format!("40{}", json!({"token": token}))).await;
+    stranger.send_raw(&format!("40{}", json!({"token": token}))).await;
     assert!(matches!(stranger.next().await, Packet::Connected(_)));
     assert_eq!(stranger.event().await.0, "welcome");
 
@@ -144,7 +144,7 @@ async fn a_token_may_come_with_the_handshake() {
     let stream = tokio::net::TcpStream::connect(address).await.unwrap();
     let (socket, _) = tokio_tungstenite::client_async(request, stream).await.unwrap();
     let mut client = SocketIoClient { socket, open: Value::Null };
-    client.say("40").await;
+    client.send_raw("40").await;
     assert!(matches!(timeout(WITHIN, client.skip_open()).await.unwrap(), Packet::Connected(_)));
     assert_eq!(client.event().await.0, "welcome");
     cluster.stop().await;
@@ -155,7 +155,7 @@ async fn other_namespaces_transports_and_versions_are_refused() {
     let cluster = Cluster::start(&[]).await;
     let _node = cluster.node(1).await;
     let (mut alice, _) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
-    alice.say("40/admin,{}").await;
+    alice.send_raw("40/admin,{}").await;
     assert_eq!(alice.next().await, Packet::Refused(json!({"message": "Invalid namespace"})));
     assert_eq!(alice.call(7, "dm:send", send("t")).await["type"], "dm:ack", "the session goes on");
     for (query, words) in [
@@ -185,11 +185,11 @@ async fn what_is_no_command_is_told_to_its_callback_and_the_session_goes_on() {
         (r#"421["dm:send"]"#, "bad_request"),
         (r#"421["sync",{"rev":0},{"rev":1}]"#, "bad_request"),
     ] {
-        alice.say(frame).await;
+        alice.send_raw(frame).await;
         let Packet::Ack(1, answer) = alice.next().await else { panic!("{frame}: no answer") };
         assert_eq!((&answer["type"], &answer["error"]["code"]), (&json!("error"), &json!(code)), "{frame}: {answer}");
     }
-    alice.say(r#"451-2["dm:send",{"_placeholder":true,"num":0}]"#).await;
+    alice.send_raw(r#"451-2["dm:send",{"_placeholder":true,"num":0}]"#).await;
     alice.socket.send(Message::binary(vec![1, 2, 3])).await.unwrap();
     let Packet::Ack(2, answer) = alice.next().await else { panic!("no answer") };
     assert_eq!(answer["error"]["code"], "bad_request", "{answer}");
@@ -221,7 +221,7 @@ async fn a_client_that_disconnects_ends_its_session() {
     let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
-    alice.say("41").await;
+    alice.send_raw("41").await;
     node.until("the session is detached", |memory| memory.detached.contains(&session(&welcome))).await;
     assert_eq!(alice.closed().await, Some(1000));
     cluster.stop().await;
@@ -381,16 +381,16 @@ async fn a_stopping_router_says_goodbye_to_a_client_that_starts_to_read_only_the
     let (mut alice, welcome) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
     fill(&cluster, &node, session(&welcome)).await;
     let stopped = tokio::spawn(async move { cluster.supervisor.drain(WITHIN).await });
-    let mut goodbyes = 0;
+    let mut goaways = 0;
     let code = loop {
         match timeout(WITHIN, alice.packet()).await.unwrap() {
-            Ok(Packet::Event(kind, _)) if kind == "goaway" => goodbyes += 1,
+            Ok(Packet::Event(kind, _)) if kind == "goaway" => goaways += 1,
             Ok(Packet::Event(..)) => {}
             Ok(other) => panic!("{other:?}"),
             Err(code) => break code,
         }
     };
-    assert_eq!((goodbyes, code), (1, Some(1001)));
+    assert_eq!((goaways, code), (1, Some(1001)));
     timeout(WITHIN, stopped).await.unwrap().unwrap();
 }
 

@@ -49,8 +49,8 @@ fn a_file_that_is_missing_or_not_what_it_should_be_is_one_line_and_exit_code_2()
         ("router.hold_ms=soon", "router.hold_ms"),
     ];
     for (setting, key) in wrong {
-        let (code, said) = start(folder.path(), &[&on_loopback, setting]);
-        assert_eq!(code, Some(2), "{setting}: {said}");
-        assert!(said.lines().count() == 1 && said.contains(key), "{setting}: {said}");
+        let (code, output) = start(folder.path(), &[&on_loopback, setting]);
+        assert_eq!(code, Some(2), "{setting}: {output}");
+        assert!(output.lines().count() == 1 && output.contains(key), "{setting}: {output}");
     }
 }

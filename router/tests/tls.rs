@@ -105,7 +105,7 @@ async fn without_tls_only_health_is_answered_and_other_routers_still_pass_reques
     let opened: Value = serde_json::from_str(&https.get(url).send().await.unwrap().text().await.unwrap()[1..]).unwrap();
     let (second, stopping) = cluster.second_router(&[]).await;
     let poller = Poller::open(second.address, &[]).await;
-    Poller { sid: opened["sid"].as_str().unwrap().to_owned(), ..poller }.say("3").await;
+    Poller { sid: opened["sid"].as_str().unwrap().to_owned(), ..poller }.send_raw("3").await;
     stopping.drain(std::time::Duration::from_millis(100)).await;
     cluster.stop().await;
 }

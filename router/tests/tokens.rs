@@ -19,7 +19,7 @@ use crate::fake::{
     Cluster,
     client::{TestClient, hello},
     node::FakeNode,
-    rest::{Answer, Asker},
+    rest::{Answer, RestClient},
     socketio::{Packet, SocketIoClient},
 };
 
@@ -53,7 +53,7 @@ async fn trusting(issuer: &FakeIssuer) -> (Cluster, FakeNode) {
 }
 
 async fn ask(cluster: &Cluster, token: String) -> Answer {
-    Asker { token, ..Asker::app(cluster) }.get("/v1/blocks").await
+    RestClient { token, ..RestClient::app(cluster) }.get("/v1/blocks").await
 }
 
 #[tokio::test]

@@ -47,7 +47,7 @@ pub(crate) struct Seated {
 pub(crate) enum Cause {
     Stays,
     /// The slot had none of the members.
-    Homeless,
+    Unassigned,
     /// Its member was above its bounds.
     AboveBound,
     /// The new member was below its bounds.
@@ -173,9 +173,9 @@ impl Table {
     /// members below their bounds, only those are considered.
     fn place(&mut self) {
         let mut lacking = self.lacking();
-        let homeless: Vec<usize> = (0..self.now.len()).filter(|&place| self.now[place].0.is_none()).collect();
-        for (taken, &place) in homeless.iter().enumerate() {
-            let has_spare = homeless.len() - taken > lacking;
+        let unassigned: Vec<usize> = (0..self.now.len()).filter(|&place| self.now[place].0.is_none()).collect();
+        for (taken, &place) in unassigned.iter().enumerate() {
+            let has_spare = unassigned.len() - taken > lacking;
             let has_room = |member: usize| {
                 let bound = if has_spare { self.bounds[member].high } else { self.bounds[member].low };
                 self.loads[member] < bound
@@ -185,7 +185,7 @@ impl Table {
             lacking -= usize::from(self.lacks(member));
             self.loads[member] += 1;
             let cause = match self.now[place].1 {
-                Cause::Stays => Cause::Homeless,
+                Cause::Stays => Cause::Unassigned,
                 cause => cause,
             };
             self.now[place] = (Some(member), cause);

@@ -133,7 +133,7 @@ pub enum Change {
     GoBack {
         /// The value that the proposer saw, because several nodes may report the same loss.
         known: Rev,
-        /// Higher than any rev ever sent to a client: see [`ShardMap::told_rev`].
+        /// Higher than any rev ever sent to a client: see [`ShardMap::client_rev`].
         revs_from: Rev,
     },
     /// Since level 11.
@@ -150,7 +150,7 @@ impl From<TopologyChange> for Change {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inherited {
     pub slots: Vec<HeldSlot>,
-    /// Higher than any rev ever sent to a client: see [`ShardMap::told_rev`].
+    /// Higher than any rev ever sent to a client: see [`ShardMap::client_rev`].
     pub revs_from: Rev,
     /// The level at which the cluster starts. Only nodes that support level 7 read it.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -15,9 +15,9 @@ pub struct Generations<K, V> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Turns {
     /// With whatever comes in while it is full.
-    ByItself,
+    Automatic,
     /// Only when it is told to.
-    WhenTold,
+    Manual,
 }
 
 struct Weighed<V> {
@@ -27,12 +27,12 @@ struct Weighed<V> {
 
 impl<K: Eq + Hash + Copy, V> Generations<K, V> {
     pub fn new(turn: usize) -> Self {
-        Self { young: HashMap::new(), old: HashMap::new(), young_weight: 0, turn, turns: Turns::ByItself }
+        Self { young: HashMap::new(), old: HashMap::new(), young_weight: 0, turn, turns: Turns::Automatic }
     }
 
     /// Forgets only in [`make_room`](Self::make_room): what was brought in or used since stays.
     pub fn in_rounds(turn: usize) -> Self {
-        Self { turns: Turns::WhenTold, ..Self::new(turn) }
+        Self { turns: Turns::Manual, ..Self::new(turn) }
     }
 
     pub fn make_room(&mut self) {
@@ -65,7 +65,7 @@ impl<K: Eq + Hash + Copy, V> Generations<K, V> {
 
     pub fn insert_weighed(&mut self, key: K, value: V, weight: usize) {
         self.remove(&key);
-        if self.turns == Turns::ByItself {
+        if self.turns == Turns::Automatic {
             self.make_room();
         }
         self.young_weight += weight;

@@ -231,21 +231,21 @@ impl ShardMap {
         Self { level: Level::ZERO, revs_from: Rev::ZERO, topology: Topology::default(), ..self.clone() }
     }
 
-    /// The offset that [`Self::told_rev`] adds.
+    /// The offset that [`Self::client_rev`] adds.
     pub fn revs_from(&self) -> Rev {
         self.revs_from
     }
 
     /// Converts a mailbox's rev to the one that clients see. A restored store reuses revs that clients already know
     /// with other contents. Adding an offset above all of those keeps each rev unambiguous.
-    pub fn told_rev(&self, rev: Rev) -> Rev {
+    pub fn client_rev(&self, rev: Rev) -> Rev {
         Rev::new(self.revs_from.get().saturating_add(rev.get()))
     }
 
     /// Converts a client's rev back to the mailbox's. Returns `None` if it predates a restore, in which case the
     /// client's state cannot be trusted.
-    pub fn own_rev(&self, told: Rev) -> Option<Rev> {
-        told.get().checked_sub(self.revs_from.get()).map(Rev::new)
+    pub fn own_rev(&self, sent: Rev) -> Option<Rev> {
+        sent.get().checked_sub(self.revs_from.get()).map(Rev::new)
     }
 
     pub fn slot_count(&self) -> SlotCount {

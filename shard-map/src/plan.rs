@@ -106,7 +106,7 @@ pub fn plan_around(map: &ShardMap, outages: &Outages) -> Plan {
         let entry = map.slot(to.slot);
         let reason = match to.cause {
             Cause::Stays => continue,
-            Cause::Homeless => MoveReason::StoreDraining,
+            Cause::Unassigned => MoveReason::StoreDraining,
             Cause::AboveBound => MoveReason::StoreAboveBound,
             Cause::BelowBound => MoveReason::TargetBelowBound,
         };
@@ -279,7 +279,7 @@ fn planned_owner_change(map: &ShardMap, slot: Slot, entry: &SlotEntry, to: &With
     let reason = match (to.cause, owner) {
         (_, None) => OwnerReason::NoOwner,
         (_, Some(owner)) if owner.state == NodeState::Draining => OwnerReason::NodeDraining,
-        (Cause::Stays | Cause::Homeless, Some(_)) => OwnerReason::NodeNotAtHome,
+        (Cause::Stays | Cause::Unassigned, Some(_)) => OwnerReason::NodeNotAtHome,
         (Cause::AboveBound, Some(_)) => OwnerReason::NodeAboveShare,
         (Cause::BelowBound, Some(_)) => OwnerReason::TargetBelowShare,
     };

@@ -67,9 +67,9 @@ impl Hash for Point {
 /// The identity hasher, because a point is already a hash. [`Hash`] itself is not stable across platforms (byte order,
 /// size of lengths) or releases.
 #[derive(Clone, Default)]
-struct AsItIs(u64);
+struct IdentityHasher(u64);
 
-impl Hasher for AsItIs {
+impl Hasher for IdentityHasher {
     fn write(&mut self, _: &[u8]) {
         unreachable!("a point writes one u64");
     }
@@ -83,7 +83,7 @@ impl Hasher for AsItIs {
     }
 }
 
-type Points = HashRing<Point, BuildHasherDefault<AsItIs>>;
+type Points = HashRing<Point, BuildHasherDefault<IdentityHasher>>;
 
 /// One ring per member. A slot's order of preference needs only each member's next point.
 pub(crate) struct Ring {

@@ -10,10 +10,10 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use crate::jobs::Done;
+use crate::jobs::JobOutcome;
 
 /// For each question.
-const ASK_WITHIN: Duration = Duration::from_secs(5);
+const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn ask<R: Request>(
     routes: &Routes,
@@ -21,16 +21,16 @@ pub async fn ask<R: Request>(
     key: Key,
     request: R,
 ) -> Result<R::Answer, Unanswered> {
-    routes.ask(key, request, Instant::now() + ASK_WITHIN, trace).await
+    routes.ask(key, request, Instant::now() + CALL_TIMEOUT, trace).await
 }
 
 pub async fn profile(routes: &Routes, trace: Option<Trace>, user: UserId) -> Result<Option<ProfileRecord>, Unanswered> {
-    routes.profile(user, Instant::now() + ASK_WITHIN, trace).await
+    routes.profile(user, Instant::now() + CALL_TIMEOUT, trace).await
 }
 
 /// Has the job retried, with the reason why a call had no answer.
-pub fn retry(unanswered: Unanswered) -> Done {
-    Done::again(match unanswered {
+pub fn retry(unanswered: Unanswered) -> JobOutcome {
+    JobOutcome::again(match unanswered {
         Unanswered::Hold(reason) => format!("the slot owner is unavailable: {}", reason.as_str()),
         Unanswered::Refused(refusal) => format!("the slot owner refused the request: {refusal}"),
     })

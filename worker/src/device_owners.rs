@@ -9,7 +9,7 @@ use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_shard_map::{DeviceId, UserId};
 use tertulia_wire::device_owners::{SHARED, key};
 
-const PATIENCE: Duration = Duration::from_secs(1);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct DeviceOwners(RedisLink);
 
@@ -19,13 +19,13 @@ impl DeviceOwners {
     }
 
     /// The users who hold the device instead of this one, or `None` if Redis does not say.
-    pub async fn in_place_of(&self, user: UserId, device: DeviceId) -> Option<Vec<UserId>> {
-        let members: Vec<String> = self.0.command(redis::cmd("SMEMBERS").arg(key(device)), PATIENCE).await.ok()?;
-        Some(in_place_of(user, &members))
+    pub async fn other_owners(&self, user: UserId, device: DeviceId) -> Option<Vec<UserId>> {
+        let members: Vec<String> = self.0.command(redis::cmd("SMEMBERS").arg(key(device)), REDIS_TIMEOUT).await.ok()?;
+        Some(other_owners(user, &members))
     }
 }
 
-fn in_place_of(user: UserId, members: &[String]) -> Vec<UserId> {
+fn other_owners(user: UserId, members: &[String]) -> Vec<UserId> {
     let owners: Vec<UserId> = members.iter().filter_map(|member| member.parse().ok()).collect();
     if owners.contains(&user) || members.iter().any(|member| member == SHARED) { Vec::new() } else { owners }
 }
@@ -39,7 +39,7 @@ mod tests {
         let (ana, bea) = (UserId::from_u128(1), UserId::from_u128(2));
         let of = |members: &[&str]| {
             let members: Vec<String> = members.iter().map(|member| (*member).to_owned()).collect();
-            in_place_of(ana, &members)
+            other_owners(ana, &members)
         };
         let ids = [ana, bea].map(|user| user.to_string());
         let [a, b] = ids.each_ref().map(String::as_str);
@@ -53,6 +53,6 @@ mod tests {
     #[tokio::test]
     async fn a_redis_that_does_not_answer_has_not_said_that_nobody_else_has_a_device() {
         let owners = DeviceOwners::new(redis::Client::open("redis://127.0.0.1:1").expect("an address").into());
-        assert_eq!(owners.in_place_of(UserId::from_u128(1), DeviceId::from_bytes([1; 16])).await, None);
+        assert_eq!(owners.other_owners(UserId::from_u128(1), DeviceId::from_bytes([1; 16])).await, None);
     }
 }

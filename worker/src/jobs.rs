@@ -28,12 +28,12 @@ const IDLE_PAUSE: Duration = Duration::from_millis(50);
 /// After Redis did not answer.
 const AWAY_PAUSE: Duration = Duration::from_secs(1);
 /// What became of a job is told Redis for so long; then it is another's to do again.
-const TELL_PATIENCE: Duration = Duration::from_secs(20);
-const DEPTH_EVERY: Duration = Duration::from_secs(5);
+const QUEUE_UPDATE_TIMEOUT: Duration = Duration::from_secs(20);
+const DEPTH_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Done {
+pub enum JobOutcome {
     /// The job is done or unneeded. The text says which, for metrics.
     Finished(&'static str),
     /// Again, not before so long from now.
@@ -44,7 +44,7 @@ pub enum Done {
     Never { why: String },
 }
 
-impl Done {
+impl JobOutcome {
     /// For logs and traces.
     pub const fn as_str(&self) -> &'static str {
         match self {
@@ -84,7 +84,7 @@ pub struct JobSettings {
 pub struct Source {
     pub queue: QueueName,
     pub consumer: Arc<Consumer>,
-    pub will: Option<Arc<Will>>,
+    pub dead_letter_hook: Option<Arc<DeadLetterHook>>,
     pub traces: Traces,
     /// The name of an attempt in traces.
     pub step: &'static str,
@@ -94,7 +94,7 @@ pub struct Source {
 
 /// A follow-up webhook, offered when a job is about to become a dead letter. If the worker dies between
 /// the two steps, both are repeated.
-pub struct Will {
+pub struct DeadLetterHook {
     pub queues: WebhookQueues,
     /// Builds the follow-up from the job and its error.
     pub job: fn(&Taken, &str) -> Option<WebhookJob>,
@@ -110,7 +110,7 @@ pub async fn run<F, M>(
 ) -> anyhow::Result<()>
 where
     M: Fn(Arc<Taken>, Option<Trace>) -> F + Clone + Send + Sync + 'static,
-    F: Future<Output = Done> + Send,
+    F: Future<Output = JobOutcome> + Send,
 {
     let queue = source.queue;
     let mut under_way: JoinSet<()> = JoinSet::new();
@@ -120,7 +120,7 @@ where
         metrics::gauge!(names::JOBS_UNDER_WAY, "queue" => queue.as_str()).set(under_way.len() as f64);
         let room = settings.at_once.saturating_sub(under_way.len());
         let is_idle = pause == IDLE_PAUSE && under_way.is_empty();
-        let resting = async {
+        let idle_pause = async {
             if !is_idle || source.consumer.wait().await.is_err() {
                 sleep(pause).await;
             }
@@ -129,7 +129,7 @@ where
             biased;
             () = stop.cancelled() => break,
             Some(_) = under_way.join_next() => continue,
-            () = resting, if room > 0 => {}
+            () = idle_pause, if room > 0 => {}
         }
         // To the end, also at the stop: what Redis has given must be known here.
         match source.consumer.take(room).await {
@@ -171,29 +171,29 @@ impl Attempt {
     async fn run<F, M>(self, work: M, limit: Duration, cut: CancellationToken)
     where
         M: Fn(Arc<Taken>, Option<Trace>) -> F,
-        F: Future<Output = Done>,
+        F: Future<Output = JobOutcome>,
     {
         if self.job.is_probe() {
-            self.tell(|| self.source.consumer.finish(&self.job)).await;
+            self.update_queue(|| self.source.consumer.finish(&self.job)).await;
             return;
         }
         let started = Instant::now();
         let mut step = self.source.traces.step(self.source.step, (self.source.trace)(&self.job));
         let done = if self.source.consumer.is_spent(&self.job) {
-            Done::Never { why: "no attempts left: the worker stopped before finishing the job".to_owned() }
+            JobOutcome::Never { why: "no attempts left: the worker stopped before finishing the job".to_owned() }
         } else {
             // What a panic has left half done is this job's alone.
             let attempt = AssertUnwindSafe(timeout(limit, work(self.job.clone(), step.trace()))).catch_unwind();
             tokio::select! {
                 () = cut.cancelled() => {
                     step.fail("returned to the queue");
-                    self.tell(|| self.source.consumer.give_back(&self.job)).await;
+                    self.update_queue(|| self.source.consumer.give_back(&self.job)).await;
                     return self.count("given_back");
                 }
                 ended = attempt => match ended {
                     Ok(Ok(done)) => done,
-                    Ok(Err(_)) => Done::again("the job timed out"),
-                    Err(_) => Done::again("the job panicked"),
+                    Ok(Err(_)) => JobOutcome::again("the job timed out"),
+                    Err(_) => JobOutcome::again("the job panicked"),
                 },
             }
         };
@@ -202,8 +202,8 @@ impl Attempt {
         let trace = step.trace();
         self.end(step, &done);
         match &done {
-            Done::Finished(outcome) => {
-                let age = self.tell(|| self.source.consumer.finish(&self.job)).await.flatten();
+            JobOutcome::Finished(outcome) => {
+                let age = self.update_queue(|| self.source.consumer.finish(&self.job)).await.flatten();
                 if let Some(age) = age {
                     metrics::histogram!(names::AGE_SECONDS, "queue" => self.source.queue.as_str())
                         .record(age.as_secs_f64());
@@ -212,11 +212,11 @@ impl Attempt {
                     .record(f64::from(self.job.attempts));
                 self.count(outcome);
             }
-            Done::Again { why, not_before } => {
+            JobOutcome::Again { why, not_before } => {
                 let failed = self
-                    .tell(async || {
+                    .update_queue(async || {
                         if self.source.consumer.is_last(&self.job) {
-                            self.bequeath(why).await?;
+                            self.offer_follow_up(why).await?;
                         }
                         self.source.consumer.fail(&self.job, why, *not_before).await
                     })
@@ -226,14 +226,14 @@ impl Attempt {
                     self.is_dead(trace, why, forgotten);
                 }
             }
-            Done::Busy(why) => {
-                self.tell(|| self.source.consumer.postpone(&self.job, why)).await;
+            JobOutcome::Busy(why) => {
+                self.update_queue(|| self.source.consumer.postpone(&self.job, why)).await;
                 self.count("busy");
             }
-            Done::Never { why } => {
+            JobOutcome::Never { why } => {
                 let failed = self
-                    .tell(async || {
-                        self.bequeath(why).await?;
+                    .update_queue(async || {
+                        self.offer_follow_up(why).await?;
                         self.source.consumer.give_up(&self.job, why).await
                     })
                     .await;
@@ -245,13 +245,13 @@ impl Attempt {
     }
 
     /// What came of the attempt, for logs and traces.
-    fn end(&self, mut step: Step, done: &Done) {
+    fn end(&self, mut step: Step, done: &JobOutcome) {
         let Taken { id, attempts, .. } = &*self.job;
         let (queue, outcome) = (self.source.queue, done.as_str());
         let why = match done {
-            Done::Finished(_) => None,
-            Done::Busy(why) => Some(*why),
-            Done::Again { why, .. } | Done::Never { why } => Some(why.as_str()),
+            JobOutcome::Finished(_) => None,
+            JobOutcome::Busy(why) => Some(*why),
+            JobOutcome::Again { why, .. } | JobOutcome::Never { why } => Some(why.as_str()),
         };
         step.note("outcome", outcome);
         step.count("attempt", (*attempts).into());
@@ -261,20 +261,20 @@ impl Attempt {
         tracing::debug!(trace_id = step.id(), %queue, job = id, attempts, outcome, why, "job attempt finished");
     }
 
-    async fn bequeath(&self, why: &str) -> Result<(), QueueError> {
-        let Some(will) = &self.source.will else { return Ok(()) };
-        match (will.job)(&self.job, why) {
-            Some(job) => will.queues.offer(&[job]).await.map(drop),
+    async fn offer_follow_up(&self, why: &str) -> Result<(), QueueError> {
+        let Some(dead_letter_hook) = &self.source.dead_letter_hook else { return Ok(()) };
+        match (dead_letter_hook.job)(&self.job, why) {
+            Some(job) => dead_letter_hook.queues.offer(&[job]).await.map(drop),
             None => Ok(()),
         }
     }
 
     /// Until Redis has heard, as long as the job is surely this worker's.
-    async fn tell<T, F: Future<Output = Result<T, QueueError>>>(&self, step: impl Fn() -> F) -> Option<T> {
-        let until = Instant::now() + TELL_PATIENCE;
+    async fn update_queue<T, F: Future<Output = Result<T, QueueError>>>(&self, step: impl Fn() -> F) -> Option<T> {
+        let until = Instant::now() + QUEUE_UPDATE_TIMEOUT;
         loop {
             match step().await {
-                Ok(told) => return Some(told),
+                Ok(value) => return Some(value),
                 Err(error) => {
                     metrics::counter!(names::QUEUE_FAILURES, "queue" => self.source.queue.as_str()).increment(1);
                     tracing::debug!(queue = %self.source.queue, job = self.job.id, %error, "failed to record a job's result");
@@ -307,7 +307,7 @@ pub async fn measure(operator: Operator, queue: QueueName, stop: CancellationTok
         show(queue, operator.depth().await.ok().as_ref());
         tokio::select! {
             () = stop.cancelled() => return Ok(()),
-            () = sleep(DEPTH_EVERY) => {}
+            () = sleep(DEPTH_INTERVAL) => {}
         }
     }
 }

@@ -35,7 +35,7 @@ pub use self::{silent::SilentBudget, texts::Texts};
 use crate::{
     ask::{ask, retry},
     device_owners::DeviceOwners,
-    jobs::Done,
+    jobs::JobOutcome,
     push::{self, Push, Services, receipts::Receipts},
     recent::Recent,
 };
@@ -71,16 +71,16 @@ struct Sending<'a> {
 }
 
 /// Why an attempt ended early.
-struct Ended(Done);
+struct EarlyExit(JobOutcome);
 
-impl From<Unanswered> for Ended {
+impl From<Unanswered> for EarlyExit {
     fn from(unanswered: Unanswered) -> Self {
         Self(retry(unanswered))
     }
 }
 
 impl Notifier {
-    pub async fn run(&self, taken: &Taken, trace: Option<Trace>) -> Done {
+    pub async fn run(&self, taken: &Taken, trace: Option<Trace>) -> JobOutcome {
         if let Ok(job) = decode_job::<PushJob>(&taken.payload) {
             let sending = Sending { taken, user: job.user, subject: PushSubject::Message(job.conversation, job.seq) };
             return self.conclude(sending, self.notify(sending, PushJob { trace, ..job }).await).await;
@@ -91,29 +91,29 @@ impl Notifier {
                 let subject = PushSubject::Withdrawal(job.conversation, job.seq);
                 let sending = Sending { taken, user: job.user, subject };
                 match self.conclude(sending, self.withdraw(sending, job).await).await {
-                    Done::Finished("sent") => Done::Finished("withdrawn"),
-                    Done::Again { .. } if self.consumer.is_last(taken) => Done::Finished("not_withdrawn"),
-                    Done::Never { .. } => Done::Finished("not_withdrawn"),
+                    JobOutcome::Finished("sent") => JobOutcome::Finished("withdrawn"),
+                    JobOutcome::Again { .. } if self.consumer.is_last(taken) => JobOutcome::Finished("not_withdrawn"),
+                    JobOutcome::Never { .. } => JobOutcome::Finished("not_withdrawn"),
                     done => done,
                 }
             }
             Ok(DeviceJob::Test { user, at_ms }) => {
                 let sending = Sending { taken, user, subject: PushSubject::Test(at_ms) };
                 self.conclude(sending, self.test(sending, at_ms).await).await;
-                Done::Finished("tested")
+                JobOutcome::Finished("tested")
             }
-            Err(error) => Done::Never { why: error.to_string() },
+            Err(error) => JobOutcome::Never { why: error.to_string() },
         }
     }
 
     /// Records the devices' results, and combines them into the job's.
-    async fn conclude(&self, sending: Sending<'_>, results: Result<Vec<DeviceResult>, Ended>) -> Done {
-        let results = results.unwrap_or_else(|Ended(done)| vec![DeviceResult::of(None, done)]);
+    async fn conclude(&self, sending: Sending<'_>, results: Result<Vec<DeviceResult>, EarlyExit>) -> JobOutcome {
+        let results = results.unwrap_or_else(|EarlyExit(done)| vec![DeviceResult::of(None, done)]);
         self.record(sending.user, sending.subject, &results).await;
-        results.into_iter().filter_map(|it| it.done).reduce(later).unwrap_or(Done::Finished("sent"))
+        results.into_iter().filter_map(|it| it.done).reduce(combine).unwrap_or(JobOutcome::Finished("sent"))
     }
 
-    async fn test(&self, sending: Sending<'_>, at_ms: i64) -> Result<Vec<DeviceResult>, Ended> {
+    async fn test(&self, sending: Sending<'_>, at_ms: i64) -> Result<Vec<DeviceResult>, EarlyExit> {
         if unix_ms().saturating_sub(at_ms) > TEST_EXPIRES_MS {
             return Err(finished("expired"));
         }
@@ -146,16 +146,16 @@ impl Notifier {
     }
 
     /// The user's devices, and which of them are connected.
-    async fn targets(&self, user: UserId) -> Result<(Vec<NotificationDevice>, Vec<DeviceId>), Ended> {
+    async fn targets(&self, user: UserId) -> Result<(Vec<NotificationDevice>, Vec<DeviceId>), EarlyExit> {
         self.ask(None, Key::User(user), call::notify::Targets { user }).await
     }
 
     /// The user's id as the app writes it.
-    async fn user_text(&self, user: UserId) -> Result<String, Ended> {
+    async fn user_text(&self, user: UserId) -> Result<String, EarlyExit> {
         Ok(self.routes.with_texts(|| user.text(), None).await?)
     }
 
-    async fn ask<R: Request>(&self, trace: Option<Trace>, key: Key, request: R) -> Result<R::Answer, Ended> {
+    async fn ask<R: Request>(&self, trace: Option<Trace>, key: Key, request: R) -> Result<R::Answer, EarlyExit> {
         ask(&self.routes, trace, key, request).await.map_err(|unanswered| match unanswered {
             // Not a member any more.
             Unanswered::Refused(Refusal::NotFound) => finished("not_visible"),
@@ -164,20 +164,20 @@ impl Notifier {
     }
 }
 
-fn finished(outcome: &'static str) -> Ended {
-    Ended(Done::Finished(outcome))
+fn finished(outcome: &'static str) -> EarlyExit {
+    EarlyExit(JobOutcome::Finished(outcome))
 }
 
 /// Combines two devices' results into the job's. It is retried once both allow it, and a permanent rejection is left
 /// for an operator to see.
-fn later(one: Done, other: Done) -> Done {
+fn combine(one: JobOutcome, other: JobOutcome) -> JobOutcome {
     match (one, other) {
-        (Done::Again { why, not_before }, Done::Again { not_before: other, .. }) => {
-            Done::Again { why, not_before: not_before.max(other) }
+        (JobOutcome::Again { why, not_before }, JobOutcome::Again { not_before: other, .. }) => {
+            JobOutcome::Again { why, not_before: not_before.max(other) }
         }
-        (again @ Done::Again { .. }, _) | (_, again @ Done::Again { .. }) => again,
-        (busy @ Done::Busy { .. }, _) | (_, busy @ Done::Busy { .. }) => busy,
-        (never @ Done::Never { .. }, _) | (_, never) => never,
+        (again @ JobOutcome::Again { .. }, _) | (_, again @ JobOutcome::Again { .. }) => again,
+        (busy @ JobOutcome::Busy { .. }, _) | (_, busy @ JobOutcome::Busy { .. }) => busy,
+        (never @ JobOutcome::Never { .. }, _) | (_, never) => never,
     }
 }
 
@@ -189,13 +189,13 @@ mod tests {
 
     #[test]
     fn a_job_is_tried_again_once_all_its_devices_may_be() {
-        let again = |seconds| Done::Again { why: "busy".to_owned(), not_before: Duration::from_secs(seconds) };
-        assert_eq!(later(again(1), again(9)), again(9));
-        assert_eq!(later(Done::Finished("sent"), again(2)), again(2));
-        assert_eq!(later(again(2), Done::Finished("sent")), again(2));
-        let never = || Done::Never { why: "refused".to_owned() };
-        let busy = || Done::Busy("full");
-        assert_eq!((later(busy(), again(2)), later(busy(), never())), (again(2), busy()));
-        assert_eq!((later(never(), again(2)), later(Done::Finished("sent"), never())), (again(2), never()));
+        let again = |seconds| JobOutcome::Again { why: "busy".to_owned(), not_before: Duration::from_secs(seconds) };
+        assert_eq!(combine(again(1), again(9)), again(9));
+        assert_eq!(combine(JobOutcome::Finished("sent"), again(2)), again(2));
+        assert_eq!(combine(again(2), JobOutcome::Finished("sent")), again(2));
+        let never = || JobOutcome::Never { why: "refused".to_owned() };
+        let busy = || JobOutcome::Busy("full");
+        assert_eq!((combine(busy(), again(2)), combine(busy(), never())), (again(2), busy()));
+        assert_eq!((combine(never(), again(2)), combine(JobOutcome::Finished("sent"), never())), (again(2), never()));
     }
 }

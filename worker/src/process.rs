@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     admin::{self, Admin},
     device_owners::DeviceOwners,
-    jobs::{self, Health, JobSettings, Source, Will},
+    jobs::{self, DeadLetterHook, Health, JobSettings, Source},
     metrics,
     notify::{self, Notifier, SilentBudget, Texts},
     push::{Services, receipts::Receipts},
@@ -99,13 +99,13 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             let measuring = jobs::measure(Operator::new(redis.clone(), queue), queue, token.clone());
             supervisor.spawn(TaskSpec::fatal(format!("depth of the queue {queue}")), measuring);
         };
-        let will = config
-            .has_webhook_for(WebhookEvent::DeliveryFailed)
-            .then(|| Arc::new(Will { queues: WebhookQueues::new(&config, &redis), job: webhook::delivery_failed }));
+        let dead_letter_hook = config.has_webhook_for(WebhookEvent::DeliveryFailed).then(|| {
+            Arc::new(DeadLetterHook { queues: WebhookQueues::new(&config, &redis), job: webhook::delivery_failed })
+        });
         let pushes = Source {
             queue: QueueName::Push,
             consumer: consumer(QueueName::Push),
-            will,
+            dead_letter_hook,
             traces: traces.clone(),
             step: "notification",
             trace: notify::trace_of,
@@ -154,7 +154,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             let source = Source {
                 queue,
                 consumer: consumer(queue),
-                will: None,
+                dead_letter_hook: None,
                 traces: traces.clone(),
                 step: "webhook",
                 trace: webhook::trace_of,

@@ -34,10 +34,10 @@ use tertulia_wire::{
 
 use crate::{
     ask::{profile, retry},
-    jobs::Done,
+    jobs::JobOutcome,
     metrics as names,
     push::{
-        exchange::{Broken, retry_after},
+        exchange::{TransportError, retry_after},
         http_url,
     },
 };
@@ -136,9 +136,9 @@ enum Data<'a> {
 }
 
 /// Why an attempt ended before anything was sent.
-struct Ended(Done);
+struct EarlyExit(JobOutcome);
 
-impl From<Unanswered> for Ended {
+impl From<Unanswered> for EarlyExit {
     fn from(unanswered: Unanswered) -> Self {
         Self(retry(unanswered))
     }
@@ -168,18 +168,18 @@ impl Webhooks {
         hmac::Key::new(hmac::HMAC_SHA256, self.secret.get().key())
     }
 
-    pub async fn run(&self, taken: &Taken, trace: Option<Trace>) -> Done {
+    pub async fn run(&self, taken: &Taken, trace: Option<Trace>) -> JobOutcome {
         let job: WebhookJob = match decode_job(&taken.payload) {
             Ok(job) => job,
-            Err(error) => return Done::Never { why: error.to_string() },
+            Err(error) => return JobOutcome::Never { why: error.to_string() },
         };
         match self.body(taken, &job, trace).await {
             Ok(body) => self.post(&taken.id, trace, body).await,
-            Err(Ended(done)) => done,
+            Err(EarlyExit(done)) => done,
         }
     }
 
-    async fn body(&self, taken: &Taken, job: &WebhookJob, trace: Option<Trace>) -> Result<Vec<u8>, Ended> {
+    async fn body(&self, taken: &Taken, job: &WebhookJob, trace: Option<Trace>) -> Result<Vec<u8>, EarlyExit> {
         let (timestamp, data) = match job {
             &WebhookJob::MessageCreated { conversation, seq, event, .. }
             | &WebhookJob::Event { conversation, seq, event, .. } => {
@@ -228,21 +228,21 @@ impl Webhooks {
         };
         let body = Body { event: job.event(), timestamp, data };
         let encoded = self.routes.with_texts(|| serde_json::to_vec(&body), trace).await?;
-        encoded.map_err(|_| Ended(Done::Never { why: "failed to encode the webhook".to_owned() }))
+        encoded.map_err(|_| EarlyExit(JobOutcome::Never { why: "failed to encode the webhook".to_owned() }))
     }
 
-    async fn name(&self, user: UserId) -> Result<Option<String>, Ended> {
+    async fn name(&self, user: UserId) -> Result<Option<String>, EarlyExit> {
         Ok(profile(&self.routes, None, user).await?.and_then(|profile| profile.name))
     }
 
     /// The sanction as it is now.
-    async fn sanction(&self, user: UserId, id: SanctionId) -> Result<Sanction, Ended> {
+    async fn sanction(&self, user: UserId, id: SanctionId) -> Result<Sanction, EarlyExit> {
         let profile = profile(&self.routes, None, user).await?;
         let sanction = profile.and_then(|it| it.fields.get()?.sanctions.get(id).cloned());
-        sanction.ok_or(Ended(Done::Finished("deleted")))
+        sanction.ok_or(EarlyExit(JobOutcome::Finished("deleted")))
     }
 
-    async fn post(&self, id: &str, trace: Option<Trace>, body: Vec<u8>) -> Done {
+    async fn post(&self, id: &str, trace: Option<Trace>, body: Vec<u8>) -> JobOutcome {
         let started = Instant::now();
         let mut request = signed(self.http.post(self.url.clone()), &self.key(), id, body);
         if let Some(trace) = trace {
@@ -259,7 +259,7 @@ impl Webhooks {
                 }
                 done
             }
-            Err(error) => Done::again(Broken::from(error).to_string()),
+            Err(error) => JobOutcome::again(TransportError::from(error).to_string()),
         };
         metrics::histogram!(names::WEBHOOK_SECONDS).record(started.elapsed().as_secs_f64());
         done
@@ -267,14 +267,16 @@ impl Webhooks {
 }
 
 /// What the receiver's answer means.
-fn judge(status: StatusCode, retry_after: Option<Duration>) -> Done {
-    let said = format!("the webhook receiver returned HTTP {}", status.as_u16());
+fn judge(status: StatusCode, retry_after: Option<Duration>) -> JobOutcome {
+    let description = format!("the webhook receiver returned HTTP {}", status.as_u16());
     match status {
-        status if status.is_success() => Done::Finished("sent"),
+        status if status.is_success() => JobOutcome::Finished("sent"),
         // It wants no more of them, now or later.
-        StatusCode::GONE => Done::Never { why: said },
-        StatusCode::TOO_MANY_REQUESTS => Done::Again { why: said, not_before: retry_after.unwrap_or(TOO_MANY_WAIT) },
-        _ => Done::Again { why: said, not_before: retry_after.unwrap_or_default() },
+        StatusCode::GONE => JobOutcome::Never { why: description },
+        StatusCode::TOO_MANY_REQUESTS => {
+            JobOutcome::Again { why: description, not_before: retry_after.unwrap_or(TOO_MANY_WAIT) }
+        }
+        _ => JobOutcome::Again { why: description, not_before: retry_after.unwrap_or_default() },
     }
 }
 
@@ -325,15 +327,15 @@ mod tests {
         let judged = |status: u16, wait| judge(StatusCode::from_u16(status).unwrap(), wait);
         let wait = Some(Duration::from_secs(7));
         for status in [200, 201, 204, 299] {
-            assert_eq!(judged(status, wait), Done::Finished("sent"));
+            assert_eq!(judged(status, wait), JobOutcome::Finished("sent"));
         }
         for status in [301, 302, 307, 400, 401, 404, 408, 500, 502, 503] {
-            let Done::Again { why, not_before } = judged(status, wait) else { panic!("{status}") };
+            let JobOutcome::Again { why, not_before } = judged(status, wait) else { panic!("{status}") };
             assert_eq!((why, Some(not_before)), (format!("the webhook receiver returned HTTP {status}"), wait));
-            assert_eq!(judged(status, None), Done::again(format!("the webhook receiver returned HTTP {status}")));
+            assert_eq!(judged(status, None), JobOutcome::again(format!("the webhook receiver returned HTTP {status}")));
         }
-        assert!(matches!(judged(429, None), Done::Again { not_before: TOO_MANY_WAIT, .. }));
-        assert!(matches!(judged(410, wait), Done::Never { .. }));
+        assert!(matches!(judged(429, None), JobOutcome::Again { not_before: TOO_MANY_WAIT, .. }));
+        assert!(matches!(judged(410, wait), JobOutcome::Never { .. }));
     }
 
     #[test]

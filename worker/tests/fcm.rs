@@ -15,9 +15,9 @@ use tertulia_worker::push::{
 };
 
 /// What a send may take where nothing is slow on purpose: long, for a loaded machine.
-const PATIENT: Duration = DEADLINE;
+const LONG_TIMEOUT: Duration = DEADLINE;
 /// Where a test waits for it to pass.
-const IMPATIENT: Duration = Duration::from_millis(300);
+const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 fn settings(fcm: &FakeFcm, timeout: Duration) -> FcmSettings {
     FcmSettings {
@@ -35,9 +35,9 @@ fn client(fcm: &FakeFcm, timeout: Duration) -> Fcm {
     Fcm::new(settings(fcm, timeout)).expect("the settings are good")
 }
 
-async fn patient() -> (FakeFcm, Fcm) {
+async fn fake_and_client() -> (FakeFcm, Fcm) {
     let fcm = FakeFcm::start().await;
-    let client = client(&fcm, PATIENT);
+    let client = client(&fcm, LONG_TIMEOUT);
     (fcm, client)
 }
 
@@ -75,7 +75,7 @@ fn later(outcome: PushOutcome) -> (Option<Duration>, String) {
 }
 
 async fn arrives(platform: Platform) -> Sent {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     assert_eq!(
         client.send(&target(platform, "token-1"), &notification()).await,
         PushOutcome::Sent,
@@ -108,7 +108,7 @@ async fn an_android_phone_gets_its_own_block_and_no_other() {
 #[tokio::test]
 async fn an_app_on_android_that_draws_notifications_gets_all_it_needs_as_data() {
     let fcm = FakeFcm::start().await;
-    let settings = FcmSettings { android: AndroidMessages::Data, ..settings(&fcm, PATIENT) };
+    let settings = FcmSettings { android: AndroidMessages::Data, ..settings(&fcm, LONG_TIMEOUT) };
     let client = Fcm::new(settings).expect("the settings are good");
     assert_eq!(client.send(&phone("token-1"), &notification()).await, PushOutcome::Sent, "{:?}", fcm.refusals());
     let sent = fcm.wait_for(1, DEADLINE).await.remove(0);
@@ -132,7 +132,7 @@ async fn a_browser_gets_its_own_block_and_no_other() {
 
 #[tokio::test]
 async fn many_at_once_share_one_access_token() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     fcm.behave_for_access(Behaviour::Slow(Duration::from_millis(50)));
     let sends = (0..50).map(|nth| {
         let client = client.clone();
@@ -144,7 +144,7 @@ async fn many_at_once_share_one_access_token() {
 
 #[tokio::test]
 async fn access_tokens_that_are_refused_at_once_are_not_asked_for_without_end() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     fcm.set_access_life(Duration::ZERO);
     // Each is expired when it comes.
     let (_, why) = later(client.send(&phone("token"), &notification()).await);
@@ -156,7 +156,7 @@ async fn access_tokens_that_are_refused_at_once_are_not_asked_for_without_end() 
 
 #[tokio::test]
 async fn an_access_token_that_fcm_refuses_is_replaced_once_for_all() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     fcm.expire_tokens();
     let (target, notification) = (phone("token"), notification());
@@ -167,7 +167,7 @@ async fn an_access_token_that_fcm_refuses_is_replaced_once_for_all() {
 
 #[tokio::test]
 async fn tokens_that_fcm_disowns_are_invalid_and_others_are_not() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     fcm.unregister("gone");
     fcm.disown("malformed");
     fcm.mismatch("of another app");
@@ -182,7 +182,7 @@ async fn tokens_that_fcm_disowns_are_invalid_and_others_are_not() {
 
 #[tokio::test]
 async fn a_message_that_is_refused_for_its_text_does_not_cost_the_token() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     let mut wrong = notification();
     wrong.image = Some("http://cdn.test/plain.png".to_owned());
     let outcome = client.send(&phone("token"), &wrong).await;
@@ -196,7 +196,7 @@ async fn a_message_that_is_refused_for_its_text_does_not_cost_the_token() {
 
 #[tokio::test]
 async fn too_many_requests_wait_as_long_as_fcm_says() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     fcm.behave(Behaviour::TooMany { retry_after: Duration::from_secs(17) });
     let (after, why) = later(client.send(&phone("token"), &notification()).await);
     assert_eq!((after, why.as_str()), (Some(Duration::from_secs(17)), "429 QUOTA_EXCEEDED"));
@@ -206,7 +206,7 @@ async fn too_many_requests_wait_as_long_as_fcm_says() {
 
 #[tokio::test]
 async fn trouble_at_fcm_is_for_later() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     for (behaviour, expected) in [
         (Behaviour::Unavailable, "503 UNAVAILABLE"),
         (Behaviour::Internal, "500 INTERNAL"),
@@ -234,20 +234,20 @@ async fn sends_again(client: &Fcm) {
 #[tokio::test]
 async fn nobody_waits_longer_than_the_timeout() {
     let fcm = FakeFcm::start().await;
-    let client = client(&fcm, IMPATIENT);
+    let client = client(&fcm, SHORT_TIMEOUT);
     sends_again(&client).await;
     fcm.behave(Behaviour::Hang);
     let began_at = Instant::now();
     let (_, why) = later(client.send(&phone("token"), &notification()).await);
     assert_eq!(why, "timed out");
-    assert!((IMPATIENT..DEADLINE).contains(&began_at.elapsed()), "{:?}", began_at.elapsed());
+    assert!((SHORT_TIMEOUT..DEADLINE).contains(&began_at.elapsed()), "{:?}", began_at.elapsed());
     fcm.behave(Behaviour::Well);
     sends_again(&client).await;
 }
 
 #[tokio::test]
 async fn fcm_that_is_down_is_for_later_and_comes_back() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     fcm.behave(Behaviour::Down);
     for _ in 0..3 {
@@ -261,7 +261,7 @@ async fn fcm_that_is_down_is_for_later_and_comes_back() {
 #[tokio::test]
 async fn where_nobody_listens_it_is_for_later() {
     let fcm = FakeFcm::start().await;
-    let client = client(&fcm, PATIENT);
+    let client = client(&fcm, LONG_TIMEOUT);
     assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     drop(fcm);
     eventually("for the port to be closed", async || {
@@ -274,7 +274,7 @@ async fn where_nobody_listens_it_is_for_later() {
 
 #[tokio::test]
 async fn without_an_access_token_nothing_is_sent() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     for (behaviour, expected) in [
         (Behaviour::Unavailable, "no access token: refused with status 503"),
         (Behaviour::Garbage, "no access token: invalid token response"),
@@ -294,7 +294,7 @@ async fn without_an_access_token_nothing_is_sent() {
 
 #[tokio::test]
 async fn a_failure_to_get_an_access_token_is_for_all_who_wait() {
-    let (fcm, client) = patient().await;
+    let (fcm, client) = fake_and_client().await;
     fcm.behave_for_access(Behaviour::Unavailable);
     let (target, notification) = (phone("token"), notification());
     for outcome in join_all((0..20).map(|_| client.send(&target, &notification))).await {
@@ -309,7 +309,7 @@ async fn a_key_that_is_not_the_accounts_gets_no_access_token() {
     let mut account: serde_json::Value = serde_json::from_str(&fcm.service_account_json()).unwrap();
     let others: serde_json::Value = serde_json::from_str(&other.service_account_json()).unwrap();
     account["private_key"] = others["private_key"].clone();
-    let settings = FcmSettings { service_account_json: account.to_string(), ..settings(&fcm, PATIENT) };
+    let settings = FcmSettings { service_account_json: account.to_string(), ..settings(&fcm, LONG_TIMEOUT) };
     let (_, why) = later(Fcm::new(settings).unwrap().send(&phone("token"), &notification()).await);
     assert_eq!((why.as_str(), fcm.grants()), ("no access token: refused with status 400", 0));
     assert_eq!(fcm.refusals(), ["the assertion: InvalidSignature"]);
@@ -318,7 +318,7 @@ async fn a_key_that_is_not_the_accounts_gets_no_access_token() {
 #[tokio::test]
 async fn a_hanging_grant_holds_nobody_up_for_longer_than_the_timeout() {
     let fcm = FakeFcm::start().await;
-    let client = client(&fcm, IMPATIENT);
+    let client = client(&fcm, SHORT_TIMEOUT);
     fcm.behave_for_access(Behaviour::Hang);
     let began_at = Instant::now();
     let (target, notification) = (phone("token"), notification());

@@ -93,7 +93,7 @@ pub(super) async fn sync(
     if !page.has_more {
         rows.extend(large);
     }
-    let (reset, rev) = (after > page.rev, map.told_rev(rev));
+    let (reset, rev) = (after > page.rev, map.client_rev(rev));
     Ok(SyncRows { rows, rev, has_more: page.has_more, reset, unread_total })
 }
 

@@ -23,7 +23,7 @@ use tertulia_runtime::config::Network;
 
 use self::{
     origins::Origins,
-    pace::{ComeAgain, Pace},
+    pace::{HandshakePacer, RetryAfter},
 };
 use crate::{
     metrics::{CONNECTIONS_REFUSED, HANDSHAKES},
@@ -61,7 +61,7 @@ struct Inner {
 struct State {
     connections: usize,
     origins: Origins,
-    pace: Pace,
+    pace: HandshakePacer,
 }
 
 /// A time to wait, a throw of dice to spread those who wait.
@@ -69,12 +69,12 @@ struct State {
 pub struct Moment {
     pub now: Instant,
     /// A random number from 0 to 1.
-    pub dice: f64,
+    pub random: f64,
 }
 
 impl Moment {
     pub fn read() -> Self {
-        Self { now: Instant::now(), dice: rand::random() }
+        Self { now: Instant::now(), random: rand::random() }
     }
 }
 
@@ -111,18 +111,18 @@ pub(crate) struct Arrival {
 
 impl Arrival {
     /// Admits a polling session. It outlives its connections, so it takes a place of its own.
-    pub(crate) fn polling_session(&self, headers: &HeaderMap, moment: Moment) -> Result<Permit, Refused> {
+    pub(crate) fn polling_session(&self, headers: &HeaderMap, moment: Moment) -> Result<Permit, AdmissionRefusal> {
         let Self { admission, peer } = self;
         let client = admission.origin(*peer, headers);
-        admission.enter(client, Entering::NewSession, moment)?;
+        admission.enter(client, HandshakeKind::NewSession, moment)?;
         admission.state().connections += 1;
-        Ok(Permit { inner: admission.inner.clone(), place: Place::Connection(client) })
+        Ok(Permit { inner: admission.inner.clone(), place: PermitKind::Connection(client) })
     }
 }
 
 /// What a handshake is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Entering {
+enum HandshakeKind {
     NewSession,
     /// Of a polling session, which has been paced already.
     Upgrade,
@@ -170,14 +170,14 @@ impl Reason {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Refused {
+pub struct AdmissionRefusal {
     pub reason: Reason,
     pub retry_after: Duration,
 }
 
-impl Refused {
+impl AdmissionRefusal {
     fn no_room(reason: Reason, moment: Moment) -> Self {
-        Self { reason, retry_after: ROOM_WAIT.mul_f64(1.0 + moment.dice.clamp(0.0, 1.0)) }
+        Self { reason, retry_after: ROOM_WAIT.mul_f64(1.0 + moment.random.clamp(0.0, 1.0)) }
     }
 
     /// The value of `Retry-After`: whole seconds, at least one.
@@ -186,7 +186,7 @@ impl Refused {
     }
 }
 
-impl IntoResponse for Refused {
+impl IntoResponse for AdmissionRefusal {
     fn into_response(self) -> Response {
         let headers =
             [(header::RETRY_AFTER, self.retry_after_seconds().to_string()), (header::CONNECTION, "close".to_owned())];
@@ -197,10 +197,10 @@ impl IntoResponse for Refused {
 /// A place among those that are counted, given back when dropped.
 pub struct Permit {
     inner: Arc<Inner>,
-    place: Place,
+    place: PermitKind,
 }
 
-enum Place {
+enum PermitKind {
     /// One connection, and where it comes from if that is known and counted.
     Connection(Option<Origin>),
     /// What a proxy's connection has become: one of a client's.
@@ -214,7 +214,7 @@ pub struct ClientAddress(pub IpAddr);
 impl Permit {
     /// Stops counting a connection for its address.
     pub(crate) fn without_address(mut self) -> Self {
-        if let Place::Connection(origin) = &mut self.place
+        if let PermitKind::Connection(origin) = &mut self.place
             && let Some(origin) = origin.take()
         {
             self.inner.state().origins.leave(origin);
@@ -224,9 +224,9 @@ impl Permit {
 
     /// Gives the connection's place back, and goes on counting its address.
     pub(crate) fn into_address(mut self) -> Option<Self> {
-        let Place::Connection(origin) = &mut self.place else { return Some(self) };
+        let PermitKind::Connection(origin) = &mut self.place else { return Some(self) };
         let origin = origin.take()?;
-        Some(Self { inner: self.inner.clone(), place: Place::Client(origin) })
+        Some(Self { inner: self.inner.clone(), place: PermitKind::Client(origin) })
     }
 }
 
@@ -235,40 +235,50 @@ impl Admission {
         let state = State {
             connections: 0,
             origins: Origins::new(limits.connections_per_address),
-            pace: Pace::new(limits.handshakes_per_second, limits.handshakes_burst, now),
+            pace: HandshakePacer::new(limits.handshakes_per_second, limits.handshakes_burst, now),
         };
         let AdmissionLimits { connections: connections_max, sessions: sessions_max, trusted_proxies, .. } = limits;
         Self { inner: Arc::new(Inner { connections_max, sessions_max, trusted_proxies, state: Mutex::new(state) }) }
     }
 
     /// A connection was accepted.
-    pub fn connection(&self, peer: IpAddr, moment: Moment) -> Result<Permit, Refused> {
+    pub fn connection(&self, peer: IpAddr, moment: Moment) -> Result<Permit, AdmissionRefusal> {
         // A proxy's connections are counted for whom they are made, once that is known.
         let origin = if self.is_proxy(peer) { None } else { Origin::of(peer) };
         let mut state = self.state();
         if state.connections >= self.inner.connections_max {
-            return Err(Refused::no_room(Reason::Full, moment));
+            return Err(AdmissionRefusal::no_room(Reason::Full, moment));
         }
         if origin.is_some_and(|origin| !state.origins.enter(origin)) {
-            return Err(Refused::no_room(Reason::Address, moment));
+            return Err(AdmissionRefusal::no_room(Reason::Address, moment));
         }
         state.connections += 1;
-        Ok(Permit { inner: self.inner.clone(), place: Place::Connection(origin) })
+        Ok(Permit { inner: self.inner.clone(), place: PermitKind::Connection(origin) })
     }
 
     /// A WebSocket is asked for, on an accepted connection. The permit, where there is one, is the client's that a proxy
     /// connects for, and is to be kept as long as the connection's own.
-    pub fn handshake(&self, peer: IpAddr, headers: &HeaderMap, moment: Moment) -> Result<Option<Permit>, Refused> {
-        self.socket(peer, headers, Entering::NewSession, moment)
+    pub fn handshake(
+        &self,
+        peer: IpAddr,
+        headers: &HeaderMap,
+        moment: Moment,
+    ) -> Result<Option<Permit>, AdmissionRefusal> {
+        self.socket(peer, headers, HandshakeKind::NewSession, moment)
     }
 
     /// The same for the WebSocket that a polling session moves to.
-    pub fn upgrade(&self, peer: IpAddr, headers: &HeaderMap, moment: Moment) -> Result<Option<Permit>, Refused> {
-        self.socket(peer, headers, Entering::Upgrade, moment)
+    pub fn upgrade(
+        &self,
+        peer: IpAddr,
+        headers: &HeaderMap,
+        moment: Moment,
+    ) -> Result<Option<Permit>, AdmissionRefusal> {
+        self.socket(peer, headers, HandshakeKind::Upgrade, moment)
     }
 
     /// A connection to another router is needed.
-    pub fn outgoing(&self, moment: Moment) -> Result<Permit, Refused> {
+    pub fn outgoing(&self, moment: Moment) -> Result<Permit, AdmissionRefusal> {
         self.connection(Ipv4Addr::LOCALHOST.into(), moment)
     }
 
@@ -276,35 +286,35 @@ impl Admission {
         &self,
         peer: IpAddr,
         headers: &HeaderMap,
-        entering: Entering,
+        kind: HandshakeKind,
         moment: Moment,
-    ) -> Result<Option<Permit>, Refused> {
+    ) -> Result<Option<Permit>, AdmissionRefusal> {
         // Of any other peer the connection is counted already.
         let client = if self.is_proxy(peer) { self.origin(peer, headers) } else { None };
-        self.enter(client, entering, moment)?;
-        Ok(client.map(|client| Permit { inner: self.inner.clone(), place: Place::Client(client) }))
+        self.enter(client, kind, moment)?;
+        Ok(client.map(|client| Permit { inner: self.inner.clone(), place: PermitKind::Client(client) }))
     }
 
     /// Counts `client` once more, if there is room.
-    fn enter(&self, client: Option<Origin>, entering: Entering, moment: Moment) -> Result<(), Refused> {
+    fn enter(&self, client: Option<Origin>, kind: HandshakeKind, moment: Moment) -> Result<(), AdmissionRefusal> {
         let mut state = self.state();
         // The connection that asks is among them.
         if state.connections > self.inner.sessions_max {
-            return Err(Refused::no_room(Reason::Full, moment));
+            return Err(AdmissionRefusal::no_room(Reason::Full, moment));
         }
         if client.is_some_and(|client| !state.origins.enter(client)) {
-            return Err(Refused::no_room(Reason::Address, moment));
+            return Err(AdmissionRefusal::no_room(Reason::Address, moment));
         }
-        if entering == Entering::Upgrade {
+        if kind == HandshakeKind::Upgrade {
             return Ok(());
         }
-        match state.pace.take(moment.now, moment.dice) {
+        match state.pace.take(moment.now, moment.random) {
             Ok(()) => Ok(()),
-            Err(ComeAgain(retry_after)) => {
+            Err(RetryAfter(retry_after)) => {
                 if let Some(client) = client {
                     state.origins.leave(client);
                 }
-                Err(Refused { reason: Reason::Pace, retry_after })
+                Err(AdmissionRefusal { reason: Reason::Pace, retry_after })
             }
         }
     }
@@ -343,13 +353,13 @@ impl Drop for Permit {
     fn drop(&mut self) {
         let mut state = self.inner.state();
         match self.place {
-            Place::Connection(origin) => {
+            PermitKind::Connection(origin) => {
                 state.connections -= 1;
                 if let Some(origin) = origin {
                     state.origins.leave(origin);
                 }
             }
-            Place::Client(origin) => state.origins.leave(origin),
+            PermitKind::Client(origin) => state.origins.leave(origin),
         }
     }
 }
@@ -359,7 +369,7 @@ mod tests {
     use super::*;
 
     fn admission(connections: usize, connections_per_address: usize, burst: u32) -> (Admission, Moment) {
-        let moment = Moment { now: Instant::now(), dice: 0.0 };
+        let moment = Moment { now: Instant::now(), random: 0.0 };
         let limits = AdmissionLimits {
             connections,
             sessions: connections.saturating_sub(1),
@@ -375,7 +385,7 @@ mod tests {
         text.parse().unwrap()
     }
 
-    fn reason<T>(outcome: Result<T, Refused>) -> Option<Reason> {
+    fn reason<T>(outcome: Result<T, AdmissionRefusal>) -> Option<Reason> {
         outcome.err().map(|refused| refused.reason)
     }
 

@@ -21,7 +21,7 @@ use tertulia_runtime::{
 };
 use tokio::time::sleep;
 
-const REQUEST_PATIENCE: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY: Backoff = Backoff::from_millis(250, 15_000);
 /// Credentials are fetched again after half of their remaining time, within these bounds.
 const RENEW_AFTER_MIN: Duration = Duration::from_secs(1);
@@ -29,9 +29,9 @@ const RENEW_AFTER_MAX: Duration = Duration::from_secs(600);
 
 /// Cheap to clone; all clones are one.
 #[derive(Clone, Default)]
-pub struct BucketKeys(Live<Option<Held>>);
+pub struct BucketKeys(Live<Option<CurrentCredentials>>);
 
-struct Held {
+struct CurrentCredentials {
     credentials: Arc<Credentials>,
     expires_at: Option<SystemTime>,
 }
@@ -40,7 +40,7 @@ impl BucketKeys {
     /// `None` before a role's first credentials, and once they have expired.
     pub fn get(&self) -> Option<Arc<Credentials>> {
         let held = self.0.get();
-        let is_valid = |held: &&Held| held.expires_at.is_none_or(|end| end > SystemTime::now());
+        let is_valid = |held: &&CurrentCredentials| held.expires_at.is_none_or(|end| end > SystemTime::now());
         Option::as_ref(&held).filter(is_valid).map(|held| held.credentials.clone())
     }
 
@@ -55,7 +55,7 @@ impl BucketKeys {
 
     /// Keeps the credentials of the role that `variables` name. Never returns.
     pub async fn follow_role(self, source: BucketCredentials, region: String, variables: impl Env) {
-        let context = Context::new().with_env(variables).with_file_read(Machine).with_http_send(Machine);
+        let context = Context::new().with_env(variables).with_file_read(HostIo).with_http_send(HostIo);
         let (mut retry, trouble) = (RETRY, Recurring::default());
         loop {
             let pause = match fetch(source, &region, &context).await {
@@ -84,7 +84,7 @@ impl BucketKeys {
             Some(token) => Credentials::new_with_token(access_key_id, secret_access_key, token),
             None => Credentials::new(access_key_id, secret_access_key),
         });
-        self.0.set(Some(Held { credentials, expires_at: expires_in.map(|end| end.as_system_time()) }));
+        self.0.set(Some(CurrentCredentials { credentials, expires_at: expires_in.map(|end| end.as_system_time()) }));
     }
 }
 
@@ -109,19 +109,19 @@ async fn fetch(source: BucketCredentials, region: &str, context: &Context) -> an
 
 /// This machine's files and network.
 #[derive(Debug)]
-struct Machine;
+struct HostIo;
 
-impl FileRead for Machine {
+impl FileRead for HostIo {
     async fn file_read(&self, path: &str) -> reqsign_core::Result<Vec<u8>> {
         tokio::fs::read(path).await.map_err(|error| Error::unexpected(format!("cannot read {path}")).with_source(error))
     }
 }
 
-impl HttpSend for Machine {
+impl HttpSend for HostIo {
     async fn http_send(&self, request: http::Request<Bytes>) -> reqsign_core::Result<http::Response<Bytes>> {
         let send = async {
             let client =
-                reqwest::Client::builder().timeout(REQUEST_PATIENCE).redirect(reqwest::redirect::Policy::none());
+                reqwest::Client::builder().timeout(REQUEST_TIMEOUT).redirect(reqwest::redirect::Policy::none());
             // Only STS is reached by HTTPS. The others are on this machine's link, where no proxy helps.
             let client = if request.uri().scheme_str() == Some("https") { client } else { client.no_proxy() };
             let answer = client.build()?.execute(request.try_into()?).await?;

@@ -42,14 +42,14 @@ use self::{copies::Copies, credentials::BucketKeys, media::Allowed, storage::Sto
 pub use self::{
     personal::{FileContent, Folder},
     receipts::Receipts,
-    uploads::{Link, Upload, Wanted},
+    uploads::{Link, Upload, UploadRequest},
 };
 use crate::background::spawn;
 
 /// How long a URL of the bucket's is good for.
 pub const URL_VALID: Duration = Duration::from_secs(5 * 60);
 /// How long an upload waits to be completed.
-const UPLOAD_KEPT: Duration = Duration::from_secs(24 * 60 * 60);
+const UPLOAD_TTL: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The files of one router. Cheap to clone.
 #[derive(Clone)]

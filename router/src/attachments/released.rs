@@ -19,7 +19,7 @@ use crate::metrics::RELEASED_FILES;
 const INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// While a node has more.
 const PAUSE: Duration = Duration::from_secs(1);
-const ASK_WITHIN: Duration = Duration::from_secs(30);
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 const DELETIONS_AT_ONCE: usize = 8;
 
 impl Attachments {
@@ -75,5 +75,5 @@ fn a_slot_of_each_node(routes: &Routes) -> Vec<Slot> {
 }
 
 async fn ask<R: Request>(routes: &Routes, slot: Slot, request: R) -> Option<R::Answer> {
-    routes.ask_once(Key::Slot(slot), request, Instant::now() + ASK_WITHIN, None).await.ok()
+    routes.ask_once(Key::Slot(slot), request, Instant::now() + CALL_TIMEOUT, None).await.ok()
 }

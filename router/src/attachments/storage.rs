@@ -10,13 +10,13 @@ use tokio::time::Instant;
 use super::{URL_VALID, credentials::BucketKeys, media::MediaType};
 use crate::metrics::{STORAGE_LATENCY, STORAGE_REQUESTS};
 
-const CONNECT_PATIENCE: Duration = Duration::from_secs(2);
-const REQUEST_PATIENCE: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A copy gets this, and the time that its bytes take at the slowest rate: nine minutes for 5 GiB.
-const COPY_PATIENCE: Duration = Duration::from_secs(6);
+const COPY_TIMEOUT: Duration = Duration::from_secs(6);
 const COPY_BYTES_PER_SECOND_MIN: u64 = 10 * 1024 * 1024;
 /// For the bytes of a file, or of an export's part.
-const TRANSFER_PATIENCE: Duration = Duration::from_secs(120);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(120);
 /// The lifetime of the router's own URLs, which covers the slowest request and clock skew.
 const OWN_URL_VALID: Duration = Duration::from_secs(60);
 /// A page of a list takes some 300 bytes an object.
@@ -94,7 +94,7 @@ impl Storage {
         let bucket = Bucket::new(endpoint, style, config.bucket.clone(), config.region.clone())
             .map_err(|error| Unusable::value(ENDPOINT, error))?;
         // A redirection would lead to where the signature is not good.
-        let http = Client::builder().connect_timeout(CONNECT_PATIENCE).redirect(Policy::none());
+        let http = Client::builder().connect_timeout(CONNECT_TIMEOUT).redirect(Policy::none());
         Ok(Self {
             bucket,
             keys,
@@ -148,13 +148,13 @@ impl Storage {
             put.headers_mut().insert(*name, value.clone());
         }
         let request = self.http.put(put.sign(OWN_URL_VALID)).body(bytes);
-        self.send("put", request, &headers, TRANSFER_PATIENCE).await.map(drop)
+        self.send("put", request, &headers, TRANSFER_TIMEOUT).await.map(drop)
     }
 
     /// Begins to read an object. `None` where there is no such object.
     pub async fn get(&self, key: &str) -> Result<Option<Response>, StorageError> {
         let credentials = self.credentials()?;
-        match self.ask("get", &self.bucket.get_object(Some(&credentials), key), &[], TRANSFER_PATIENCE).await {
+        match self.ask("get", &self.bucket.get_object(Some(&credentials), key), &[], TRANSFER_TIMEOUT).await {
             Err(StorageError::Refused(StatusCode::NOT_FOUND)) => Ok(None),
             answer => answer.map(Some),
         }
@@ -164,7 +164,7 @@ impl Storage {
     pub async fn head(&self, key: &str) -> Result<Option<Object>, StorageError> {
         let credentials = self.credentials()?;
         let head = self.bucket.head_object(Some(&credentials), key);
-        let response = match self.ask("head", &head, &[], REQUEST_PATIENCE).await {
+        let response = match self.ask("head", &head, &[], REQUEST_TIMEOUT).await {
             Ok(response) => response,
             Err(StorageError::Refused(StatusCode::NOT_FOUND)) => return Ok(None),
             Err(error) => return Err(error),
@@ -203,8 +203,8 @@ impl Storage {
         for (name, value) in &headers {
             put.headers_mut().insert(*name, value.clone());
         }
-        let patience = COPY_PATIENCE + Duration::from_secs(copy.size_bytes / COPY_BYTES_PER_SECOND_MIN);
-        let response = match self.ask("copy", &put, &headers, patience).await {
+        let timeout = COPY_TIMEOUT + Duration::from_secs(copy.size_bytes / COPY_BYTES_PER_SECOND_MIN);
+        let response = match self.ask("copy", &put, &headers, timeout).await {
             Ok(response) => response,
             Err(StorageError::Refused(StatusCode::PRECONDITION_FAILED | StatusCode::NOT_FOUND)) => {
                 return Ok(Copied::Changed);
@@ -220,7 +220,7 @@ impl Storage {
     pub async fn delete(&self, key: &str) -> Result<(), StorageError> {
         let credentials = self.credentials()?;
         let delete = self.bucket.delete_object(Some(&credentials), key);
-        match self.ask("delete", &delete, &[], REQUEST_PATIENCE).await {
+        match self.ask("delete", &delete, &[], REQUEST_TIMEOUT).await {
             Ok(_) | Err(StorageError::Refused(StatusCode::NOT_FOUND)) => Ok(()),
             Err(error) => Err(error),
         }
@@ -235,7 +235,7 @@ impl Storage {
         if let Some(from) = from {
             list.with_continuation_token(from);
         }
-        let answer = read(self.ask("list", &list, &[], REQUEST_PATIENCE).await?).await?;
+        let answer = read(self.ask("list", &list, &[], REQUEST_TIMEOUT).await?).await?;
         let page = ListObjectsV2::parse_response(&in_namespace_of_s3(&answer)).map_err(|_| StorageError::Unreadable)?;
         let keys = page.contents.into_iter().map(|object| object.key).collect();
         Ok(Page { keys, next: page.next_continuation_token })
@@ -246,10 +246,10 @@ impl Storage {
         what: &'static str,
         action: &A,
         headers: &[(&'static str, String)],
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Response, StorageError> {
         let request = self.http.request(method(A::METHOD), action.sign(OWN_URL_VALID));
-        self.send(what, request, headers, patience).await
+        self.send(what, request, headers, timeout).await
     }
 
     async fn send(
@@ -257,9 +257,9 @@ impl Storage {
         what: &'static str,
         request: reqwest::RequestBuilder,
         headers: &[(&'static str, String)],
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Response, StorageError> {
-        let (started, request) = (Instant::now(), request.timeout(patience));
+        let (started, request) = (Instant::now(), request.timeout(timeout));
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, value));
         // The URL is as good as a password for a minute.
         let answer = request.send().await.map_err(|error| StorageError::Unreachable(error.without_url()));

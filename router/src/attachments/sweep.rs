@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Attachments, UPLOAD_KEPT,
+    Attachments, UPLOAD_TTL,
     path::{UPLOADS, announced_at_ms},
     storage::{Page, StorageError},
 };
@@ -77,7 +77,7 @@ impl Attachments {
 
 /// By the time in its name, which is this cluster's: what no router has made is none of ours.
 fn is_old(key: &str, now_ms: i64) -> bool {
-    announced_at_ms(key).is_some_and(|at_ms| now_ms - at_ms > UPLOAD_KEPT.as_millis() as i64)
+    announced_at_ms(key).is_some_and(|at_ms| now_ms - at_ms > UPLOAD_TTL.as_millis() as i64)
 }
 
 #[cfg(test)]
@@ -110,7 +110,7 @@ mod tests {
     }
 
     /// The endpoint of a store that has these uploads, and fails to delete the first that it is asked to. It counts what it is asked to.
-    async fn stubborn_store(keys: &[String], deletions: Arc<AtomicUsize>) -> String {
+    async fn undeletable_store(keys: &[String], deletions: Arc<AtomicUsize>) -> String {
         let contents: String = keys.iter().map(|key| format!("<Contents><Key>{key}</Key></Contents>")).collect();
         let list = format!(
             "<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><IsTruncated>false</IsTruncated>{contents}</ListBucketResult>"
@@ -142,7 +142,7 @@ mod tests {
         let (keys, deletions): (Vec<String>, _) = ((0..20).map(key).collect(), Arc::<AtomicUsize>::default());
         let config = AttachmentsConfig {
             enabled: true,
-            endpoint: stubborn_store(&keys, deletions.clone()).await,
+            endpoint: undeletable_store(&keys, deletions.clone()).await,
             bucket: "files".to_owned(),
             ..AttachmentsConfig::default()
         };

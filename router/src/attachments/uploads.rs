@@ -8,7 +8,7 @@ use tertulia_wire::client::{ErrorCode, ErrorReply, FileAttachment};
 use tokio::time::timeout;
 
 use super::{
-    Attachments, UPLOAD_KEPT, URL_VALID,
+    Attachments, UPLOAD_TTL, URL_VALID,
     media::{MediaType, refused},
     path::{FileName, FilePath, new_id, proven_uploader},
     receipts::{Announced, Stored},
@@ -16,13 +16,13 @@ use super::{
 };
 
 /// For one request to complete: below what the client port gives a request. A longer copy goes on.
-const COMPLETION_PATIENCE: Duration = Duration::from_secs(9);
+const COMPLETION_TIMEOUT: Duration = Duration::from_secs(9);
 /// For what the sweep does later otherwise.
-const DELETION_PATIENCE: Duration = Duration::from_secs(1);
+const DELETION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What somebody wants to upload.
 #[derive(Debug, Clone)]
-pub struct Wanted {
+pub struct UploadRequest {
     pub filename: String,
     pub content_type: String,
     pub size_bytes: u64,
@@ -50,14 +50,20 @@ pub struct Link {
 
 impl Attachments {
     /// Announces a file without contacting the bucket. `random` makes its id unguessable.
-    pub fn announce(&self, user: UserId, wanted: &Wanted, now_ms: i64, random: u128) -> Result<Upload, ErrorReply> {
+    pub fn announce(
+        &self,
+        user: UserId,
+        wanted: &UploadRequest,
+        now_ms: i64,
+        random: u128,
+    ) -> Result<Upload, ErrorReply> {
         let name = FileName::read(&wanted.filename)?;
         let content_type = self.inner.allowed.check(name.display(), &wanted.content_type, wanted.size_bytes)?;
         let path = FilePath { user, id: new_id(now_ms, random), name: &name };
         let (url, headers) =
             self.inner.storage.upload_url(&path.upload_key(), &content_type, wanted.size_bytes).map_err(failed)?;
         let announced = Announced { content_type, size_bytes: wanted.size_bytes };
-        let ticket = self.inner.receipts.ticket(&path, &announced, now_ms + millis(UPLOAD_KEPT));
+        let ticket = self.inner.receipts.ticket(&path, &announced, now_ms + millis(UPLOAD_TTL));
         Ok(Upload { id: path.id, url, headers, expires_at_ms: now_ms + millis(URL_VALID), ticket })
     }
 
@@ -72,7 +78,7 @@ impl Attachments {
     ) -> Result<FileAttachment, ErrorReply> {
         let name = FileName::read(filename)?;
         let path = FilePath { user, id, name: &name };
-        let completed = timeout(COMPLETION_PATIENCE, self.keep(&path, ticket, now_ms)).await;
+        let completed = timeout(COMPLETION_TIMEOUT, self.keep(&path, ticket, now_ms)).await;
         let object = completed.unwrap_or_else(|_| Err(unavailable()))?;
         let Object { size_bytes, content_type, .. } = object;
         let key = path.key();
@@ -124,7 +130,7 @@ impl Attachments {
     async fn move_upload(self, copy: Copy) -> Option<Copied> {
         let storage = &self.inner.storage;
         let copied = storage.copy(&copy).await.map_err(failed).ok()?;
-        if copied == Copied::Done && !matches!(timeout(DELETION_PATIENCE, storage.delete(&copy.from)).await, Ok(Ok(())))
+        if copied == Copied::Done && !matches!(timeout(DELETION_TIMEOUT, storage.delete(&copy.from)).await, Ok(Ok(())))
         {
             tracing::debug!("failed to delete the temporary copy of a completed upload; a sweep will delete it");
         }

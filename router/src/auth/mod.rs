@@ -34,7 +34,7 @@ use tertulia_wire::{
 };
 use tokio::{sync::watch, time::timeout};
 
-use self::{issuer::Issuer, jwks::Finding, token::Token, token_key::TokenKey};
+use self::{issuer::Issuer, jwks::SignatureCheck, token::Token, token_key::TokenKey};
 
 /// The `aud` of tokens that `auth.public_key_file` verifies.
 pub const AUDIENCE: &str = "tertulia";
@@ -42,7 +42,7 @@ pub const AUDIENCE: &str = "tertulia";
 pub const LEEWAY_MS: i64 = 5_000;
 
 /// How long a request waits for an issuer's keys: the pause between two fetches, and then a fetch.
-const KEYS_PATIENCE: Duration = Duration::from_secs(5);
+const KEYS_TIMEOUT: Duration = Duration::from_secs(5);
 const KEYS_RETRY_AFTER_MS: u64 = 500;
 
 /// The claims of a token that is made for Tertulia.
@@ -146,7 +146,7 @@ impl Verifier {
         let mut fetched = self.fetched.subscribe();
         let is_pending = || matches!(signer(&self.issuers.get(), &token), Err(TokenError::KeyPending));
         let waiting = async { while is_pending() && fetched.changed().await.is_ok() {} };
-        let _known_or_not = timeout(KEYS_PATIENCE, waiting).await;
+        let _known_or_not = timeout(KEYS_TIMEOUT, waiting).await;
     }
 
     /// Fetches every issuer's keys anew, and waits a few seconds for the outcome.
@@ -155,7 +155,7 @@ impl Verifier {
         let asked: Vec<_> =
             issuers.iter().filter_map(|issuer| issuer.jwks.as_ref()).map(|it| (it, it.refresh())).collect();
         let waiting = fetched.wait_for(|()| asked.iter().all(|(jwks, fetch)| jwks.has_ended(*fetch)));
-        let _ended_or_not = timeout(KEYS_PATIENCE, waiting).await.map(drop);
+        let _ended_or_not = timeout(KEYS_TIMEOUT, waiting).await.map(drop);
     }
 
     /// The outcome of the last fetch of each issuer's keys.
@@ -174,9 +174,9 @@ fn signer<'a>(issuers: &'a [Issuer], token: &Token<'_>) -> Result<&'a Issuer, To
     let mut error = if named().next().is_some() { TokenError::Signature } else { TokenError::Foreign };
     for issuer in named() {
         match issuer.jwks.as_ref().map(|jwks| jwks.check(token)) {
-            Some(Finding::Signed) => return Ok(issuer),
-            Some(Finding::Pending) => error = TokenError::KeyPending,
-            Some(Finding::NotSigned) | None => {}
+            Some(SignatureCheck::Signed) => return Ok(issuer),
+            Some(SignatureCheck::Pending) => error = TokenError::KeyPending,
+            Some(SignatureCheck::NotSigned) | None => {}
         }
     }
     Err(error)

@@ -49,7 +49,7 @@ pub enum StaffRefusal {
 
 /// The content of a token.
 #[derive(Serialize, Deserialize)]
-struct Pass {
+struct StaffClaims {
     id: String,
     name: String,
     source: Source,
@@ -150,7 +150,8 @@ impl Roster {
     }
 
     fn issue(&self, id: String, name: String, source: Source, now_ms: i64) -> Result<(String, Staff), StaffRefusal> {
-        let pass = Pass { id, name, source, expires_at_ms: now_ms + i64::from(self.config.session_minutes) * 60_000 };
+        let pass =
+            StaffClaims { id, name, source, expires_at_ms: now_ms + i64::from(self.config.session_minutes) * 60_000 };
         let body = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&pass).expect("a pass is plain data"));
         let signature = self.signer.sign(AUDIENCE, &[body.as_bytes()]);
         Ok((format!("{TOKEN_PREFIX}{body}.{signature}"), self.holder(pass)?))
@@ -159,11 +160,12 @@ impl Roster {
     fn verify(&self, token: &str, now_ms: i64) -> Result<Staff, StaffRefusal> {
         let is_signed = |(body, shown): &(&str, &str)| is_same(&self.signer.sign(AUDIENCE, &[body.as_bytes()]), shown);
         let json = token.split_once('.').filter(is_signed).and_then(|(body, _)| URL_SAFE_NO_PAD.decode(body).ok());
-        let pass: Pass = json.and_then(|json| serde_json::from_slice(&json).ok()).ok_or(StaffRefusal::Unknown)?;
+        let pass: StaffClaims =
+            json.and_then(|json| serde_json::from_slice(&json).ok()).ok_or(StaffRefusal::Unknown)?;
         if pass.expires_at_ms <= now_ms { Err(StaffRefusal::Expired) } else { self.holder(pass) }
     }
 
-    fn holder(&self, Pass { id, name, source, expires_at_ms }: Pass) -> Result<Staff, StaffRefusal> {
+    fn holder(&self, StaffClaims { id, name, source, expires_at_ms }: StaffClaims) -> Result<Staff, StaffRefusal> {
         let is_email = self.config.id_claim == "email";
         let is_in = |people: &[String]| people.iter().any(|it| *it == id || is_email && it.eq_ignore_ascii_case(&id));
         let role = match source {

@@ -14,12 +14,12 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{
-    Asked, Caller, Failure, Outcome, Planned, Query, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected,
+    Caller, Failure, Outcome, Planned, Query, ReplyContext, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected,
     steps::Steps, strangers::strangers,
 };
 use crate::{
     attachments::Receipts,
-    limits::{Allowance, Deed, Limited, Limits},
+    limits::{Allowance, LimitKey, Limited, Limits},
     metrics::count_command,
     moderation::Screen,
 };
@@ -83,7 +83,7 @@ async fn run(
             (ordered.reply(outcome), left)
         }
         Planned::Mark(mark) => {
-            let asked = Asked::Mark(mark.conversation);
+            let asked = ReplyContext::Mark(mark.conversation);
             let work = Work::Call(Routed { key: Key::Conversation(mark.conversation), call: Call::Mark(mark) });
             let (outcome, left) = carry_out(routes, limits, &work, deadline, trace).await;
             (asked.reply(outcome), left)
@@ -118,14 +118,14 @@ pub async fn carry_out(
 ) -> (Outcome, Option<Allowance>) {
     match work {
         Work::Call(Routed { key, call }) => {
-            let left = match admit(limits, limits.deed(call)).await {
+            let left = match admit(limits, limits.limit_key(call)).await {
                 Ok(left) => left,
                 Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             };
             (Steps { routes, deadline, trace }.take(*key, call).await, left)
         }
         Work::Screened(screened) => {
-            let left = match Box::pin(limits.admit_all(&screened.deeds().collect::<Vec<_>>())).await {
+            let left = match Box::pin(limits.admit_all(&screened.limit_keys().collect::<Vec<_>>())).await {
                 Ok(left) => left,
                 Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             };
@@ -133,23 +133,26 @@ pub async fn carry_out(
         }
         Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),
         Work::IdleDelivery(mark) => {
-            match admit(limits, Deed::read(Reader::Member(mark.user)).filter(|deed| limits.counts(*deed))).await {
+            match admit(limits, LimitKey::read(Reader::Member(mark.user)).filter(|limit_key| limits.counts(*limit_key)))
+                .await
+            {
                 Ok(left) => (Box::pin(Steps { routes, deadline, trace }.deliver_to_idle(mark.clone())).await, left),
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
         Work::Barred(error) => (Outcome::Failed(Failure::Stopped(error.clone())), None),
         Work::List { reader, work } => {
-            match admit(limits, Deed::read(*reader).filter(|deed| limits.counts(*deed))).await {
+            match admit(limits, LimitKey::read(*reader).filter(|limit_key| limits.counts(*limit_key))).await {
                 Ok(left) => (Box::pin(Steps { routes, deadline, trace }.list(*reader, work)).await, left),
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
         Work::KnownProfiles { reader, users } => {
-            let left = match admit(limits, Deed::read(Reader::Member(*reader)).filter(|it| limits.counts(*it))).await {
-                Ok(left) => left,
-                Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-            };
+            let left =
+                match admit(limits, LimitKey::read(Reader::Member(*reader)).filter(|it| limits.counts(*it))).await {
+                    Ok(left) => left,
+                    Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+                };
             let read = StrangersRead { user: *reader, others: users.clone(), approach: Approach::LookUp };
             let known: Vec<UserId> = match Box::pin(strangers(routes, read, deadline, trace)).await {
                 Ok(strangers) => users.iter().copied().filter(|user| !strangers.contains(user)).collect(),
@@ -162,8 +165,8 @@ pub async fn carry_out(
             (fetched.map(|()| Answer::UserTexts(Vec::new())).into(), None)
         }
         Work::HistoryBatch { reader, conversations, limit } => {
-            let deed = Deed::read(*reader).filter(|deed| limits.counts(*deed));
-            let left = match admit(limits, deed).await {
+            let limit_key = LimitKey::read(*reader).filter(|limit_key| limits.counts(*limit_key));
+            let left = match admit(limits, limit_key).await {
                 Ok(left) => left,
                 Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             };
@@ -172,9 +175,9 @@ pub async fn carry_out(
     }
 }
 
-async fn admit(limits: &Limits, deed: Option<Deed>) -> Result<Option<Allowance>, Limited> {
-    match deed {
-        Some(deed) => limits.admit(deed).await,
+async fn admit(limits: &Limits, limit_key: Option<LimitKey>) -> Result<Option<Allowance>, Limited> {
+    match limit_key {
+        Some(limit_key) => limits.admit(limit_key).await,
         None => Ok(None),
     }
 }

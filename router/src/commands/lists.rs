@@ -26,14 +26,14 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{
-    Asked, Caller, Failure, Outcome, Planned, Query, Work,
+    Caller, Failure, Outcome, Planned, Query, ReplyContext, Work,
     reply::{conversation_row, shown, sync_page},
     steps::Steps,
 };
 
 const OWNERS_AT_ONCE: usize = 16;
 /// How long a reply waits for the further owners.
-const OWNERS_WITHIN: Duration = Duration::from_millis(2500);
+const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ListWork {
@@ -67,7 +67,7 @@ impl ListWork {
 
     pub(super) fn planned(self, caller: &Caller) -> Planned {
         let work = Work::List { reader: caller.reader(), work: Box::new(self) };
-        Planned::Query(Query { work, asked: Asked::Relayed })
+        Planned::Query(Query { work, asked: ReplyContext::Relayed })
     }
 
     pub const fn command(&self) -> &'static str {
@@ -145,7 +145,7 @@ impl Steps<'_> {
         if self.routes.level() < APP_RULES {
             return None;
         }
-        Steps { deadline: self.soon(), ..*self }.badge(user).await.ok()
+        Steps { deadline: self.owners_deadline(), ..*self }.badge(user).await.ok()
     }
 
     async fn badge(&self, user: UserId) -> Result<u64, Failure> {
@@ -202,7 +202,7 @@ impl Steps<'_> {
                 by_node.entry(target.attachment.node).or_default().push(*item);
             }
         }
-        let (deadline, mut calls) = (self.soon(), Vec::new());
+        let (deadline, mut calls) = (self.owners_deadline(), Vec::new());
         for items in by_node.into_values() {
             calls.push(self.routes.ask_once(key(items[0]), request(items), deadline, self.trace));
         }
@@ -210,8 +210,8 @@ impl Steps<'_> {
         answers.into_iter().flatten().collect()
     }
 
-    fn soon(&self) -> Instant {
-        self.deadline.min(Instant::now() + OWNERS_WITHIN)
+    fn owners_deadline(&self) -> Instant {
+        self.deadline.min(Instant::now() + OWNERS_TIMEOUT)
     }
 }
 

@@ -7,7 +7,7 @@ use tertulia_wire::{
     cluster::{Call, LiveAction, LiveCall, StreamPart},
 };
 
-use super::{Asked, Caller, Planned, query};
+use super::{Caller, Planned, ReplyContext, query};
 
 pub(super) fn signal(caller: &Caller, command: SendSignal) -> Result<Planned, ErrorReply> {
     command.validate()?;
@@ -32,7 +32,7 @@ pub(super) fn list(caller: &Caller, command: &ConversationQuery) -> Planned {
 }
 
 fn call(caller: &Caller, conversation: ConversationId, action: LiveAction) -> Planned {
-    let asked = if action == LiveAction::List { Asked::Streams } else { Asked::Live };
+    let asked = if action == LiveAction::List { ReplyContext::Streams } else { ReplyContext::Live };
     let Caller { user, authority, session: origin, .. } = *caller;
     let live = LiveCall { conversation, user, authority, origin, is_private: false, action };
     query::call(Key::Conversation(conversation), Call::Live(Box::new(live)), asked)

@@ -34,7 +34,7 @@ pub use self::{
     outcome::{Failure, Outcome},
     plan::{Planned, Query, Routed, Work, plan},
     refusal::{error_of, internal, overloaded},
-    reply::{Asked, conversation_row, presence_state, profile},
+    reply::{ReplyContext, conversation_row, presence_state, profile},
     schedule::listed as schedule_of,
     screened::Screened,
     steps::Steps,

@@ -7,7 +7,7 @@ use tertulia_wire::{
     cluster::{Call, HistoryFrom, Mark, Reader, Typing},
 };
 
-use super::{Asked, Caller, Ordered, Screened, event, lists::ListWork, live, query, schedule};
+use super::{Caller, Ordered, ReplyContext, Screened, event, lists::ListWork, live, query, schedule};
 use crate::attachments::Receipts;
 
 /// What a command asks for, by how it may be carried out.
@@ -16,7 +16,7 @@ use crate::attachments::Receipts;
 pub enum Planned {
     /// In order with the others of its conversation; idempotent, so that an unknown outcome is tried again.
     Ordered(Ordered),
-    /// Watermarks: in any order, and several may be merged. The answer is for [`Asked::Mark`].
+    /// Watermarks: in any order, and several may be merged. The answer is for [`ReplyContext::Mark`].
     Mark(Mark),
     /// Promises nothing, and is answered `ok` whatever becomes of it.
     Typing(Typing),
@@ -30,7 +30,7 @@ pub enum Planned {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Query {
     pub work: Work,
-    pub asked: Asked,
+    pub asked: ReplyContext,
 }
 
 /// A call, and whose owner is called.

@@ -14,7 +14,7 @@ use tertulia_wire::{
     },
 };
 
-use super::{Asked, Caller, Planned, Query, Routed, Work, lists::ListWork, plan::not_expected};
+use super::{Caller, Planned, Query, ReplyContext, Routed, Work, lists::ListWork, plan::not_expected};
 
 pub(super) fn delivered(caller: &Caller, command: &client::Mark) -> Result<Planned, ErrorReply> {
     mark(caller, command, command.seq, Seq::ZERO)
@@ -46,7 +46,7 @@ pub(super) fn typing(caller: &Caller, command: &SetTyping) -> Planned {
 pub(super) fn conversation(caller: &Caller, command: &ConversationQuery) -> Planned {
     let conversation = command.conversation_id;
     let read = ConversationRead { conversation, reader: caller.reader() };
-    let asked = Asked::Conversation { conversation, reader: caller.user };
+    let asked = ReplyContext::Conversation { conversation, reader: caller.user };
     call(Key::Conversation(conversation), Call::Conversation(read), asked)
 }
 
@@ -54,7 +54,7 @@ pub(super) fn members(caller: &Caller, command: &MembersQuery) -> Result<Planned
     let page = command.validate()?;
     let conversation = command.conversation_id;
     let read = MembersRead { conversation, reader: caller.reader(), after: page.after, limit: page.limit };
-    Ok(call(Key::Conversation(conversation), Call::Members(read), Asked::Members(conversation)))
+    Ok(call(Key::Conversation(conversation), Call::Members(read), ReplyContext::Members(conversation)))
 }
 
 pub(super) fn sync(caller: &Caller, command: &SyncQuery) -> Result<Planned, ErrorReply> {
@@ -63,24 +63,24 @@ pub(super) fn sync(caller: &Caller, command: &SyncQuery) -> Result<Planned, Erro
     if command.previews {
         return Ok(ListWork::Sync(read).planned(caller));
     }
-    Ok(call(Key::User(caller.user), Call::Sync(read), Asked::Sync))
+    Ok(call(Key::User(caller.user), Call::Sync(read), ReplyContext::Sync))
 }
 
 pub(super) fn history(caller: &Caller, command: &HistoryQuery) -> Result<Planned, ErrorReply> {
     let (conversation, read) = (command.conversation_id, history_read(caller, command.validate()?));
-    Ok(call(Key::Conversation(conversation), Call::History(read), Asked::History(conversation)))
+    Ok(call(Key::Conversation(conversation), Call::History(read), ReplyContext::History(conversation)))
 }
 
 pub(super) fn thread(caller: &Caller, command: &ThreadQuery) -> Result<Planned, ErrorReply> {
     let conversation = command.conversation_id;
     let read = ThreadRead { history: history_read(caller, command.validate()?), message: command.message_id };
-    Ok(call(Key::Conversation(conversation), Call::Thread(read), Asked::Thread(conversation)))
+    Ok(call(Key::Conversation(conversation), Call::Thread(read), ReplyContext::Thread(conversation)))
 }
 
 pub(super) fn threads(caller: &Caller, command: &ConversationQuery) -> Planned {
     let conversation = command.conversation_id;
     let read = ThreadsRead { conversation, user: caller.user, marks: Vec::new() };
-    call(Key::Conversation(conversation), Call::Threads(read), Asked::Threads(conversation))
+    call(Key::Conversation(conversation), Call::Threads(read), ReplyContext::Threads(conversation))
 }
 
 fn history_read(caller: &Caller, valid: ValidHistory) -> HistoryRead {
@@ -97,12 +97,12 @@ pub(super) fn history_batch(caller: &Caller, command: &HistoryBatch) -> Result<P
     let from = |it: &client::HistoryFrom| HistoryFrom { conversation: it.conversation_id, after: it.after_seq };
     let conversations = command.conversations.iter().map(from).collect();
     let work = Work::HistoryBatch { reader: caller.reader(), conversations, limit };
-    Ok(Planned::Query(Query { work, asked: Asked::HistoryBatch }))
+    Ok(Planned::Query(Query { work, asked: ReplyContext::HistoryBatch }))
 }
 
 pub(super) fn profiles(caller: &Caller, command: ProfileQuery) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let asked = Asked::Profiles { reader: caller.user };
+    let asked = ReplyContext::Profiles { reader: caller.user };
     Ok(Planned::Query(Query { work: Work::Profiles(command.user_ids), asked }))
 }
 
@@ -112,19 +112,19 @@ pub(super) fn set_profile(caller: &Caller, command: ProfileChange) -> Result<Pla
     let ProfileChange { name, avatar_url, shares_presence, .. } = command;
     let (user, origin) = (caller.user, caller.session);
     let change = SetProfile { user, origin, name, avatar_url, shares_presence, disabled: None, fields };
-    Ok(call(Key::User(user), Call::SetProfile(change), Asked::OwnProfile))
+    Ok(call(Key::User(user), Call::SetProfile(change), ReplyContext::OwnProfile))
 }
 
 pub(super) fn blocks(caller: &Caller, command: &ListBlocks) -> Result<Planned, ErrorReply> {
     let page = command.validate()?;
     let read = BlocksRead { user: caller.user, after: page.after, limit: page.limit };
-    Ok(call(Key::User(caller.user), Call::Blocks(read), Asked::Blocks))
+    Ok(call(Key::User(caller.user), Call::Blocks(read), ReplyContext::Blocks))
 }
 
 pub(super) fn relay(caller: &Caller, command: Relayed) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let origin = (command.description().level >= APP_USERS).then(|| Box::new(caller.origin));
-    let asked = if matches!(command, Relayed::SignOut(_)) { Asked::SignOut } else { Asked::Relayed };
+    let asked = if matches!(command, Relayed::SignOut(_)) { ReplyContext::SignOut } else { ReplyContext::Relayed };
     let (user, command) = (caller.user, FramedCommand(Box::new(command)));
     Ok(call(Key::User(user), Call::Relay { user, command, origin }, asked))
 }
@@ -145,6 +145,6 @@ fn in_session(caller: &Caller) -> Result<(), ErrorReply> {
     caller.session.map(drop).ok_or_else(|| not_expected("subscriptions require a session; connect first"))
 }
 
-pub(super) fn call(key: Key, call: Call, asked: Asked) -> Planned {
+pub(super) fn call(key: Key, call: Call, asked: ReplyContext) -> Planned {
     Planned::Query(Query { work: Work::Call(Routed { key, call }), asked })
 }

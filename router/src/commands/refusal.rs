@@ -55,11 +55,11 @@ pub fn internal() -> ErrorReply {
 pub(super) fn unexpected(outcome: Outcome) -> Reply {
     Reply::Error(match outcome {
         Outcome::Failed(failure) => error_of(failure),
-        Outcome::Answered(answer) => strange(&answer),
+        Outcome::Answered(answer) => unexpected_answer(&answer),
     })
 }
 
-fn strange(answer: &Answer) -> ErrorReply {
+fn unexpected_answer(answer: &Answer) -> ErrorReply {
     tracing::warn!(answer = ?std::mem::discriminant(answer), "unexpected response from a node");
     internal()
 }

@@ -18,7 +18,7 @@ use super::{Outcome, refusal::unexpected, schedule};
 
 /// What was asked for, as the reply needs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Asked {
+pub enum ReplyContext {
     Mark(ConversationId),
     Conversation {
         conversation: ConversationId,
@@ -49,7 +49,7 @@ pub enum Asked {
     SignOut,
 }
 
-impl Asked {
+impl ReplyContext {
     pub fn reply(self, outcome: Outcome) -> Reply {
         let answer = match outcome {
             Outcome::Answered(answer) => answer,

@@ -8,7 +8,7 @@ use tertulia_wire::{
     decode_message,
 };
 
-use super::{Asked, Caller, Planned, event, query::call};
+use super::{Caller, Planned, ReplyContext, event, query::call};
 use crate::attachments::Receipts;
 
 pub(super) fn set(caller: &Caller, receipts: Option<&Receipts>, command: SetSchedule) -> Result<Planned, ErrorReply> {
@@ -31,12 +31,12 @@ pub(super) fn cancel(caller: &Caller, command: CancelSchedule) -> Result<Planned
 }
 
 fn change(change: ScheduleChange) -> Planned {
-    call(Key::User(change.user()), Call::ChangeSchedule(Box::new(change)), Asked::ScheduleChange)
+    call(Key::User(change.user()), Call::ChangeSchedule(Box::new(change)), ReplyContext::ScheduleChange)
 }
 
 pub(super) fn list(caller: &Caller, command: &ListSchedule) -> Planned {
     let user = caller.user;
-    call(Key::User(user), Call::Schedule { user, conversation: command.conversation_id }, Asked::Schedule(user))
+    call(Key::User(user), Call::Schedule { user, conversation: command.conversation_id }, ReplyContext::Schedule(user))
 }
 
 pub fn listed(sender_id: UserId, all: Vec<ScheduledAppend>) -> Schedule {

@@ -22,9 +22,9 @@ use super::{
     strangers::strangers,
 };
 use crate::{
-    limits::{self, Deed},
+    limits::{self, LimitKey},
     metrics::SCREENED,
-    moderation::{Finding, HookVerdict, Masked, Question, Screen, Stop},
+    moderation::{Finding, HookInput, HookVerdict, Masked, Screen, Stop},
 };
 
 const HOOK: &str = "hook";
@@ -65,10 +65,10 @@ impl Work {
 
 impl Screened {
     /// The limits that it counts against, the strictest first.
-    pub(super) fn deeds(&self) -> impl Iterator<Item = Deed> + use<> {
+    pub(super) fn limit_keys(&self) -> impl Iterator<Item = LimitKey> + use<> {
         let is_limited = self.finding.is_new_user && matches!(self.append.action, Action::Message { .. });
-        let of_new_user = is_limited.then_some(Deed::of_user(self.append.sender, limits::Action::NewUserSend));
-        of_new_user.into_iter().chain(Deed::of(&self.routed(self.append.clone()).call))
+        let of_new_user = is_limited.then_some(LimitKey::of_user(self.append.sender, limits::Action::NewUserSend));
+        of_new_user.into_iter().chain(LimitKey::of(&self.routed(self.append.clone()).call))
     }
 
     pub(super) async fn carry_out(&self, steps: &Steps<'_>) -> Outcome {
@@ -113,7 +113,7 @@ impl Screened {
         };
         let body = masked.as_ref().map_or_else(|| decode_message(body).unwrap_or_default(), |it| it.body.clone());
         let (key, send_at_ms, is_new_user) = (self.key(), self.send_at_ms, *is_new_user);
-        let question = Question { key: &key, append: &self.append, body: &body, send_at_ms, is_new_user };
+        let question = HookInput { key: &key, append: &self.append, body: &body, send_at_ms, is_new_user };
         let (verdict, rule) = (self.finding.ask_hook(steps.routes, &question, steps.trace).await, HOOK.to_owned());
         let stop = match verdict {
             HookVerdict::Allow => None,
@@ -124,7 +124,7 @@ impl Screened {
             }
             HookVerdict::Hold { reason } => Some(Stop::Hold { rule, reason }),
             HookVerdict::Refuse { reason } => {
-                Some(Stop::Refuse { rule, told: Moderation::new(ModerationKind::Refused, reason) })
+                Some(Stop::Refuse { rule, for_sender: Moderation::new(ModerationKind::Refused, reason) })
             }
             HookVerdict::Retry => Some(Stop::Barred(cannot_check())),
         };
@@ -175,17 +175,17 @@ impl Screened {
             },
             // Releasing it would send it before its time.
             Stop::Hold { rule, reason } => self.refuse(rule, Moderation::new(ModerationKind::Refused, reason)),
-            Stop::Refuse { rule, told } => self.refuse(rule, told),
+            Stop::Refuse { rule, for_sender } => self.refuse(rule, for_sender),
         };
         Outcome::Failed(Failure::Stopped(Box::new(error)))
     }
 
-    fn refuse(&self, rule: String, told: Moderation) -> ErrorReply {
+    fn refuse(&self, rule: String, for_sender: Moderation) -> ErrorReply {
         count("refused", &rule);
         if matches!(self.append.action, Action::Message { .. } | Action::Edit { .. }) {
             self.finding.moderation.announce(WebhookJob::MessageRefused(self.described(rule, None)));
         }
-        told.into()
+        for_sender.into()
     }
 
     async fn send(&self, steps: &Steps<'_>, append: Append) -> Outcome {

@@ -8,15 +8,17 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Asked, Failure, Work};
+use super::{Failure, ReplyContext, Work};
 use crate::{metrics::STRANGERS, moderation::Screen};
 
 impl Work {
     /// The same work, without the profiles of strangers if they are hidden.
     #[must_use]
-    pub fn without_strangers(self, asked: &Asked, screen: Option<Screen<'_>>) -> Self {
+    pub fn without_strangers(self, asked: &ReplyContext, screen: Option<Screen<'_>>) -> Self {
         match (self, asked) {
-            (Self::Profiles(users), &Asked::Profiles { reader }) if screen.is_some_and(|it| it.hides_strangers()) => {
+            (Self::Profiles(users), &ReplyContext::Profiles { reader })
+                if screen.is_some_and(|it| it.hides_strangers()) =>
+            {
                 Self::KnownProfiles { reader, users }
             }
             (work, _) => work,

@@ -51,7 +51,7 @@ fn action(command: Command) -> Action {
 }
 
 /// What a command asks on its own, and of whom.
-fn query(command: Command) -> (Key, Call, Asked) {
+fn query(command: Command) -> (Key, Call, ReplyContext) {
     match planned(command) {
         Planned::Query(Query { work: Work::Call(Routed { key, call }), asked }) => (key, call, asked),
         other => panic!("no query: {other:?}"),
@@ -241,7 +241,7 @@ fn queries_go_to_the_owner_of_what_they_ask_about() {
 
     let profiles = Command::Profiles(ProfileQuery { user_ids: vec![ME, OTHER] });
     let work = Work::Profiles(vec![ME, OTHER]);
-    assert_eq!(planned(profiles), Planned::Query(Query { work, asked: Asked::Profiles { reader: ME } }));
+    assert_eq!(planned(profiles), Planned::Query(Query { work, asked: ReplyContext::Profiles { reader: ME } }));
     let typing = SetTyping { conversation_id: GROUP, typing: true };
     let want = Typing { conversation: GROUP, user: ME, origin: Some(SESSION), typing: true };
     assert_eq!(planned(Command::Typing(typing)), Planned::Typing(want));
@@ -310,13 +310,13 @@ fn every_refusal_has_its_documented_error() {
         let failed = || Outcome::Failed(Failure::Refused(refusal.clone()));
         let Planned::Ordered(ordered) = planned(Command::Send(send())) else { panic!() };
         assert_eq!(ordered.reply(failed()), Reply::Error(error.clone()));
-        assert_eq!(Asked::Sync.reply(failed()), Reply::Error(error));
+        assert_eq!(ReplyContext::Sync.reply(failed()), Reply::Error(error));
     }
     assert_eq!(error_of(Failure::Hold(HoldReason::NoOwner)).code, ErrorCode::Unavailable);
 }
 
 #[test]
 fn an_answer_of_another_kind_is_a_fault() {
-    let Reply::Error(error) = Asked::Sync.reply(Outcome::Answered(Answer::Detach)) else { panic!() };
+    let Reply::Error(error) = ReplyContext::Sync.reply(Outcome::Answered(Answer::Detach)) else { panic!() };
     assert_eq!(error.code, ErrorCode::Internal);
 }

@@ -32,9 +32,9 @@ use tower::ServiceExt;
 
 use super::{ClientTls, Cors};
 use crate::{
-    admission::{Admission, Arrival, ConnectionPermit, Moment, Permit, Refused},
+    admission::{Admission, AdmissionRefusal, Arrival, ConnectionPermit, Moment, Permit},
     handshake::has_token,
-    limits::{Deed, Limits},
+    limits::{LimitKey, Limits},
     metrics::{ACCEPT_ERRORS, CONNECTIONS_REFUSED, HANDSHAKES},
     pipe::ClientSocket,
     polling::{Hops, continues_session, is_session_path},
@@ -47,7 +47,7 @@ const REQUEST: Duration = Duration::from_secs(15);
 /// A connection must have sent its first byte by then.
 const FIRST_BYTE: Duration = Duration::from_secs(10);
 /// And completed a TLS handshake within so much more.
-const TLS_WITHIN: Duration = Duration::from_secs(10);
+const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection. No HTTP request begins with it.
 const TLS_HANDSHAKE: u8 = 0x16;
 
@@ -105,7 +105,7 @@ pub async fn serve(
             }
             Err(refused) => {
                 metrics::counter!(CONNECTIONS_REFUSED, "reason" => refused.reason.as_str()).increment(1);
-                turn_away(stream, &refused);
+                reject_connection(stream, &refused);
             }
         }
     }
@@ -113,7 +113,7 @@ pub async fn serve(
 
 /// Answers a request that was not read yet, if at all, and closes: no task, and nothing is waited for. Closing at once
 /// tells the client, and the balancer, more than a full backlog does.
-fn turn_away(stream: TcpStream, refused: &Refused) {
+fn reject_connection(stream: TcpStream, refused: &AdmissionRefusal) {
     let text = refused.reason.text();
     let answer = format!(
         "HTTP/1.1 503 Service Unavailable\r\nretry-after: {}\r\nconnection: close\r\ncontent-type: text/plain; charset=utf-8\r\n\
@@ -140,7 +140,7 @@ struct Edge {
 
 impl Edge {
     /// Asks for admission where a WebSocket is asked for, whichever path it is on.
-    fn admit(&self, peer: IpAddr, request: &hyper::Request<Incoming>) -> Result<Option<Permit>, Refused> {
+    fn admit(&self, peer: IpAddr, request: &hyper::Request<Incoming>) -> Result<Option<Permit>, AdmissionRefusal> {
         let headers = request.headers();
         if !is_handshake(headers) || self.closing.draining.is_cancelled() {
             return Ok(None);
@@ -171,7 +171,7 @@ impl Edge {
         let (counts, origin) = (Counts::of(&request), self.admission.origin(peer, request.headers()));
         if counts == Counts::Always
             && let Some(origin) = origin
-            && let Err(limited) = self.limits.admit_where_limited(Deed::request(origin)).await
+            && let Err(limited) = self.limits.admit_where_limited(LimitKey::request(origin)).await
         {
             return rest::refusal(&limited);
         }
@@ -179,7 +179,7 @@ impl Edge {
         if counts == Counts::IfRefused
             && response.status().is_client_error()
             && let Some(origin) = origin
-            && let Err(limited) = self.limits.admit_where_limited(Deed::request(origin)).await
+            && let Err(limited) = self.limits.admit_where_limited(LimitKey::request(origin)).await
         {
             return rest::refusal(&limited);
         }
@@ -262,7 +262,7 @@ async fn connection(stream: TcpStream, peer: IpAddr, edge: Arc<Edge>, permit: Pe
         ClientSocket::Left(stream)
     } else {
         // Boxed, so that connections without TLS do not pay for its state.
-        match Box::pin(closed.run_until_cancelled(timeout(TLS_WITHIN, accept_tls(stream, &edge.port)))).await {
+        match Box::pin(closed.run_until_cancelled(timeout(TLS_TIMEOUT, accept_tls(stream, &edge.port)))).await {
             Some(Ok(Some(Secured::Client(socket)))) => socket,
             Some(Ok(Some(Secured::Router(socket, app)))) => {
                 return Box::pin(router_connection(socket, app, permit, &closed)).await;

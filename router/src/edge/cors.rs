@@ -38,7 +38,7 @@ pub struct Cors {
 }
 
 /// What is to be done about a request's origin.
-pub(super) enum Ruling {
+pub(super) enum CorsDecision {
     /// The response is the same for every origin.
     Unconcerned,
     /// It is answered, but a page of another origin cannot read that.
@@ -63,13 +63,13 @@ impl Cors {
         }
     }
 
-    pub(super) fn rule<B>(&self, request: &Request<B>) -> Ruling {
+    pub(super) fn rule<B>(&self, request: &Request<B>) -> CorsDecision {
         let (path, headers) = (request.uri().path(), request.headers());
         let is_session = path == "/v1/ws" || is_session_path(path);
         if !is_session && (self.listed.is_empty() || !path.starts_with("/v1/")) {
-            return Ruling::Unconcerned;
+            return CorsDecision::Unconcerned;
         }
-        let Some(origin) = headers.get(header::ORIGIN) else { return Ruling::Unshared };
+        let Some(origin) = headers.get(header::ORIGIN) else { return CorsDecision::Unshared };
         let text = origin.to_str().unwrap_or_default();
         let is_named = self.listed.iter().any(|pattern| !pattern.is_any() && pattern.contains(text));
         let is_allowed =
@@ -78,14 +78,14 @@ impl Cors {
             request.method() == Method::OPTIONS && headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
         let grant = Grant { origin: origin.clone(), is_named };
         if is_allowed && is_preflight {
-            Ruling::Preflight(grant, headers.get(header::ACCESS_CONTROL_REQUEST_HEADERS).cloned())
+            CorsDecision::Preflight(grant, headers.get(header::ACCESS_CONTROL_REQUEST_HEADERS).cloned())
         } else if is_allowed {
-            Ruling::Shared(grant)
+            CorsDecision::Shared(grant)
         } else if is_preflight || (is_session && !is_own(text, headers) && !is_native(headers)) {
             self.log_refusal(text);
-            Ruling::Refused
+            CorsDecision::Refused
         } else {
-            Ruling::Unshared
+            CorsDecision::Unshared
         }
     }
 
@@ -101,7 +101,7 @@ impl Cors {
     }
 }
 
-impl Ruling {
+impl CorsDecision {
     /// The response, if the request is to go no further.
     pub(super) fn answer(&self) -> Option<Response> {
         match self {

@@ -19,7 +19,7 @@ use crate::{
     attachments::Attachments,
     auth::{ApiKeys, dev::DevSigner, staff::StaffAuth},
     clock::unix_ms,
-    handshake::{Handshake, goes_on, handshake},
+    handshake::{Handshake, handshake, refuse_if_draining},
     metrics::HELD_BYTES,
     page, rest,
     session::Sessions,
@@ -74,15 +74,16 @@ pub fn app(web: Web) -> Router {
     }
     let api = rest::Api::new(routes.clone(), shared.clone(), web.api_keys.clone(), web.auditor.clone());
     // Their own limits stand: they are laid on below this one.
-    app = app.merge(rest::router(api.with_desk(web.desk.clone()))).fallback(rest::nothing_here);
+    app = app.merge(rest::router(api.with_desk(web.desk.clone()))).fallback(rest::not_found);
     app.layer(DefaultBodyLimit::max(BODY_BYTES)).with_state(web)
 }
 
 async fn websocket(State(web): State<Web>, request: Request) -> Response {
-    let Handshake { client, response, upgrading } = match goes_on(&web.draining).and_then(|()| handshake(request)) {
-        Ok(handshake) => handshake,
-        Err(refused) => return refused.into_response(),
-    };
+    let Handshake { client, response, upgrading } =
+        match refuse_if_draining(&web.draining).and_then(|()| handshake(request)) {
+            Ok(handshake) => handshake,
+            Err(refused) => return refused.into_response(),
+        };
     let sessions = web.sessions.clone();
     web.tasks.spawn(upgrading.run(CLIENT_FRAME_BYTES, move |socket| sessions.run(socket, client)));
     response

@@ -31,12 +31,12 @@ impl fmt::Display for Subject {
 
 /// An action that is about to be counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Deed {
+pub struct LimitKey {
     pub subject: Subject,
     pub action: Action,
 }
 
-impl Deed {
+impl LimitKey {
     pub const fn of_user(user: UserId, action: Action) -> Self {
         Self { subject: Subject::User(user), action }
     }

@@ -31,7 +31,7 @@ use tokio::{sync::Notify, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::{
-    action::{Deed, Subject},
+    action::{LimitKey, Subject},
     session_limiter::SessionLimiter,
 };
 use self::{
@@ -108,13 +108,13 @@ enum Counting {
 impl Limits {
     pub fn new(limits: LimitsConfig, client: RedisClient) -> Self {
         let own = Mutex::new(Windows::default());
-        let patience = Duration::from_millis(limits.redis_patience_ms);
+        let timeout = Duration::from_millis(limits.redis_patience_ms);
         let inner = Inner {
             limits,
             own,
             unreported: Mutex::default(),
             has_unreported: Notify::new(),
-            shared: SharedWindows::new(client, patience),
+            shared: SharedWindows::new(client, timeout),
         };
         Self { inner: limits.enabled.then(|| Arc::new(inner)) }
     }
@@ -133,46 +133,46 @@ impl Limits {
     }
 
     /// What a call is, where it is limited.
-    pub fn deed(&self, call: &Call) -> Option<Deed> {
-        Deed::of(call).filter(|deed| self.counts(*deed))
+    pub fn limit_key(&self, call: &Call) -> Option<LimitKey> {
+        LimitKey::of(call).filter(|limit_key| self.counts(*limit_key))
     }
 
     /// Whether it is limited.
-    pub fn counts(&self, deed: Deed) -> bool {
-        self.inner.as_deref().is_some_and(|inner| inner.limit(deed.action).count > 0)
+    pub fn counts(&self, limit_key: LimitKey) -> bool {
+        self.inner.as_deref().is_some_and(|inner| inner.limit(limit_key.action).count > 0)
     }
 
     /// Counts what is about to be done, if that is limited at all.
-    pub async fn admit_where_limited(&self, deed: Deed) -> Result<(), Limited> {
-        if self.counts(deed) { self.admit(deed).await.map(drop) } else { Ok(()) }
+    pub async fn admit_where_limited(&self, limit_key: LimitKey) -> Result<(), Limited> {
+        if self.counts(limit_key) { self.admit(limit_key).await.map(drop) } else { Ok(()) }
     }
 
     /// Counts what is about to be done. `None` where nothing is limited.
-    pub async fn admit(&self, deed: Deed) -> Result<Option<Allowance>, Limited> {
+    pub async fn admit(&self, limit_key: LimitKey) -> Result<Option<Allowance>, Limited> {
         match &self.inner {
-            Some(inner) => inner.admit(deed, Counting::Exact, Instant::now()).await.map(Some),
+            Some(inner) => inner.admit(limit_key, Counting::Exact, Instant::now()).await.map(Some),
             None => Ok(None),
         }
     }
 
     /// Counts a session's command. A send of a user who is far below the limit does not wait for Redis.
-    async fn admit_in_session(&self, deed: Deed) -> Result<(), Limited> {
+    async fn admit_in_session(&self, limit_key: LimitKey) -> Result<(), Limited> {
         let Some(inner) = &self.inner else { return Ok(()) };
-        let counting = if deed.action == Action::Send { Counting::Deferred } else { Counting::Exact };
-        inner.admit(deed, counting, Instant::now()).await.map(drop)
+        let counting = if limit_key.action == Action::Send { Counting::Deferred } else { Counting::Exact };
+        inner.admit(limit_key, counting, Instant::now()).await.map(drop)
     }
 
     /// Counts one request against several limits: against all of them, or none if one refuses. Returns what is left of the first.
-    pub async fn admit_all(&self, deeds: &[Deed]) -> Result<Option<Allowance>, Limited> {
+    pub async fn admit_all(&self, limit_keys: &[LimitKey]) -> Result<Option<Allowance>, Limited> {
         let Some(inner) = &self.inner else { return Ok(None) };
         let (now, mut first) = (Instant::now(), None);
-        for (place, &deed) in deeds.iter().enumerate().filter(|(_, deed)| self.counts(**deed)) {
-            match inner.admit(deed, Counting::Exact, now).await {
+        for (place, &limit_key) in limit_keys.iter().enumerate().filter(|(_, limit_key)| self.counts(**limit_key)) {
+            match inner.admit(limit_key, Counting::Exact, now).await {
                 Ok(left) => first = first.or(Some(left)),
                 Err(limited) => {
-                    for &counted in deeds[..place].iter().filter(|deed| self.counts(**deed)) {
-                        inner.own().take_back(&counted, now);
-                        inner.shared.take_back(counted).await;
+                    for &counted in limit_keys[..place].iter().filter(|limit_key| self.counts(**limit_key)) {
+                        inner.own().refund(&counted, now);
+                        inner.shared.refund(counted).await;
                     }
                     return Err(limited);
                 }
@@ -203,24 +203,24 @@ impl Inner {
         Limit { count, window: Duration::from_millis(limits.window_ms) }
     }
 
-    async fn admit(&self, deed: Deed, counting: Counting, now: Instant) -> Result<Allowance, Limited> {
-        let limit = self.limit(deed.action);
+    async fn admit(&self, limit_key: LimitKey, counting: Counting, now: Instant) -> Result<Allowance, Limited> {
+        let limit = self.limit(limit_key.action);
         // First alone: whoever does not cease is refused without Redis, and the windows are there should Redis go away.
-        let own = match deed.action {
+        let own = match limit_key.action {
             // In Redis alone: for a day it would take the room of others here.
             Action::UploadOfDay => {
                 Counted::Admitted { remaining: limit.count.saturating_sub(1), resets_in: limit.window }
             }
-            _ => self.own().count(deed, limit, now),
+            _ => self.own().count(limit_key, limit, now),
         };
         let decided = match own {
             Counted::Refused { .. } => own,
-            Counted::Admitted { .. } if deed.action == Action::Read => own,
-            Counted::Admitted { .. } if counting == Counting::Deferred && self.defer(deed, limit, now) => own,
-            Counted::Admitted { .. } => match self.count_in_redis(deed, limit, now).await {
+            Counted::Admitted { .. } if limit_key.action == Action::Read => own,
+            Counted::Admitted { .. } if counting == Counting::Deferred && self.defer(limit_key, limit, now) => own,
+            Counted::Admitted { .. } => match self.count_in_redis(limit_key, limit, now).await {
                 Some(shared) => {
                     if let Counted::Refused { .. } = shared {
-                        self.own().take_back(&deed, now);
+                        self.own().refund(&limit_key, now);
                     }
                     shared
                 }
@@ -230,7 +230,7 @@ impl Inner {
                 }
             },
         };
-        let action = deed.action;
+        let action = limit_key.action;
         match decided {
             Counted::Admitted { remaining, resets_in } => Ok(Allowance { action, limit, remaining, resets_in }),
             Counted::Refused { resets_in } => {
@@ -240,20 +240,20 @@ impl Inner {
         }
     }
 
-    fn defer(&self, deed: Deed, limit: Limit, now: Instant) -> bool {
-        let is_admitted = self.shared.is_connected() && self.unreported().admit(deed, limit, now);
+    fn defer(&self, limit_key: LimitKey, limit: Limit, now: Instant) -> bool {
+        let is_admitted = self.shared.is_connected() && self.unreported().admit(limit_key, limit, now);
         if is_admitted {
             self.has_unreported.notify_one();
         }
         is_admitted
     }
 
-    async fn count_in_redis(&self, deed: Deed, limit: Limit, now: Instant) -> Option<Counted> {
-        let earlier = self.unreported().of(deed);
-        let counted = self.shared.count(deed, limit, &earlier).await?;
-        if deed.action == Action::Send {
+    async fn count_in_redis(&self, limit_key: LimitKey, limit: Limit, now: Instant) -> Option<Counted> {
+        let earlier = self.unreported().of(limit_key);
+        let counted = self.shared.count(limit_key, limit, &earlier).await?;
+        if limit_key.action == Action::Send {
             let remaining = if let Counted::Admitted { remaining, .. } = counted { remaining } else { 0 };
-            self.unreported().counted(deed, limit, limit.count - remaining, now);
+            self.unreported().counted(limit_key, limit, limit.count - remaining, now);
         }
         Some(counted)
     }
@@ -274,8 +274,8 @@ impl Inner {
                 metrics::counter!(LIMITS_ALONE).increment(sends.iter().map(|(_, times)| times.len() as u64).sum());
             }
             let (mut unreported, now) = (self.unreported(), Instant::now());
-            for ((deed, _), used) in sends.iter().zip(counts.into_iter().flatten()) {
-                unreported.counted(*deed, limit, used, now);
+            for ((limit_key, _), used) in sends.iter().zip(counts.into_iter().flatten()) {
+                unreported.counted(*limit_key, limit, used, now);
             }
             unreported.reported();
         }

@@ -7,7 +7,7 @@ use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_runtime::telemetry::Recurring;
 use tokio_util::sync::CancellationToken;
 
-use super::{Deed, Limit};
+use super::{Limit, LimitKey};
 
 /// One sorted set for each user and action: who did something, by the time at which Redis heard of it, in microseconds. In one step it
 /// forgets what has left the window, and adds one more if there is room. The answer: whether it was added, how many there are then,
@@ -36,7 +36,7 @@ return {added, there, tonumber(oldest) + window - now}
 ";
 
 /// No command waits for a report.
-const REPORT_PATIENCE: Duration = Duration::from_secs(1);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Redis's time at a moment of this router's.
 #[derive(Clone, Copy)]
@@ -61,7 +61,7 @@ pub enum Counted {
 pub struct SharedWindows {
     link: RedisLink,
     /// Longest time that a command waits.
-    patience: Duration,
+    timeout: Duration,
     /// [`COUNT`], with the hash by which Redis knows it.
     script: Script,
     failures: Recurring,
@@ -71,10 +71,10 @@ pub struct SharedWindows {
 }
 
 impl SharedWindows {
-    pub fn new(client: RedisClient, patience: Duration) -> Self {
+    pub fn new(client: RedisClient, timeout: Duration) -> Self {
         Self {
             link: RedisLink::optional(client),
-            patience,
+            timeout,
             script: Script::new(COUNT),
             failures: Recurring::default(),
             salt: rand::random(),
@@ -92,11 +92,11 @@ impl SharedWindows {
     }
 
     /// Counts one more, after those that were admitted `earlier`. `None` where Redis is away, slow or full.
-    pub async fn count(&self, deed: Deed, limit: Limit, earlier: &[Instant]) -> Option<Counted> {
+    pub async fn count(&self, limit_key: LimitKey, limit: Limit, earlier: &[Instant]) -> Option<Counted> {
         if !self.is_connected() {
             return None;
         }
-        let (added, there, resets_in_us) = self.checked(self.run_script(deed, limit, earlier).await)?;
+        let (added, there, resets_in_us) = self.checked(self.run_script(limit_key, limit, earlier).await)?;
         let resets_in = Duration::from_micros(resets_in_us);
         Some(match added {
             0 => Counted::Refused { resets_in },
@@ -108,16 +108,21 @@ impl SharedWindows {
         // A plain `TIME` would go to every primary of a cluster.
         let mut time = redis::cmd("EVAL");
         time.arg("return redis.call('TIME')").arg(0);
-        let (seconds, us): (u64, u64) = self.checked(self.link.command(&time, REPORT_PATIENCE).await)?;
+        let (seconds, us): (u64, u64) = self.checked(self.link.command(&time, REPORT_TIMEOUT).await)?;
         Some(RedisClock { unix_us: seconds * 1_000_000 + us, at: Instant::now() })
     }
 
     /// Adds deeds that are already admitted. Returns how many each window then has.
-    pub async fn add(&self, admitted: &[(Deed, Vec<Instant>)], limit: Limit, clock: RedisClock) -> Option<Vec<u32>> {
+    pub async fn add(
+        &self,
+        admitted: &[(LimitKey, Vec<Instant>)],
+        limit: Limit,
+        clock: RedisClock,
+    ) -> Option<Vec<u32>> {
         let window_start = clock.unix_us.saturating_sub(limit.window.as_micros() as u64);
         let mut pipeline = redis::Pipeline::with_capacity(4 * admitted.len());
-        for (deed, times) in admitted {
-            let key = name(*deed);
+        for (limit_key, times) in admitted {
+            let key = name(*limit_key);
             pipeline.cmd("ZADD").arg(&key);
             for (nth, at) in times.iter().enumerate() {
                 pipeline.arg(clock.unix_us(*at)).arg(&self.member(nth, *at));
@@ -125,7 +130,7 @@ impl SharedWindows {
             pipeline.ignore().pexpire(&key, limit.window.as_millis() as i64).ignore();
             pipeline.zrembyscore(&key, 0, window_start).ignore().zcard(&key);
         }
-        self.checked(self.link.pipeline(&pipeline, REPORT_PATIENCE).await)
+        self.checked(self.link.pipeline(&pipeline, REPORT_TIMEOUT).await)
     }
 
     /// The same each time that a deed is reported, so that it counts once.
@@ -143,30 +148,35 @@ impl SharedWindows {
     }
 
     /// Sends the script's text if Redis lacks it, as after a restart.
-    async fn run_script(&self, deed: Deed, limit: Limit, earlier: &[Instant]) -> RedisResult<(u32, u32, u64)> {
+    async fn run_script(&self, limit_key: LimitKey, limit: Limit, earlier: &[Instant]) -> RedisResult<(u32, u32, u64)> {
         let (started, member) = (Instant::now(), rand::random::<[u8; 16]>());
         let call = |command: &str, script: &str| {
             let mut call = redis::cmd(command);
-            call.arg(script).arg(1).arg(name(deed)).arg(limit.count).arg(limit.window.as_millis() as u64).arg(&member);
+            call.arg(script)
+                .arg(1)
+                .arg(name(limit_key))
+                .arg(limit.count)
+                .arg(limit.window.as_millis() as u64)
+                .arg(&member);
             for (nth, at) in earlier.iter().enumerate() {
                 call.arg((started - *at).as_micros() as u64).arg(&self.member(nth, *at));
             }
             call
         };
-        match self.link.command(&call("EVALSHA", self.script.get_hash()), self.patience).await {
+        match self.link.command(&call("EVALSHA", self.script.get_hash()), self.timeout).await {
             Err(error) if error.kind() == ErrorKind::Server(ServerErrorKind::NoScript) => {
-                self.link.command(&call("EVAL", COUNT), self.patience.saturating_sub(started.elapsed())).await
+                self.link.command(&call("EVAL", COUNT), self.timeout.saturating_sub(started.elapsed())).await
             }
             outcome => outcome,
         }
     }
 
     /// Forgets the newest of these deeds. If Redis does not answer, it counts until it leaves the window.
-    pub async fn take_back(&self, deed: Deed) {
-        let _ = self.link.command::<()>(redis::cmd("ZPOPMAX").arg(name(deed)), self.patience).await;
+    pub async fn refund(&self, limit_key: LimitKey) {
+        let _ = self.link.command::<()>(redis::cmd("ZPOPMAX").arg(name(limit_key)), self.timeout).await;
     }
 }
 
-fn name(deed: Deed) -> String {
-    format!("limit:{}:{}", deed.action.as_str(), deed.subject)
+fn name(limit_key: LimitKey) -> String {
+    format!("limit:{}:{}", limit_key.action.as_str(), limit_key.subject)
 }

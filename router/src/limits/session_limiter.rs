@@ -4,7 +4,7 @@ use std::{future::poll_fn, pin::pin, sync::Arc, task::Poll};
 
 use tokio::sync::Mutex;
 
-use super::{Deed, Limited, Limits};
+use super::{LimitKey, Limited, Limits};
 
 /// Lets a session's commands through one after the other, as they came.
 #[derive(Clone)]
@@ -25,9 +25,9 @@ impl SessionLimiter {
 
     /// Counts the deed, then begins with `carry_out`. The next one's turn comes only when that has been polled once, which is when it
     /// takes its place on the stream to the owner.
-    pub async fn pass<T>(&self, deed: Deed, carry_out: impl Future<Output = T>) -> Result<T, Limited> {
+    pub async fn pass<T>(&self, limit_key: LimitKey, carry_out: impl Future<Output = T>) -> Result<T, Limited> {
         let turn = self.turn.lock().await;
-        self.limits.admit_in_session(deed).await?;
+        self.limits.admit_in_session(limit_key).await?;
         let mut carry_out = pin!(carry_out);
         let begun = poll_fn(|cx| Poll::Ready(carry_out.as_mut().poll(cx))).await;
         drop(turn);

@@ -5,7 +5,7 @@
 
 use std::{collections::HashMap, mem, time::Instant};
 
-use super::{Deed, Limit};
+use super::{Limit, LimitKey};
 
 /// The part of a limit that one router may admit by itself.
 const SHARE: u32 = 10;
@@ -15,39 +15,40 @@ const USERS_MAX: usize = 100_000;
 #[derive(Default)]
 pub struct Unreported {
     /// When each was admitted.
-    waiting: HashMap<Deed, Vec<Instant>>,
+    waiting: HashMap<LimitKey, Vec<Instant>>,
     /// How many are in reports without an answer.
-    in_flight: HashMap<Deed, usize>,
+    in_flight: HashMap<LimitKey, usize>,
     /// Users who have used over half of their limit, and until when that counts.
-    near_limit: HashMap<Deed, Instant>,
+    near_limit: HashMap<LimitKey, Instant>,
     sweep_at: Option<Instant>,
 }
 
 impl Unreported {
     /// False if Redis must decide.
-    pub fn admit(&mut self, deed: Deed, limit: Limit, now: Instant) -> bool {
+    pub fn admit(&mut self, limit_key: LimitKey, limit: Limit, now: Instant) -> bool {
         if self.sweep_at.is_none_or(|at| at <= now) {
             self.near_limit.retain(|_, until| *until > now);
             self.sweep_at = Some(now + limit.window);
         }
-        let unconfirmed = self.waiting.get(&deed).map_or(0, Vec::len) + self.in_flight.get(&deed).unwrap_or(&0);
+        let unconfirmed =
+            self.waiting.get(&limit_key).map_or(0, Vec::len) + self.in_flight.get(&limit_key).unwrap_or(&0);
         let admits = unconfirmed < (limit.count / SHARE) as usize
             && self.waiting.len() + self.near_limit.len() < USERS_MAX
-            && self.near_limit.get(&deed).is_none_or(|until| *until <= now);
+            && self.near_limit.get(&limit_key).is_none_or(|until| *until <= now);
         if admits {
-            self.waiting.entry(deed).or_default().push(now);
+            self.waiting.entry(limit_key).or_default().push(now);
         }
         admits
     }
 
     /// One user's, to go with a request to Redis. They stay here too, in case that is cancelled.
-    pub fn of(&self, deed: Deed) -> Vec<Instant> {
-        self.waiting.get(&deed).cloned().unwrap_or_default()
+    pub fn of(&self, limit_key: LimitKey) -> Vec<Instant> {
+        self.waiting.get(&limit_key).cloned().unwrap_or_default()
     }
 
     /// Begins a report, which [`reported`](Self::reported) ends.
-    pub fn take(&mut self) -> Vec<(Deed, Vec<Instant>)> {
-        self.in_flight = self.waiting.iter().map(|(deed, times)| (*deed, times.len())).collect();
+    pub fn take(&mut self) -> Vec<(LimitKey, Vec<Instant>)> {
+        self.in_flight = self.waiting.iter().map(|(limit_key, times)| (*limit_key, times.len())).collect();
         mem::take(&mut self.waiting).into_iter().collect()
     }
 
@@ -56,9 +57,9 @@ impl Unreported {
     }
 
     /// Notes how many of the user's sends Redis has in its window.
-    pub fn counted(&mut self, deed: Deed, limit: Limit, used: u32, now: Instant) {
-        if used > limit.count / 2 && (self.near_limit.len() < USERS_MAX || self.near_limit.contains_key(&deed)) {
-            self.near_limit.insert(deed, now + limit.window);
+    pub fn counted(&mut self, limit_key: LimitKey, limit: Limit, used: u32, now: Instant) {
+        if used > limit.count / 2 && (self.near_limit.len() < USERS_MAX || self.near_limit.contains_key(&limit_key)) {
+            self.near_limit.insert(limit_key, now + limit.window);
         }
     }
 }
@@ -73,12 +74,12 @@ mod tests {
 
     const LIMIT: Limit = Limit { count: 30, window: Duration::from_secs(60) };
 
-    fn deed() -> Deed {
-        Deed::of_user(UserId::from_u128(1), Action::Send)
+    fn limit_key() -> LimitKey {
+        LimitKey::of_user(UserId::from_u128(1), Action::Send)
     }
 
     fn admitted(unreported: &mut Unreported, limit: Limit, now: Instant) -> usize {
-        (0..100).filter(|_| unreported.admit(deed(), limit, now)).count()
+        (0..100).filter(|_| unreported.admit(limit_key(), limit, now)).count()
     }
 
     #[test]
@@ -86,9 +87,9 @@ mod tests {
         let (mut unreported, now) = (Unreported::default(), Instant::now());
         assert_eq!(admitted(&mut unreported, Limit { count: 9, ..LIMIT }, now), 0);
         assert_eq!(admitted(&mut unreported, LIMIT, now), 3);
-        assert_eq!(unreported.take(), [(deed(), vec![now; 3])]);
+        assert_eq!(unreported.take(), [(limit_key(), vec![now; 3])]);
         assert_eq!(admitted(&mut unreported, LIMIT, now), 0);
-        unreported.counted(deed(), LIMIT, 15, now);
+        unreported.counted(limit_key(), LIMIT, 15, now);
         unreported.reported();
         assert_eq!(admitted(&mut unreported, LIMIT, now), 3);
     }
@@ -96,7 +97,7 @@ mod tests {
     #[test]
     fn above_half_of_the_limit_redis_decides_for_a_window() {
         let (mut unreported, now) = (Unreported::default(), Instant::now());
-        unreported.counted(deed(), LIMIT, 16, now);
+        unreported.counted(limit_key(), LIMIT, 16, now);
         assert_eq!(admitted(&mut unreported, LIMIT, now + LIMIT.window / 2), 0);
         assert_eq!(admitted(&mut unreported, LIMIT, now + 2 * LIMIT.window), 3);
         assert!(unreported.near_limit.is_empty());

@@ -5,7 +5,7 @@ use std::{
     time::Instant,
 };
 
-use super::{Deed, Limit, redis::Counted};
+use super::{Limit, LimitKey, redis::Counted};
 
 /// Windows that are remembered; those that are over are forgotten once in a while. With more, new users are not counted here: in
 /// Redis they are.
@@ -14,22 +14,22 @@ const WINDOWS_MAX: usize = 100_000;
 #[derive(Default)]
 pub struct Windows {
     /// When what is in the window was done, in order.
-    done: HashMap<Deed, VecDeque<Instant>>,
+    done: HashMap<LimitKey, VecDeque<Instant>>,
     /// When to look next for windows that are over.
     sweep_at: Option<Instant>,
 }
 
 impl Windows {
     /// Admits one more, unless the window that ends now is full.
-    pub fn count(&mut self, deed: Deed, limit: Limit, now: Instant) -> Counted {
+    pub fn count(&mut self, limit_key: LimitKey, limit: Limit, now: Instant) -> Counted {
         if self.sweep_at.is_none_or(|at| at <= now) {
             self.done.retain(|_, done| done.back().is_some_and(|&at| at + limit.window > now));
             self.sweep_at = Some(now + limit.window);
         }
-        if self.done.len() >= WINDOWS_MAX && !self.done.contains_key(&deed) {
+        if self.done.len() >= WINDOWS_MAX && !self.done.contains_key(&limit_key) {
             return Counted::Admitted { remaining: limit.count.saturating_sub(1), resets_in: limit.window };
         }
-        let done = self.done.entry(deed).or_default();
+        let done = self.done.entry(limit_key).or_default();
         while done.front().is_some_and(|&at| at + limit.window <= now) {
             done.pop_front();
         }
@@ -47,8 +47,8 @@ impl Windows {
     }
 
     /// What was counted at `at` was not done after all.
-    pub fn take_back(&mut self, deed: &Deed, at: Instant) {
-        if let Some(done) = self.done.get_mut(deed)
+    pub fn refund(&mut self, limit_key: &LimitKey, at: Instant) {
+        if let Some(done) = self.done.get_mut(limit_key)
             && let Some(place) = done.iter().rposition(|it| *it == at)
         {
             done.remove(place);
@@ -67,8 +67,8 @@ mod tests {
 
     const LIMIT: Limit = Limit { count: 3, window: Duration::from_millis(100) };
 
-    fn key(user: u128) -> Deed {
-        Deed::of_user(UserId::from_u128(user), Action::Send)
+    fn key(user: u128) -> LimitKey {
+        LimitKey::of_user(UserId::from_u128(user), Action::Send)
     }
 
     fn is_admitted(counted: Counted) -> bool {
@@ -87,7 +87,7 @@ mod tests {
         assert!(is_admitted(windows.count(key(2), LIMIT, at(99))), "others have their own");
         assert!(is_admitted(windows.count(key(1), LIMIT, at(100))));
         assert!(!is_admitted(windows.count(key(1), LIMIT, at(109))));
-        windows.take_back(&key(1), at(100));
+        windows.refund(&key(1), at(100));
         assert!(is_admitted(windows.count(key(1), LIMIT, at(109))), "what was not done does not count");
     }
 

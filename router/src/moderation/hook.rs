@@ -43,7 +43,7 @@ pub(super) struct Hook {
 }
 
 /// A message or an edit that is not committed yet.
-pub struct Question<'a> {
+pub struct HookInput<'a> {
     /// The same for every attempt to send this content.
     pub key: &'a str,
     pub append: &'a Append,
@@ -113,7 +113,7 @@ impl Hook {
         }))
     }
 
-    pub async fn ask(&self, routes: &Routes, question: &Question<'_>, trace: Option<Trace>) -> HookVerdict {
+    pub async fn ask(&self, routes: &Routes, question: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
         let began = Instant::now();
         let deadline = began + self.timeout;
         let answer = match timeout_at(deadline, self.calls.acquire()).await {
@@ -146,7 +146,7 @@ impl Hook {
     async fn call(
         &self,
         routes: &Routes,
-        question: &Question<'_>,
+        question: &HookInput<'_>,
         trace: Option<Trace>,
     ) -> Result<HookVerdict, &'static str> {
         let request = Request { kind: "message.check", timestamp: unix_ms(), data: question.data() };
@@ -176,7 +176,7 @@ impl Hook {
     }
 }
 
-impl Question<'_> {
+impl HookInput<'_> {
     fn data(&self) -> Data {
         let Self { append, send_at_ms, is_new_user: new_user, .. } = *self;
         let (to, thread, temp_id) = (append.direct_peer, append.thread(), append.temp_id.clone());

@@ -102,7 +102,7 @@ fn without_wildcards(word: &str) -> (&str, Edges) {
 }
 
 /// Why a word may not match what its author meant.
-pub fn doubt_about_word(word: &str) -> Option<&'static str> {
+pub fn word_warning(word: &str) -> Option<&'static str> {
     let (stem, _) = without_wildcards(word);
     if stem.contains([',', ';', '\t', '|', '，', '、', '،']) {
         Some("it has a separator, but is matched as one phrase; give each word an entry of its own")
@@ -120,7 +120,7 @@ pub fn doubt_about_word(word: &str) -> Option<&'static str> {
 }
 
 /// Why a pattern may not match what its author meant.
-pub fn doubt_about_pattern(pattern: &str) -> Option<&'static str> {
+pub fn pattern_warning(pattern: &str) -> Option<&'static str> {
     let has_comment = pattern.split_whitespace().skip(1).any(|part| part == "#");
     has_comment.then_some("the # and what follows are part of the pattern; give a comment a line of its own")
 }

@@ -14,7 +14,7 @@ use super::{
     Inner, Screener,
     hook::Hook,
     list_file,
-    lists::{List, doubt_about_pattern, doubt_about_word},
+    lists::{List, pattern_warning, word_warning},
 };
 
 /// For each change of the rules.
@@ -75,7 +75,7 @@ impl Loader {
     /// Returns whether anything changed.
     fn load(&mut self, config: &ModerationConfig) -> Result<bool, Unusable> {
         let mut config = config.clone();
-        let doubts = add_files(&mut config)?;
+        let warnings = add_files(&mut config)?;
         if config == self.loaded {
             return Ok(false);
         }
@@ -86,8 +86,8 @@ impl Loader {
         };
         self.moderation.set(Rules::new(&config, hook)?);
         self.loaded = config;
-        for doubt in doubts.iter().take(WARNINGS_MAX) {
-            tracing::warn!(entry = %doubt, total = doubts.len(), "an entry of a list may not match what was meant");
+        for warning in warnings.iter().take(WARNINGS_MAX) {
+            tracing::warn!(entry = %warning, total = warnings.len(), "an entry of a list may not match what was meant");
         }
         Ok(true)
     }
@@ -95,24 +95,24 @@ impl Loader {
 
 /// Appends the files' entries to their lists. Returns the place of each doubtful entry and the reason, but not its text.
 fn add_files(config: &mut ModerationConfig) -> Result<Vec<String>, Unusable> {
-    let mut doubts = Vec::new();
+    let mut warnings = Vec::new();
     for (name, list) in &mut config.lists {
-        let mut add = |key: &str, entries: &mut Vec<String>, file: Option<&Path>, read: Reader, doubt: Check| {
+        let mut add = |key: &str, entries: &mut Vec<String>, file: Option<&Path>, read: Reader, warning: Check| {
             let key = format!("moderation.lists.{name}.{key}");
             for (number, entry) in (1..).zip(entries.iter()) {
-                doubts.extend(doubt(entry).map(|why| format!("{key}, entry {number}: {why}")));
+                warnings.extend(warning(entry).map(|why| format!("{key}, entry {number}: {why}")));
             }
             let Some(file) = file else { return Ok(()) };
             for line in read(file).map_err(|error| Unusable::file(format!("{key}_file"), file, error))? {
-                doubts.extend(doubt(&line.text).map(|why| format!("{key}_file, line {}: {why}", line.number)));
+                warnings.extend(warning(&line.text).map(|why| format!("{key}_file, line {}: {why}", line.number)));
                 entries.push(line.text);
             }
             Ok::<_, Unusable>(())
         };
-        add("words", &mut list.words, list.words_file.as_deref(), list_file::words, doubt_about_word)?;
-        add("patterns", &mut list.patterns, list.patterns_file.as_deref(), list_file::lines, doubt_about_pattern)?;
+        add("words", &mut list.words, list.words_file.as_deref(), list_file::words, word_warning)?;
+        add("patterns", &mut list.patterns, list.patterns_file.as_deref(), list_file::lines, pattern_warning)?;
     }
-    Ok(doubts)
+    Ok(warnings)
 }
 
 type Reader = fn(&Path) -> io::Result<Vec<list_file::Line>>;
@@ -134,10 +134,10 @@ mod tests {
         let words_file = Some(file.path().to_owned());
         let list = ListConfig { action, words, words_file, patterns, patterns_file: None, reason: None };
         let mut config = ModerationConfig { lists: [("l".to_owned(), list)].into(), ..ModerationConfig::default() };
-        let doubts = add_files(&mut config).unwrap();
+        let warnings = add_files(&mut config).unwrap();
         assert_eq!(config.lists["l"].words[1..6], ["darn", "darn, heck", "f***", "c#", "*scam*"]);
         let places: Vec<&str> =
-            doubts.iter().filter_map(|it| it.strip_prefix("moderation.lists.l.")?.split(':').next()).collect();
+            warnings.iter().filter_map(|it| it.strip_prefix("moderation.lists.l.")?.split(':').next()).collect();
         assert_eq!(
             places,
             [

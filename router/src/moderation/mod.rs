@@ -33,7 +33,7 @@ use tertulia_wire::WebhookJob;
 
 use self::load::Rules;
 pub use self::{
-    hook::{HookVerdict, Question},
+    hook::{HookInput, HookVerdict},
     load::start,
     restraints::Restraints,
     screen::{Finding, Masked, Screen, Stop},

@@ -11,10 +11,10 @@ use tertulia_wire::{
 
 /// One pointer, and cheap to clone: every session has one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Restraints(Option<Arc<Read>>);
+pub struct Restraints(Option<Arc<Inner>>);
 
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Read {
+struct Inner {
     /// Those that were in force when the profile was read.
     sanctions: Sanctions,
     first_seen_ms: Option<i64>,
@@ -26,12 +26,12 @@ impl Restraints {
 
     pub fn of(profile: &ProfileRecord, now_ms: i64) -> Self {
         let Some(fields) = profile.fields.get() else { return Self::NONE };
-        let read = Read {
+        let read = Inner {
             sanctions: fields.sanctions.in_force(now_ms),
             first_seen_ms: fields.first_seen_ms,
             former_ids: fields.former_ids.clone(),
         };
-        Self((read != Read::default()).then(|| Arc::new(read)))
+        Self((read != Inner::default()).then(|| Arc::new(read)))
     }
 
     /// The error for a user who was barred from signing in when the profile was read.

@@ -15,7 +15,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    HookVerdict, Question, Restraints, Screener,
+    HookInput, HookVerdict, Restraints, Screener,
     load::{NamedList, Rules},
     text::Folded,
 };
@@ -58,7 +58,7 @@ pub enum Stop {
     Barred(ErrorReply),
     Refuse {
         rule: String,
-        told: Moderation,
+        for_sender: Moderation,
     },
     Hold {
         rule: String,
@@ -224,7 +224,7 @@ impl Finding {
         self.asks_hook = self.stop.is_none() && rules.hook.is_some();
     }
 
-    pub async fn ask_hook(&self, routes: &Routes, question: &Question<'_>, trace: Option<Trace>) -> HookVerdict {
+    pub async fn ask_hook(&self, routes: &Routes, question: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
         let hook = self.moderation.0.rules.get().hook.clone();
         match hook {
             Some(hook) => hook.ask(routes, question, trace).await,
@@ -240,12 +240,12 @@ fn refuse_any<'a>(rules: &Rules, texts: impl IntoIterator<Item = &'a String>) ->
 }
 
 fn refuse(list: &NamedList) -> Stop {
-    Stop::Refuse { rule: list.rule.clone(), told: Moderation::new(ModerationKind::Refused, list.reason.clone()) }
+    Stop::Refuse { rule: list.rule.clone(), for_sender: Moderation::new(ModerationKind::Refused, list.reason.clone()) }
 }
 
 fn refuse_new_user(until_ms: Option<i64>) -> Stop {
-    let told = Moderation { until_ms, ..Moderation::new(ModerationKind::NewUser, None) };
-    Stop::Refuse { rule: NEW_USER.to_owned(), told }
+    let for_sender = Moderation { until_ms, ..Moderation::new(ModerationKind::NewUser, None) };
+    Stop::Refuse { rule: NEW_USER.to_owned(), for_sender }
 }
 
 #[cfg(test)]

@@ -87,12 +87,12 @@ mod tests {
         let first = archive.pack().unwrap();
         archive.line(b"3").unwrap();
         archive.file("files/a/b.txt", b"hello").unwrap();
-        let (said, second) = (archive.bytes(), archive.pack().unwrap());
+        let (estimated, second) = (archive.bytes(), archive.pack().unwrap());
         assert_eq!(
             (content(&first, "data-0001.jsonl"), content(&second, "data-0002.jsonl")),
             ("1\n2\n".into(), "3\n".into())
         );
         assert_eq!((second.name.as_str(), content(&second, "files/a/b.txt").as_str()), ("export-0002.zip", "hello"));
-        assert!(second.zip.len() <= said, "{} of {said}", second.zip.len());
+        assert!(second.zip.len() <= estimated, "{} of {estimated}", second.zip.len());
     }
 }

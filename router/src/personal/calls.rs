@@ -17,7 +17,7 @@ use tertulia_wire::{
 use tokio::time::{Instant, sleep};
 
 /// After this time without an answer the attempt ends, and the job is begun again later.
-const PATIENCE: Duration = Duration::from_secs(60);
+const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 const INBOX_PAGE: u32 = 100;
 
 /// Cheap to clone.
@@ -25,7 +25,7 @@ const INBOX_PAGE: u32 = 100;
 pub(super) struct Calls(pub Arc<Routes>);
 
 /// Some events of a stretch of a log, the `seq` at which the stretch ends, and whether the log goes on.
-pub(super) type Stretch = (Vec<EventRecord>, Seq, bool);
+pub(super) type LogPage = (Vec<EventRecord>, Seq, bool);
 
 impl Calls {
     pub fn map(&self) -> anyhow::Result<Arc<ShardMap>> {
@@ -38,7 +38,7 @@ impl Calls {
     }
 
     async fn call(&self, key: Key, call: Call) -> anyhow::Result<Answer> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + CALL_TIMEOUT;
         loop {
             match self.0.retry(key, &call, deadline, None).await.0 {
                 AttemptOutcome::Answered(answer) => return Ok(answer),
@@ -96,11 +96,11 @@ impl Calls {
         }
     }
 
-    pub async fn stretch(&self, conversation: ConversationId, user: UserId, after: Seq) -> anyhow::Result<Stretch> {
+    pub async fn log_page(&self, conversation: ConversationId, user: UserId, after: Seq) -> anyhow::Result<LogPage> {
         self.ask(Key::Conversation(conversation), call::personal::Events { conversation, user, after }).await
     }
 
-    pub async fn updates(&self, conversation: ConversationId, after: Seq) -> anyhow::Result<Stretch> {
+    pub async fn updates(&self, conversation: ConversationId, after: Seq) -> anyhow::Result<LogPage> {
         let read = call::personal::Updates { conversation, after };
         let level = read.clone().into_enum().level();
         ensure!(self.map()?.level() >= level, "this needs a cluster at level {level}");

@@ -21,28 +21,28 @@ use tertulia_wire::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::{Attempt, LOOK_EVERY, redis, settings::OwnSetting};
+use super::{Attempt, POLL_INTERVAL, redis, settings::OwnSetting};
 use crate::attachments::Folder;
 
 pub(super) const APP: UserId = UserId::from_u128(0);
-const FORMER_WITHIN: Duration = Duration::from_secs(60);
+const FORMER_IDS_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Attempt {
     pub(super) async fn erase(&self) -> anyhow::Result<()> {
-        let (means, user) = (&self.means, self.user);
-        let map = means.calls.map()?;
+        let (context, user) = (&self.context, self.user);
+        let map = context.calls.map()?;
         // First what would act for the user later: sessions, scheduled messages, devices, a running export.
         self.erase_profile().await?;
         self.erase_rows(Key::User(user), ErasedRows::Own).await?;
         // A bucket that is down delays the end of the erasure, but none of the steps before.
         let listed = self.list().await;
         let former_ids = self.start_former().await?;
-        sleep(means.commands_linger).await;
+        sleep(context.commands_linger).await;
 
         let (slots, mut conversations) = (map.slot_count().slots().collect::<Vec<_>>(), HashSet::new());
         let mut settings = Vec::new();
         for (done, &slot) in slots.iter().enumerate() {
-            for involvement in means.calls.involvements(slot, user).await? {
+            for involvement in context.calls.involvements(slot, user).await? {
                 conversations.insert(involvement.conversation);
                 settings.extend(self.erase_from(involvement).await?);
             }
@@ -59,7 +59,7 @@ impl Attempt {
         self.erase_profile().await?;
         self.erase_rows(Key::User(user), ErasedRows::Own).await?;
 
-        if let Some(bucket) = &means.bucket {
+        if let Some(bucket) = &context.bucket {
             for (folder, place) in [
                 (Folder::Uploads, removed::FILES),
                 (Folder::Files, removed::FILES),
@@ -69,7 +69,7 @@ impl Attempt {
             }
             // The export of an account has the data of those that were merged into it.
             let mut account = user;
-            while let Some(heir) = means.calls.profile_fields(account).await?.merged_into {
+            while let Some(heir) = context.calls.profile_fields(account).await?.merged_into {
                 self.count(
                     removed::EXPORT_PARTS,
                     bucket.empty(Folder::Exports, heir).await.context("failed to delete files")?,
@@ -79,23 +79,23 @@ impl Attempt {
         }
         self.count(
             removed::DEAD_LETTERS,
-            redis::drop_dead_letters(&means.redis, &means.queues, user)
+            redis::drop_dead_letters(&context.redis, &context.queues, user)
                 .await
                 .context("failed to delete dead letters")?,
         );
         self.count(
             removed::REDIS_KEYS,
-            redis::erase_keys(&means.redis, user, &conversations).await.context("failed to delete Redis keys")?,
+            redis::erase_keys(&context.redis, user, &conversations).await.context("failed to delete Redis keys")?,
         );
         listed.context("failed to update the list of erasures")?;
         settings.context("failed to erase settings of conversations")?;
         self.await_former(former_ids).await?;
-        ensure!(means.calls.map()?.revs_from() == map.revs_from(), "a store lost data while the job was running");
+        ensure!(context.calls.map()?.revs_from() == map.revs_from(), "a store lost data while the job was running");
         self.record().await
     }
 
     async fn list(&self) -> anyhow::Result<()> {
-        if let Some(bucket) = &self.means.bucket {
+        if let Some(bucket) = &self.context.bucket {
             bucket.list_erasure(ListedErasure { user: self.user, started_at_ms: self.started_at_ms }).await?;
             self.progress.send_modify(|it| it.survives_restore = true);
         }
@@ -111,7 +111,7 @@ impl Attempt {
             detail: Some(counts.join(" ")),
             ..Act::new(Actor::Cluster, "erasure", Outcome::Ok)
         };
-        self.means.auditor.record(act).await.ok().context("failed to write the result to the audit log")
+        self.context.auditor.record(act).await.ok().context("failed to write the result to the audit log")
     }
 
     fn count(&self, place: &str, removed: u64) {
@@ -122,13 +122,13 @@ impl Attempt {
 
     async fn erase_profile(&self) -> anyhow::Result<()> {
         let user = self.user;
-        self.means.calls.ask(Key::User(user), call::personal::EraseProfile { user }).await?;
+        self.context.calls.ask(Key::User(user), call::personal::EraseProfile { user }).await?;
         self.progress.send_modify(|it| it.removed.extend([(removed::PROFILE.to_owned(), 1)]));
         Ok(())
     }
 
     pub(super) async fn erase_rows(&self, key: Key, rows: ErasedRows) -> anyhow::Result<()> {
-        let tables = self.means.calls.ask(key, call::personal::EraseRows { user: self.user, rows }).await?;
+        let tables = self.context.calls.ask(key, call::personal::EraseRows { user: self.user, rows }).await?;
         tables.into_iter().for_each(|(table, rows)| self.count(&table, rows));
         Ok(())
     }
@@ -139,10 +139,10 @@ impl Attempt {
         let key = Key::Conversation(conversation);
         let (mut next, mut stretches, mut settings) = (has_events.then_some(Seq::ZERO), Vec::new(), Vec::new());
         while let Some(after) = next {
-            let (events, up_to, has_more) = self.means.calls.stretch(conversation, user, after).await?;
+            let (events, up_to, has_more) = self.context.calls.log_page(conversation, user, after).await?;
             settings.extend(events.iter().flat_map(OwnSetting::set_by));
             let mut appends = Vec::new();
-            for (place, append) in events.iter().filter_map(undoing) {
+            for (place, append) in events.iter().filter_map(undo_command) {
                 appends.push(self.append(place, append));
             }
             let is_own = |seq| events.iter().any(|it| it.seq == seq);
@@ -168,7 +168,7 @@ impl Attempt {
         }
         if let Some(peer) = blocks {
             let unblock = Block { conversation, user, peer, origin: None, change: BlockChange::Unblock };
-            self.means.calls.ask(key, unblock).await?;
+            self.context.calls.ask(key, unblock).await?;
             self.count(removed::BLOCKS, 1);
         }
         Ok(settings)
@@ -183,7 +183,7 @@ impl Attempt {
         };
         let (conversation, range) = (edit.conversation, HistoryRange::After(Seq::new(target.seq.get() - 1)));
         let read = HistoryRead { conversation, reader: Reader::App, range, limit: 1 };
-        let page = self.means.calls.ask(Key::Conversation(conversation), read).await?;
+        let page = self.context.calls.ask(Key::Conversation(conversation), read).await?;
         let Some(message) = page.events.into_iter().find(|message| message.id == target.id) else { return Ok(()) };
         if has_same_words(&message, edit) {
             let temp_id = server_temp_id(format_args!("erased:{}", edit.id));
@@ -197,9 +197,9 @@ impl Attempt {
 
     /// The app's changes of `app_data` repeat the content that they find. Empties those that repeat a replaced edit.
     async fn erase_repetitions(&self, edit: &EventRecord) -> anyhow::Result<()> {
-        let (calls, conversation, mut next) = (&self.means.calls, edit.conversation, Some(edit.seq));
+        let (calls, conversation, mut next) = (&self.context.calls, edit.conversation, Some(edit.seq));
         while let Some(after) = next {
-            let (events, up_to, has_more) = calls.stretch(conversation, APP, after).await?;
+            let (events, up_to, has_more) = calls.log_page(conversation, APP, after).await?;
             for event in events {
                 let is_edit = event.kind.behind_shadow().unwrap_or(event.kind) == EventKind::Edit;
                 if is_edit && event.target == edit.target && has_same_words(&event, edit) {
@@ -214,7 +214,7 @@ impl Attempt {
     }
 
     pub(super) async fn append(&self, place: &str, append: Append) -> anyhow::Result<()> {
-        match self.means.calls.ask(Key::Conversation(append.conversation), append).await {
+        match self.context.calls.ask(Key::Conversation(append.conversation), append).await {
             Ok(_) => self.count(place, 1),
             // It is gone already.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_) | Refusal::NotFound)) => {}
@@ -225,9 +225,9 @@ impl Attempt {
 
     /// Drafts, and the user's other own state of conversations.
     async fn erase_kept(&self) -> anyhow::Result<()> {
-        for row in self.means.calls.inbox(self.user).await? {
+        for row in self.context.calls.inbox(self.user).await? {
             let mut kept = row.fields.value().kept.unwrap_or_default();
-            if !forgetting().apply(&mut kept).is_empty() {
+            if !clear_kept().apply(&mut kept).is_empty() {
                 self.forget_kept(self.user, row.conversation).await?;
                 self.count(removed::KEPT, 1);
             }
@@ -236,13 +236,13 @@ impl Attempt {
     }
 
     pub(super) async fn forget_kept(&self, user: UserId, conversation: ConversationId) -> anyhow::Result<()> {
-        let keep = Keep { user, conversation, origin: None, change: Open::new(forgetting()), threads_read: Vec::new() };
-        self.means.calls.ask(Key::User(user), keep).await.map(drop)
+        let keep = Keep { user, conversation, origin: None, change: Open::new(clear_kept()), threads_read: Vec::new() };
+        self.context.calls.ask(Key::User(user), keep).await.map(drop)
     }
 
     /// Accounts that were merged into this one have erasures of their own, with their own entries in the bucket's list.
     async fn start_former(&self) -> anyhow::Result<Vec<UserId>> {
-        let calls = &self.means.calls;
+        let calls = &self.context.calls;
         let former_ids = calls.profile_fields(self.user).await?.former_ids;
         for &former in &former_ids {
             let job = calls.job(former, PersonalJobKind::Erasure).await?;
@@ -255,17 +255,17 @@ impl Attempt {
 
     /// It gives up after a while, because those jobs may be waiting for this one's place on the router.
     async fn await_former(&self, former_ids: Vec<UserId>) -> anyhow::Result<()> {
-        let deadline = Instant::now() + FORMER_WITHIN;
+        let deadline = Instant::now() + FORMER_IDS_TIMEOUT;
         for former in former_ids {
             while self
-                .means
+                .context
                 .calls
                 .job(former, PersonalJobKind::Erasure)
                 .await?
                 .is_none_or(|it| it.ended_at_ms.is_none())
             {
                 ensure!(Instant::now() < deadline, "an account that was merged into this one is still being erased");
-                sleep(LOOK_EVERY).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
         Ok(())
@@ -283,7 +283,7 @@ fn has_same_words(one: &EventRecord, other: &EventRecord) -> bool {
 }
 
 /// Names every field, so that the compiler asks about a new one.
-fn forgetting() -> KeptChange {
+fn clear_kept() -> KeptChange {
     KeptChange {
         pinned: Some(false),
         archived: Some(false),
@@ -297,7 +297,7 @@ fn forgetting() -> KeptChange {
 }
 
 /// The command that takes an event of the user back, and its place in the report.
-fn undoing(event: &EventRecord) -> Option<(&'static str, Append)> {
+fn undo_command(event: &EventRecord) -> Option<(&'static str, Append)> {
     let temp_id = server_temp_id(format_args!("erased:{}", event.id));
     match event.kind {
         EventKind::Message if !event.body.is_empty() => {

@@ -17,7 +17,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    Attempt, Impossible, LEASE_MS,
+    Attempt, LEASE_MS, PermanentFailure,
     archive::{Archive, Packed},
 };
 use crate::{
@@ -52,18 +52,18 @@ struct Line<T> {
 
 impl Attempt {
     pub(super) async fn export(&self) -> anyhow::Result<()> {
-        let (means, user) = (&self.means, self.user);
-        let bucket = means.bucket.as_ref().ok_or(Impossible("an export needs a bucket: see [attachments]"))?;
-        let _turn = means.exports.acquire().await?;
+        let (context, user) = (&self.context, self.user);
+        let bucket = context.bucket.as_ref().ok_or(PermanentFailure("an export needs a bucket: see [attachments]"))?;
+        let _turn = context.exports.acquire().await?;
         bucket.empty(Folder::Exports, user).await.context("failed to delete the previous export")?;
-        let expires_at_ms = unix_ms() + means.export_ttl.as_millis() as i64;
+        let expires_at_ms = unix_ms() + context.export_ttl.as_millis() as i64;
         let mut export =
             Export { attempt: self, bucket, user, expires_at_ms, archive: Archive::new(), parts: Vec::new() };
         export
             .line("export", || json!({ "version": FORMAT, "user_id": user, "started_at_ms": self.started_at_ms }))
             .await?;
         export.lines_of_user().await?;
-        let former_ids = means.calls.profile_fields(user).await?.former_ids;
+        let former_ids = context.calls.profile_fields(user).await?.former_ids;
         for &former in &former_ids {
             export.user = former;
             export.line("former_account", || json!({ "user_id": former })).await?;
@@ -88,7 +88,7 @@ impl Export<'_> {
     }
 
     async fn ask<R: Request>(&self, request: R) -> anyhow::Result<R::Answer> {
-        self.attempt.means.calls.ask(Key::User(self.user), request).await
+        self.attempt.context.calls.ask(Key::User(self.user), request).await
     }
 
     /// `data` is called again if it names users whose ids' texts have to be fetched.
@@ -98,7 +98,7 @@ impl Export<'_> {
         data: impl Fn() -> T + Send + Sync,
     ) -> anyhow::Result<()> {
         let encode = || serde_json::to_vec(&Line { kind, data: data() });
-        let json = self.attempt.means.calls.0.with_texts(encode, None).await;
+        let json = self.attempt.context.calls.0.with_texts(encode, None).await;
         self.archive.line(&json.map_err(|_| anyhow!("failed to fetch external user ids"))??)?;
         self.pack_if_full().await
     }
@@ -124,14 +124,14 @@ impl Export<'_> {
     }
 
     fn add_part(&mut self, name: String, key: String, size_bytes: u64) -> anyhow::Result<()> {
-        ensure!(self.parts.len() < PARTS_MAX, Impossible("the export has more than 4,096 parts"));
-        self.parts.push(self.bucket.export_part(name, key, size_bytes, self.attempt.means.export_ttl)?);
+        ensure!(self.parts.len() < PARTS_MAX, PermanentFailure("the export has more than 4,096 parts"));
+        self.parts.push(self.bucket.export_part(name, key, size_bytes, self.attempt.context.export_ttl)?);
         Ok(())
     }
 
     /// Without their errors, which are about the cluster's setup.
     async fn push_attempts(&mut self) -> anyhow::Result<()> {
-        if self.attempt.means.calls.map()?.level() < MOBILE {
+        if self.attempt.context.calls.map()?.level() < MOBILE {
             return Ok(());
         }
         for it in self.ask(call::notify::Attempts { user: self.user }).await? {
@@ -147,7 +147,7 @@ impl Export<'_> {
 
     async fn account(&mut self) -> anyhow::Result<()> {
         let user = self.user;
-        if let Some(record) = self.attempt.means.calls.profile(user).await? {
+        if let Some(record) = self.attempt.context.calls.profile(user).await? {
             self.line("profile", || with(json!(profile(record.clone(), user)), "disabled", record.disabled.into()))
                 .await?;
             let sanctions = record.fields.value().sanctions;
@@ -193,7 +193,7 @@ impl Export<'_> {
     }
 
     async fn keys(&mut self) -> anyhow::Result<()> {
-        let (user, slot) = (self.user, self.attempt.means.calls.map()?.slot_of_user(self.user));
+        let (user, slot) = (self.user, self.attempt.context.calls.map()?.slot_of_user(self.user));
         for it in self.ask(call::keys::Devices { slot, users: vec![user] }).await? {
             let device = json!({
                 "device_id": it.address.device, "name": it.name, "identity_key": it.identity_key, "signing_key": it.signing_key,
@@ -229,20 +229,20 @@ impl Export<'_> {
     }
 
     async fn conversations(&mut self) -> anyhow::Result<()> {
-        for row in self.attempt.means.calls.inbox(self.user).await? {
+        for row in self.attempt.context.calls.inbox(self.user).await? {
             self.line("conversation", || conversation_row(row.clone())).await?;
         }
         Ok(())
     }
 
     async fn events(&mut self) -> anyhow::Result<()> {
-        let (calls, user) = (self.attempt.means.calls.clone(), self.user);
+        let (calls, user) = (self.attempt.context.calls.clone(), self.user);
         let slots: Vec<_> = calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
             for involvement in calls.involvements(slot, user).await? {
                 let mut next = involvement.has_events.then_some(Seq::ZERO);
                 while let Some(after) = next {
-                    let (events, up_to, has_more) = calls.stretch(involvement.conversation, user, after).await?;
+                    let (events, up_to, has_more) = calls.log_page(involvement.conversation, user, after).await?;
                     for mut record in events {
                         // A shadowed event, as its sender sees it.
                         record.reveal(Reader::Member(user));

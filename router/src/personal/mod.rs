@@ -39,8 +39,8 @@ use crate::{
     session::Sessions,
 };
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-const SAVE_EVERY: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const SAVE_INTERVAL: Duration = Duration::from_secs(2);
 const LEASE_MS: u32 = 10_000;
 /// A job is tried again after a quarter of its age, within these bounds: each attempt goes through all slots.
 const RETRY_AFTER_MIN_MS: i64 = 10_000;
@@ -50,12 +50,12 @@ const JOBS_MAX: usize = 16;
 /// Each holds a part and a file in memory.
 const EXPORTS_MAX: usize = 2;
 /// An export that cannot be made for so long has failed.
-const EXPORT_WITHIN_MS: i64 = 24 * 3_600_000;
+const EXPORT_TIMEOUT_MS: i64 = 24 * 3_600_000;
 /// So has a merge whose checks cannot be made for so long.
-const MERGE_CHECKED_WITHIN_MS: i64 = 600_000;
+const MERGE_CHECK_TIMEOUT_MS: i64 = 600_000;
 
 /// What jobs work with.
-struct Means {
+struct JobContext {
     calls: Calls,
     auditor: Auditor,
     redis: RedisClient,
@@ -71,7 +71,7 @@ struct Means {
 
 /// One router's attempt at a job.
 struct Attempt {
-    means: Arc<Means>,
+    context: Arc<JobContext>,
     user: UserId,
     kind: PersonalJobKind,
     started_at_ms: i64,
@@ -82,13 +82,13 @@ struct Attempt {
 /// A reason for which another attempt would fail too.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-struct Impossible(&'static str);
+struct PermanentFailure(&'static str);
 
 /// Starts the tasks.
 pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> anyhow::Result<()> {
     let redis = redis_client(&config.redis)?;
     redis.follow(config, supervisor);
-    let means = Arc::new(Means {
+    let context = Arc::new(JobContext {
         calls: Calls(sessions.routes.clone()),
         queues: QueueName::all(config),
         moderation: sessions.shared.moderation.clone(),
@@ -103,40 +103,40 @@ pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> a
     });
     let routes = sessions.routes.clone();
     spawn(supervisor, "erased user id eviction", async move { routes.forget_erased().await });
-    if let Some(bucket) = means.bucket.clone() {
-        spawn(supervisor, "erasure replay", repeat::run(means.calls.clone(), bucket));
+    if let Some(bucket) = context.bucket.clone() {
+        spawn(supervisor, "erasure replay", repeat::run(context.calls.clone(), bucket));
     }
-    spawn(supervisor, "exports and erasures", claim_jobs(means));
+    spawn(supervisor, "exports and erasures", claim_jobs(context));
     Ok(())
 }
 
-async fn claim_jobs(means: Arc<Means>) {
+async fn claim_jobs(context: Arc<JobContext>) {
     let mut attempts = JoinSet::new();
     loop {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
         while let Some(ended) = attempts.try_join_next() {
             if let Err(error) = ended {
                 tracing::error!(%error, "an export, erasure or merge job panicked");
             }
         }
-        let mut due = means.calls.0.ask_all_nodes(call::personal::Due).await.concat();
+        let mut due = context.calls.0.ask_all_nodes(call::personal::Due).await.concat();
         // No slot always comes last.
         due.shuffle(&mut rand::rng());
         for slot in due.into_iter().take(JOBS_MAX - attempts.len()) {
-            attempts.spawn(claim(means.clone(), slot));
+            attempts.spawn(claim(context.clone(), slot));
         }
     }
 }
 
-async fn claim(means: Arc<Means>, slot: Slot) {
+async fn claim(context: Arc<JobContext>, slot: Slot) {
     let lease = rand::random();
     // If the claim fails, the slot is still due at the next look.
-    let claimed = means.calls.ask(Key::Slot(slot), call::personal::Claim { slot, lease }).await;
+    let claimed = context.calls.ask(Key::Slot(slot), call::personal::Claim { slot, lease }).await;
     let Some(PersonalJob { user, kind, started_at_ms, progress, .. }) = claimed.ok().and_then(|mut jobs| jobs.pop())
     else {
         return;
     };
-    let attempt = Attempt { means, user, kind, started_at_ms, lease, progress: watch::Sender::new(progress.value()) };
+    let attempt = Attempt { context, user, kind, started_at_ms, lease, progress: watch::Sender::new(progress.value()) };
     let outcome = attempt.run().await;
     metrics::counter!(PERSONAL_JOBS, "kind" => kind.as_str(), "outcome" => outcome).increment(1);
 }
@@ -163,13 +163,13 @@ impl Attempt {
         let age_ms = unix_ms() - self.started_at_ms;
         let is_overdue = match self.kind {
             PersonalJobKind::Erasure => false,
-            PersonalJobKind::Export => age_ms > EXPORT_WITHIN_MS,
-            PersonalJobKind::Merge => age_ms > MERGE_CHECKED_WITHIN_MS && self.committed_into().is_none(),
+            PersonalJobKind::Export => age_ms > EXPORT_TIMEOUT_MS,
+            PersonalJobKind::Merge => age_ms > MERGE_CHECK_TIMEOUT_MS && self.committed_into().is_none(),
         };
         let retry_after_ms = (age_ms / 4).clamp(RETRY_AFTER_MIN_MS, RETRY_AFTER_MAX_MS) as u32;
         let (next, outcome) = match &worked {
             Ok(()) => (AfterSave::Ended, "done"),
-            Err(error) if is_overdue || error.is::<Impossible>() => (AfterSave::Ended, "failed"),
+            Err(error) if is_overdue || error.is::<PermanentFailure>() => (AfterSave::Ended, "failed"),
             Err(_) => (AfterSave::DueInMs(retry_after_ms), "delayed"),
         };
         let problem = worked.err().map(|error| format!("{error:#}"));
@@ -185,10 +185,10 @@ impl Attempt {
         }
         // The slot's owner sends the webhook, unless it is of an earlier release.
         if next == AfterSave::Ended
-            && self.means.calls.0.level() < APP_RULES
+            && self.context.calls.0.level() < APP_RULES
             && let Some(job) = WebhookJob::of_personal_job(user, self.kind, self.started_at_ms, &self.progress.borrow())
         {
-            self.means.moderation.announce(job);
+            self.context.moderation.announce(job);
         }
         outcome
     }
@@ -196,7 +196,7 @@ impl Attempt {
     /// Ends when the job is another router's, or was removed. While its slot is away, nobody else can claim it either.
     async fn hold_lease(&self) {
         while self.save(AfterSave::DueInMs(LEASE_MS)).await.unwrap_or(true) {
-            sleep(SAVE_EVERY).await;
+            sleep(SAVE_INTERVAL).await;
         }
     }
 
@@ -205,7 +205,7 @@ impl Attempt {
         let Self { user, kind, lease, .. } = *self;
         let progress = Open::new(self.progress.borrow().clone());
         let saved =
-            self.means.calls.ask(Key::User(user), call::personal::Save { user, kind, lease, progress, next }).await?;
+            self.context.calls.ask(Key::User(user), call::personal::Save { user, kind, lease, progress, next }).await?;
         Ok(!saved.is_empty())
     }
 

@@ -10,10 +10,10 @@ use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_queue::{Operator, QueueError, QueueName};
 use tertulia_shard_map::{ConversationId, UserId};
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Treatment {
+enum KeyErasure {
     Delete,
     RemoveHolder,
 }
@@ -46,33 +46,33 @@ pub(super) async fn erase_keys(
     user: UserId,
     conversations: &HashSet<ConversationId>,
 ) -> RedisResult<u64> {
-    let (mut scan, link) = (redis.scan(PATIENCE).await?, RedisLink::required(redis.clone()));
+    let (mut scan, link) = (redis.scan(REDIS_TIMEOUT).await?, RedisLink::required(redis.clone()));
     let (user, mut erased) = (user.to_string(), 0);
     while let Some(keys) = scan.page().await? {
         let mut commands = redis::pipe();
         for key in &keys {
-            match treatment(&String::from_utf8_lossy(key), &user, conversations) {
-                Some(Treatment::Delete) => commands.del(key),
-                Some(Treatment::RemoveHolder) => commands.srem(key, &user),
+            match key_erasure(&String::from_utf8_lossy(key), &user, conversations) {
+                Some(KeyErasure::Delete) => commands.del(key),
+                Some(KeyErasure::RemoveHolder) => commands.srem(key, &user),
                 None => continue,
             };
         }
         if !commands.is_empty() {
-            erased += link.pipeline::<Vec<u64>>(&commands, PATIENCE).await?.into_iter().sum::<u64>();
+            erased += link.pipeline::<Vec<u64>>(&commands, REDIS_TIMEOUT).await?.into_iter().sum::<u64>();
         }
     }
     Ok(erased)
 }
 
-fn treatment(key: &str, user: &str, conversations: &HashSet<ConversationId>) -> Option<Treatment> {
+fn key_erasure(key: &str, user: &str, conversations: &HashSet<ConversationId>) -> Option<KeyErasure> {
     let is_of_user = |id: &str| id.parse().is_ok_and(|id: ConversationId| conversations.contains(&id));
     match key.splitn(5, ':').collect::<Vec<_>>()[..] {
-        ["tertulia", "page", conversation, ..] => is_of_user(conversation).then_some(Treatment::Delete),
-        ["tertulia", "device", _] => Some(Treatment::RemoveHolder),
+        ["tertulia", "page", conversation, ..] => is_of_user(conversation).then_some(KeyErasure::Delete),
+        ["tertulia", "device", _] => Some(KeyErasure::RemoveHolder),
         // Only a mark, for ten minutes, without which the job would be queued again.
         ["tertulia", "queue", _, "final", ..] => None,
         // The app may keep its own keys in the same Redis.
-        ["tertulia" | "limit", ..] | ["user", "online", _] => key.contains(user).then_some(Treatment::Delete),
+        ["tertulia" | "limit", ..] | ["user", "online", _] => key.contains(user).then_some(KeyErasure::Delete),
         _ => None,
     }
 }
@@ -86,15 +86,15 @@ mod tests {
         let (user, other) = (UserId::from_u128(1).to_string(), UserId::from_u128(2));
         let (shared, foreign) = (ConversationId::from_u128(3), ConversationId::from_u128(4));
         for (key, expected) in [
-            (format!("user:online:{user}"), Some(Treatment::Delete)),
-            (format!("limit:sends:{user}"), Some(Treatment::Delete)),
-            (format!("tertulia:queue:{{push}}:job:{user}:x"), Some(Treatment::Delete)),
-            (format!("tertulia:page:{shared}:latest:50"), Some(Treatment::Delete)),
+            (format!("user:online:{user}"), Some(KeyErasure::Delete)),
+            (format!("limit:sends:{user}"), Some(KeyErasure::Delete)),
+            (format!("tertulia:queue:{{push}}:job:{user}:x"), Some(KeyErasure::Delete)),
+            (format!("tertulia:page:{shared}:latest:50"), Some(KeyErasure::Delete)),
             (format!("tertulia:page:{foreign}:latest:50"), None),
             (format!("tertulia:profile:{other}"), None),
             (format!("shop:basket:{user}"), None),
         ] {
-            assert_eq!(treatment(&key, &user, &HashSet::from([shared])), expected, "{key}");
+            assert_eq!(key_erasure(&key, &user, &HashSet::from([shared])), expected, "{key}");
         }
     }
 }

@@ -13,16 +13,16 @@ use tokio::time::{Instant, sleep};
 use super::calls::Calls;
 use crate::{attachments::Attachments, metrics::ERASURES_REPEATED};
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_AFTER: Duration = Duration::from_secs(10);
-const COMPARE_EVERY: Duration = Duration::from_secs(24 * 3600);
+const COMPARE_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
 pub(super) async fn run(calls: Calls, bucket: Attachments) {
     let mut compared: Option<(Rev, Instant)> = None;
     loop {
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
         let Some(map) = calls.0.map().filter(|map| map.level() >= SAFETY) else { continue };
-        if compared.is_some_and(|(loss, at)| loss == map.revs_from() && at.elapsed() < COMPARE_EVERY) {
+        if compared.is_some_and(|(loss, at)| loss == map.revs_from() && at.elapsed() < COMPARE_INTERVAL) {
             continue;
         }
         match compare(&calls, &bucket, &map).await {

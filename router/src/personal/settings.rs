@@ -56,7 +56,7 @@ impl Attempt {
 
     /// The `app_data` of a direct conversation is about its two users, so it goes with either, whoever has set it.
     pub(super) async fn erase_app_data(&self, conversation: ConversationId) -> anyhow::Result<()> {
-        if self.means.calls.map()?.level() < APP_DATA {
+        if self.context.calls.map()?.level() < APP_DATA {
             return Ok(());
         }
         let setting = WrittenSetting::AppData;
@@ -68,7 +68,7 @@ impl Attempt {
         };
         let mut next = Some(Seq::ZERO);
         while let Some(after) = next {
-            let (events, up_to, has_more) = self.means.calls.updates(conversation, after).await?;
+            let (events, up_to, has_more) = self.context.calls.updates(conversation, after).await?;
             for seq in events.into_iter().filter(has_data).map(|event| event.seq).collect::<Vec<_>>() {
                 self.erase_rows(Key::Conversation(conversation), ErasedRows::Setting { conversation, seq, setting })
                     .await?;
@@ -82,7 +82,7 @@ impl Attempt {
     async fn erase_copies(&self, own: OwnSetting, mut after: Seq) -> anyhow::Result<Option<Seq>> {
         let OwnSetting { conversation, setting, .. } = own;
         loop {
-            let (events, up_to, has_more) = self.means.calls.updates(conversation, after).await?;
+            let (events, up_to, has_more) = self.context.calls.updates(conversation, after).await?;
             // Only a read that found nothing to do is recent enough to say that the value is still the user's.
             if events.is_empty() && !has_more {
                 return Ok(Some(up_to));

@@ -17,12 +17,12 @@ pub struct PipeEnd(pub(super) Pipe);
 impl AsyncRead for PipeEnd {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let mut state = self.0.state();
-        if !state.said.is_empty() {
-            let bytes = state.said.len().min(buffer.remaining());
-            buffer.put_slice(&state.said.split_to(bytes));
-            if state.said.is_empty() {
+        if !state.inbound.is_empty() {
+            let bytes = state.inbound.len().min(buffer.remaining());
+            buffer.put_slice(&state.inbound.split_to(bytes));
+            if state.inbound.is_empty() {
                 // Frees the memory.
-                state.said = Bytes::new();
+                state.inbound = Bytes::new();
                 self.0.0.changed.notify_waiters();
             }
             return Poll::Ready(Ok(()));

@@ -13,9 +13,9 @@ pub(super) const PONG: Bytes = Bytes::from_static(&[0x8a, 0x80, 0, 0, 0, 0]);
 
 /// Messages of a client, in order.
 #[derive(Default)]
-pub struct Said(Vec<u8>);
+pub struct ClientFrames(Vec<u8>);
 
-impl Said {
+impl ClientFrames {
     pub(crate) fn text(&mut self, message: &[u8]) {
         self.push(Data::Text, message);
     }

@@ -27,7 +27,7 @@ use tokio_rustls::server::TlsStream;
 use tokio_util::either::Either;
 
 use self::frames::Written;
-pub use self::{end::PipeEnd, frames::Said};
+pub use self::{end::PipeEnd, frames::ClientFrames};
 
 /// A connection to the client port.
 pub type ClientSocket = Either<TcpStream, Box<TlsStream<TcpStream>>>;
@@ -57,7 +57,7 @@ struct Inner {
 #[derive(Default)]
 struct State {
     /// Frames that the session has not read.
-    said: Bytes,
+    inbound: Bytes,
     written: Written,
     stage: Stage,
     /// The session has dropped its end.
@@ -92,7 +92,7 @@ pub(crate) enum Fetched {
 
 /// Why the session takes no more messages this way.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Shut {
+pub(crate) enum PipeClosed {
     Ended,
     Upgraded,
 }
@@ -123,17 +123,17 @@ impl Pipe {
         .await
     }
 
-    /// Waits until the session has read what came before, then gives it all of `said`. This is cancel-safe.
-    pub(crate) async fn say(&self, said: Said) -> Result<(), Shut> {
-        let frames = said.into_frames();
+    /// Waits until the session has read what came before, then gives it all of `inbound`. This is cancel-safe.
+    pub(crate) async fn send(&self, inbound: ClientFrames) -> Result<(), PipeClosed> {
+        let frames = inbound.into_frames();
         self.until(|state| {
             match state.stage {
                 Stage::Polled | Stage::Probed if !state.is_over => {}
-                Stage::Moving | Stage::Upgraded(_) => return Some(Err(Shut::Upgraded)),
-                _ => return Some(Err(Shut::Ended)),
+                Stage::Moving | Stage::Upgraded(_) => return Some(Err(PipeClosed::Upgraded)),
+                _ => return Some(Err(PipeClosed::Ended)),
             }
-            state.said.is_empty().then(|| {
-                state.said = frames.clone();
+            state.inbound.is_empty().then(|| {
+                state.inbound = frames.clone();
                 wake(&mut state.reader);
                 Ok(())
             })
@@ -144,37 +144,37 @@ impl Pipe {
     /// Tells the session that its client lives, as the answer to a WebSocket ping would.
     pub(crate) fn pong(&self) {
         let mut state = self.state();
-        if state.said.is_empty() && matches!(state.stage, Stage::Polled) {
-            state.said = frames::PONG;
+        if state.inbound.is_empty() && matches!(state.stage, Stage::Polled) {
+            state.inbound = frames::PONG;
             wake(&mut state.reader);
         }
     }
 
     /// Ends the connection, unless a socket carries it. The session can still read what it was given.
     pub(crate) fn hang_up(&self) {
-        self.move_on(|stage| (!matches!(stage, Stage::Upgraded(_))).then_some(Stage::HungUp));
+        self.advance_stage(|stage| (!matches!(stage, Stage::Upgraded(_))).then_some(Stage::HungUp));
     }
 
     /// Begins an upgrade. `false` if there is one already, or no client.
     pub(crate) fn probe(&self) -> bool {
-        self.move_on(|stage| matches!(stage, Stage::Polled).then_some(Stage::Probed))
+        self.advance_stage(|stage| matches!(stage, Stage::Polled).then_some(Stage::Probed))
     }
 
     /// Goes back to polling after a failed upgrade.
     pub(crate) fn give_up_probe(&self) {
-        self.move_on(|stage| matches!(stage, Stage::Probed).then_some(Stage::Polled));
+        self.advance_stage(|stage| matches!(stage, Stage::Probed).then_some(Stage::Polled));
     }
 
     /// Writes what waits to `socket`, and has the session use that from then on. If this fails or is cancelled, bytes are
     /// lost and the caller must hang up.
     pub(crate) async fn upgrade(&self, mut socket: Box<dyn Socket>) -> io::Result<()> {
-        if !self.move_on(|stage| matches!(stage, Stage::Probed).then_some(Stage::Moving)) {
+        if !self.advance_stage(|stage| matches!(stage, Stage::Probed).then_some(Stage::Moving)) {
             return Err(io::ErrorKind::BrokenPipe.into());
         }
         let waiting = std::mem::take(&mut self.state().written).into_bytes();
         socket.write_all(&waiting).await?;
         socket.flush().await?;
-        self.move_on(|stage| matches!(stage, Stage::Moving).then_some(Stage::Upgraded(socket)));
+        self.advance_stage(|stage| matches!(stage, Stage::Moving).then_some(Stage::Upgraded(socket)));
         Ok(())
     }
 
@@ -193,7 +193,7 @@ impl Pipe {
     }
 
     /// Whether `next` gave another stage.
-    fn move_on(&self, next: impl FnOnce(&Stage) -> Option<Stage>) -> bool {
+    fn advance_stage(&self, next: impl FnOnce(&Stage) -> Option<Stage>) -> bool {
         let mut state = self.state();
         let Some(stage) = next(&state.stage) else { return false };
         state.stage = stage;

@@ -7,10 +7,10 @@ fn messages(texts: &[&'static str]) -> Fetched {
     Fetched::Messages(texts.iter().map(|text| Bytes::from(*text)).collect())
 }
 
-fn said(text: &str) -> Said {
-    let mut said = Said::default();
-    said.text(text.as_bytes());
-    said
+fn inbound(text: &str) -> ClientFrames {
+    let mut inbound = ClientFrames::default();
+    inbound.text(text.as_bytes());
+    inbound
 }
 
 #[tokio::test]
@@ -38,23 +38,23 @@ async fn writes_wait_at_the_bound_but_one_large_message_gets_through() {
 #[tokio::test]
 async fn a_client_waits_until_the_session_has_read_what_it_said_before() {
     let (pipe, mut end) = Pipe::new();
-    pipe.say(said("a")).await.unwrap();
-    assert!(pipe.say(said("b")).now_or_never().is_none());
+    pipe.send(inbound("a")).await.unwrap();
+    assert!(pipe.send(inbound("b")).now_or_never().is_none());
     end.read_exact(&mut [0; 7]).await.unwrap();
-    pipe.say(said("b")).await.unwrap();
+    pipe.send(inbound("b")).await.unwrap();
     drop(end);
-    assert_eq!(pipe.say(said("c")).await, Err(Shut::Ended));
+    assert_eq!(pipe.send(inbound("c")).await, Err(PipeClosed::Ended));
 }
 
 #[tokio::test]
 async fn an_upgrade_in_the_middle_of_a_frame_loses_no_byte_in_either_direction() {
     let ((pipe, mut end), (mut client, socket)) = (Pipe::new(), duplex(64));
     end.write_all(b"\x81\x03a").await.unwrap();
-    pipe.say(said("x")).await.unwrap();
+    pipe.send(inbound("x")).await.unwrap();
     assert!(pipe.probe() && !pipe.probe());
     assert_eq!(pipe.fetch(9).await, Fetched::Upgrading);
     pipe.upgrade(Box::new(socket)).await.unwrap();
-    assert_eq!(pipe.say(said("late")).await, Err(Shut::Upgraded));
+    assert_eq!(pipe.send(inbound("late")).await, Err(PipeClosed::Upgraded));
     end.write_all(b"bc").await.unwrap();
     client.write_all(b"y").await.unwrap();
     let mut read = [0; 8];

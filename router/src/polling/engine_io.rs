@@ -18,7 +18,7 @@ use super::{Dialect, Entry, Found, Polling, SEPARATOR, Sid, TooLarge, WAIT_MAX, 
 use crate::{
     handshake::{self, has_token},
     metrics::HANDSHAKES,
-    pipe::{Fetched, Pipe, Said, Shut},
+    pipe::{ClientFrames, Fetched, Pipe, PipeClosed},
     socketio,
 };
 
@@ -31,18 +31,18 @@ const NOOP: &str = "6";
 
 /// Why a request is refused, as Engine.IO says it.
 #[derive(Debug, Clone, Copy, Serialize)]
-struct Refused {
+struct EngineIoError {
     code: u8,
     message: &'static str,
 }
 
-const UNKNOWN_TRANSPORT: Refused = Refused { code: 0, message: "Transport unknown" };
-const UNKNOWN_SESSION: Refused = Refused { code: 1, message: "Session ID unknown" };
-const BAD_HANDSHAKE_METHOD: Refused = Refused { code: 2, message: "Bad handshake method" };
-const BAD_REQUEST: Refused = Refused { code: 3, message: "Bad request" };
-const UNSUPPORTED_VERSION: Refused = Refused { code: 5, message: "Unsupported protocol version" };
+const UNKNOWN_TRANSPORT: EngineIoError = EngineIoError { code: 0, message: "Transport unknown" };
+const UNKNOWN_SESSION: EngineIoError = EngineIoError { code: 1, message: "Session ID unknown" };
+const BAD_HANDSHAKE_METHOD: EngineIoError = EngineIoError { code: 2, message: "Bad handshake method" };
+const BAD_REQUEST: EngineIoError = EngineIoError { code: 3, message: "Bad request" };
+const UNSUPPORTED_VERSION: EngineIoError = EngineIoError { code: 5, message: "Unsupported protocol version" };
 
-impl IntoResponse for Refused {
+impl IntoResponse for EngineIoError {
     fn into_response(self) -> Response {
         (StatusCode::BAD_REQUEST, Json(self)).into_response()
     }
@@ -86,7 +86,7 @@ pub(super) async fn answer(polling: &Polling, request: Request) -> Response {
     answered.into_response()
 }
 
-fn refuse_handshake(refused: Refused) -> Response {
+fn refuse_handshake(refused: EngineIoError) -> Response {
     metrics::counter!(HANDSHAKES, "outcome" => "socket_io").increment(1);
     refused.into_response()
 }
@@ -118,7 +118,7 @@ fn open_packet(packet: &[u8], sid: Sid) -> Option<String> {
     Some(format!("0{}", Value::Object(fields)))
 }
 
-async fn poll(polling: &Polling, entry: &Entry) -> Result<Response, Refused> {
+async fn poll(polling: &Polling, entry: &Entry) -> Result<Response, EngineIoError> {
     let Ok(_turn) = entry.fetching.try_lock() else { return Err(end(entry)) };
     entry.polled();
     let mut waiting = Waiting(Some(&entry.pipe));
@@ -146,41 +146,41 @@ impl Drop for Waiting<'_> {
     }
 }
 
-async fn post(entry: &Entry, body: Body) -> Result<Response, Refused> {
-    let Ok(_turn) = entry.saying.try_lock() else { return Err(end(entry)) };
-    let said = match read(body, BODY_BYTES_MAX).await.and_then(|body| packets(&body)) {
-        Ok(Some(said)) => said,
+async fn post(entry: &Entry, body: Body) -> Result<Response, EngineIoError> {
+    let Ok(_turn) = entry.sending.try_lock() else { return Err(end(entry)) };
+    let inbound = match read(body, BODY_BYTES_MAX).await.and_then(|body| packets(&body)) {
+        Ok(Some(inbound)) => inbound,
         Ok(None) => return Err(end(entry)),
         Err(too_large) => {
             entry.pipe.hang_up();
             return Ok(too_large.into_response());
         }
     };
-    match timeout(WAIT_MAX, entry.pipe.say(said)).await {
+    match timeout(WAIT_MAX, entry.pipe.send(inbound)).await {
         // A session that has ended may still have messages for a poll, which an error here would cancel.
-        Ok(Ok(()) | Err(Shut::Ended)) => Ok(text("ok")),
-        Ok(Err(Shut::Upgraded)) => Err(BAD_REQUEST),
+        Ok(Ok(()) | Err(PipeClosed::Ended)) => Ok(text("ok")),
+        Ok(Err(PipeClosed::Upgraded)) => Err(BAD_REQUEST),
         Err(_) => Err(end(entry)),
     }
 }
 
 /// `None` if one of them is no packet that a client may post.
-fn packets(body: &[u8]) -> Result<Option<Said>, TooLarge> {
-    let mut said = Said::default();
+fn packets(body: &[u8]) -> Result<Option<ClientFrames>, TooLarge> {
+    let mut inbound = ClientFrames::default();
     for packet in messages(body, BODY_PACKETS_MAX)? {
         match packet {
             // Attachments are refused whatever they contain, so their base64 is not decoded.
-            [b'b', attachment @ ..] => said.binary(attachment),
+            [b'b', attachment @ ..] => inbound.binary(attachment),
             // Close, ping, pong, message and noop.
-            [b'1'..=b'4' | b'6', ..] if std::str::from_utf8(packet).is_ok() => said.text(packet),
+            [b'1'..=b'4' | b'6', ..] if std::str::from_utf8(packet).is_ok() => inbound.text(packet),
             _ => return Ok(None),
         }
     }
-    Ok(Some(said))
+    Ok(Some(inbound))
 }
 
 /// Ends a session whose packets can no longer be kept complete and in order.
-fn end(entry: &Entry) -> Refused {
+fn end(entry: &Entry) -> EngineIoError {
     entry.pipe.hang_up();
     BAD_REQUEST
 }

@@ -37,7 +37,7 @@ use self::{
 };
 use crate::{
     admission::{Arrival, Moment, Permit},
-    handshake::goes_on,
+    handshake::refuse_if_draining,
     metrics::HANDSHAKES,
     session::Sessions,
     socketio,
@@ -124,7 +124,7 @@ impl Polling {
 
     /// Admits a new session, like a WebSocket handshake.
     fn admit(&self, request: &Request) -> Result<Permit, Box<Response>> {
-        goes_on(&self.lifetime.draining).map_err(IntoResponse::into_response)?;
+        refuse_if_draining(&self.lifetime.draining).map_err(IntoResponse::into_response)?;
         // Other routers pass on only requests of sessions that exist.
         let arrival = request.extensions().get::<Arrival>().ok_or_else(|| StatusCode::BAD_REQUEST.into_response())?;
         let place = arrival.polling_session(request.headers(), Moment::read()).map_err(|refused| {

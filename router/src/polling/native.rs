@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::{Dialect, Entry, Found, Polling, Sid, WAIT_MAX, hop::HopError, messages, parameter, read};
 use crate::{
     handshake,
-    pipe::{Carrier, Fetched, Pipe, Said},
+    pipe::{Carrier, ClientFrames, Fetched, Pipe},
     session::Client,
 };
 
@@ -25,14 +25,14 @@ const BODY_FRAMES_MAX: usize = 64;
 /// WebSocket's code for a connection that ended without a close frame.
 const ABNORMAL_CLOSE: u16 = 1006;
 
-type Refusal = (StatusCode, &'static str);
+type PollRefusal = (StatusCode, &'static str);
 
-const UNKNOWN_SESSION: Refusal = (StatusCode::NOT_FOUND, "unknown session; open a new one");
-const TRY_AGAIN: Refusal = (StatusCode::SERVICE_UNAVAILABLE, "the request timed out; retry it");
-const OUT_OF_ORDER: Refusal =
+const UNKNOWN_SESSION: PollRefusal = (StatusCode::NOT_FOUND, "unknown session; open a new one");
+const TRY_AGAIN: PollRefusal = (StatusCode::SERVICE_UNAVAILABLE, "the request timed out; retry it");
+const OUT_OF_ORDER: PollRefusal =
     (StatusCode::CONFLICT, "ack or seq is out of order: expected the last number or the next");
-const NO_NUMBER: Refusal = (StatusCode::BAD_REQUEST, "expected a numeric ack with GET, or a numeric seq with POST");
-const WRONG_METHOD: Refusal =
+const NO_NUMBER: PollRefusal = (StatusCode::BAD_REQUEST, "expected a numeric ack with GET, or a numeric seq with POST");
+const WRONG_METHOD: PollRefusal =
     (StatusCode::METHOD_NOT_ALLOWED, "expected POST to open a session, or GET, POST or DELETE with its sid");
 
 pub(super) async fn answer(polling: &Polling, request: Request) -> Response {
@@ -78,7 +78,7 @@ fn open(polling: &Polling, request: &Request) -> Response {
     Json(json!({ "sid": sid.to_string() })).into_response()
 }
 
-async fn poll(polling: &Polling, entry: &Entry, ack: u64) -> Result<Response, Refusal> {
+async fn poll(polling: &Polling, entry: &Entry, ack: u64) -> Result<Response, PollRefusal> {
     let deadline = Instant::now() + polling.wait();
     entry.polled();
     entry.pipe.pong();
@@ -105,21 +105,21 @@ async fn poll(polling: &Polling, entry: &Entry, ack: u64) -> Result<Response, Re
     })
 }
 
-async fn post(entry: &Entry, seq: u64, body: Body) -> Result<Response, Refusal> {
+async fn post(entry: &Entry, seq: u64, body: Body) -> Result<Response, PollRefusal> {
     let carried = async {
-        let mut last = entry.saying.lock().await;
+        let mut last = entry.sending.lock().await;
         if seq == 0 || !(*last..=*last + 1).contains(&seq) {
             return Err(OUT_OF_ORDER);
         }
         let body = read(body, CLIENT_FRAME_BYTES).await;
-        let mut said = Said::default();
+        let mut inbound = ClientFrames::default();
         match body.as_ref().ok().and_then(|body| messages(body, BODY_FRAMES_MAX).ok()) {
-            Some(frames) => frames.into_iter().for_each(|frame| said.text(frame)),
+            Some(frames) => frames.into_iter().for_each(|frame| inbound.text(frame)),
             None => return Ok(super::TooLarge.into_response()),
         }
         if seq > *last {
             // If the session has ended, a poll says why.
-            let _ = entry.pipe.say(said).await;
+            let _ = entry.pipe.send(inbound).await;
             *last = seq;
         }
         Ok(StatusCode::NO_CONTENT.into_response())

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// For each step.
-const STEP_WITHIN: Duration = Duration::from_secs(10);
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a whole text frame, and the bit of the second that says that it is masked.
 const TEXT: u8 = 0x81;
 const MASKED: u8 = 0x80;
@@ -59,7 +59,7 @@ async fn upgrade(entry: Arc<Entry>, connection: OnUpgrade, permit: Option<Connec
 }
 
 async fn succeeds(step: impl Future<Output = io::Result<()>>) -> bool {
-    matches!(timeout(STEP_WITHIN, step).await, Ok(Ok(())))
+    matches!(timeout(STEP_TIMEOUT, step).await, Ok(Ok(())))
 }
 
 /// Reads one short text frame, and not a byte more: what follows is the session's.

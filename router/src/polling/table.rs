@@ -36,7 +36,7 @@ pub(super) struct Entry {
     /// Held by the poll that waits for messages.
     pub(super) fetching: Turn<Sent>,
     /// Held by the request that brings messages. The number of the last one that did, in the native protocol.
-    pub(super) saying: Turn<u64>,
+    pub(super) sending: Turn<u64>,
     polled_at: Mutex<Instant>,
     /// The counts of the socket that replaces the requests.
     socket_permit: Mutex<Option<ConnectionPermit>>,
@@ -70,7 +70,7 @@ impl Table {
             dialect,
             pipe,
             fetching: Turn::default(),
-            saying: Turn::default(),
+            sending: Turn::default(),
             polled_at: Mutex::new(Instant::now()),
             socket_permit: Mutex::default(),
         });

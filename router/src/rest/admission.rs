@@ -1,7 +1,7 @@
 //! Limits the requests in flight, per router and per caller. Excess requests are refused at once, not queued.
 //!
 //! A request counts against its caller until the response is written, which bounds the memory of a caller that does not
-//! read. The request's [`Place`] therefore travels with the response's bytes.
+//! read. The request's [`RequestPermit`] therefore travels with the response's bytes.
 
 use std::{
     collections::HashMap,
@@ -54,19 +54,19 @@ impl Account {
 pub struct Admission {
     room: Arc<Semaphore>,
     /// Holds only callers with a request in flight.
-    under_way: Arc<Mutex<HashMap<Account, UnderWay>>>,
+    in_flight: Arc<Mutex<HashMap<Account, InFlight>>>,
     answers: HeldBytes,
 }
 
 #[derive(Default)]
-struct UnderWay {
+struct InFlight {
     requests: usize,
     answer_bytes: usize,
 }
 
 /// Whether a request reads or writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Aim {
+pub enum RequestKind {
     /// Refused if there is no room for the response, which is safe because nothing has changed.
     Read,
     /// Always answered, because the change has happened. These responses are small.
@@ -75,7 +75,7 @@ pub enum Aim {
 
 /// Holds a request's place until its response takes it over.
 #[derive(Clone, Default)]
-pub struct Placed(Arc<Mutex<Option<Place>>>);
+pub struct PermitCell(Arc<Mutex<Option<RequestPermit>>>);
 
 /// A permit for one of the router's requests, before the caller is known.
 pub struct Admitted {
@@ -83,7 +83,7 @@ pub struct Admitted {
 }
 
 /// A permit for one of a caller's requests, released on drop.
-pub struct Place {
+pub struct RequestPermit {
     account: Account,
     admission: Admission,
     /// Held until the response exists.
@@ -94,7 +94,7 @@ pub struct Place {
 impl Admission {
     pub fn new() -> Self {
         let answers = HeldBytes::new(ANSWER_BYTES_MAX);
-        Self { room: Arc::new(Semaphore::new(REQUESTS_MAX)), under_way: Arc::default(), answers }
+        Self { room: Arc::new(Semaphore::new(REQUESTS_MAX)), in_flight: Arc::default(), answers }
     }
 
     pub fn admit(&self) -> Result<Admitted, Problem> {
@@ -104,9 +104,9 @@ impl Admission {
         })
     }
 
-    pub fn place(&self, admitted: Admitted, account: Account) -> Result<Place, Problem> {
-        let mut under_way = self.under_way();
-        let of_caller = under_way.entry(account).or_default();
+    pub fn place(&self, admitted: Admitted, account: Account) -> Result<RequestPermit, Problem> {
+        let mut in_flight = self.in_flight();
+        let of_caller = in_flight.entry(account).or_default();
         if of_caller.requests >= account.requests_max() {
             return Err(full(&format!(
                 "you have too many requests in flight (limit {}); retry later",
@@ -114,81 +114,81 @@ impl Admission {
             )));
         }
         of_caller.requests += 1;
-        Ok(Place { account, admission: self.clone(), admitted: Some(admitted), unread: None })
+        Ok(RequestPermit { account, admission: self.clone(), admitted: Some(admitted), unread: None })
     }
 
-    fn under_way(&self) -> MutexGuard<'_, HashMap<Account, UnderWay>> {
-        self.under_way.lock().unwrap_or_else(PoisonError::into_inner)
+    fn in_flight(&self) -> MutexGuard<'_, HashMap<Account, InFlight>> {
+        self.in_flight.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Placed {
-    pub fn put(&self, place: Place) {
+impl PermitCell {
+    pub fn put(&self, place: RequestPermit) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(place);
     }
 
     /// Wraps the response so that it holds the request's place until it is written.
-    pub async fn answer(&self, aim: Aim, response: Response) -> Response {
+    pub async fn answer(&self, kind: RequestKind, response: Response) -> Response {
         let place = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         match place {
-            Some(place) => place.answer(aim, response).await,
+            Some(place) => place.answer(kind, response).await,
             None => response,
         }
     }
 }
 
-impl Place {
-    async fn answer(mut self, aim: Aim, response: Response) -> Response {
+impl RequestPermit {
+    async fn answer(mut self, kind: RequestKind, response: Response) -> Response {
         self.admitted = None;
         let (parts, body) = response.into_parts();
         // It is whole already.
         let Ok(bytes) = to_bytes(body, usize::MAX).await else { return Problem::internal().into_response() };
-        if aim == Aim::Read
+        if kind == RequestKind::Read
             && bytes.len() > SMALL_ANSWER_BYTES
             && let Err(problem) = self.hold(bytes.len())
         {
             return problem.into_response();
         }
-        Response::from_parts(parts, Body::from(Bytes::from_owner(Kept { bytes, _place: self })))
+        Response::from_parts(parts, Body::from(Bytes::from_owner(BytesWithPermit { bytes, _permit: self })))
     }
 
     fn hold(&mut self, bytes: usize) -> Result<(), Problem> {
         let permit = self.admission.answers.try_hold(bytes);
         let permit = permit.ok_or_else(|| full("this router's response buffer is full; retry later"))?;
-        let mut under_way = self.admission.under_way();
-        let of_caller = under_way.entry(self.account).or_default();
+        let mut in_flight = self.admission.in_flight();
+        let of_caller = in_flight.entry(self.account).or_default();
         if of_caller.answer_bytes + bytes > ANSWER_BYTES_PER_CALLER_MAX {
             return Err(full(&format!(
                 "your unread responses would exceed {ANSWER_BYTES_PER_CALLER_MAX} bytes; read them, then retry"
             )));
         }
         of_caller.answer_bytes += bytes;
-        drop(under_way);
+        drop(in_flight);
         self.unread = Some(permit);
         Ok(())
     }
 }
 
 /// Response bytes with their place. The connection drops them once they are written.
-struct Kept {
+struct BytesWithPermit {
     bytes: Bytes,
-    _place: Place,
+    _permit: RequestPermit,
 }
 
-impl AsRef<[u8]> for Kept {
+impl AsRef<[u8]> for BytesWithPermit {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
 }
 
-impl Drop for Place {
+impl Drop for RequestPermit {
     fn drop(&mut self) {
-        let mut under_way = self.admission.under_way();
-        if let Some(of_caller) = under_way.get_mut(&self.account) {
+        let mut in_flight = self.admission.in_flight();
+        if let Some(of_caller) = in_flight.get_mut(&self.account) {
             of_caller.requests -= 1;
             of_caller.answer_bytes -= self.unread.as_ref().map_or(0, HeldPermit::bytes);
             if of_caller.requests == 0 {
-                under_way.remove(&self.account);
+                in_flight.remove(&self.account);
             }
         }
     }
@@ -207,7 +207,7 @@ mod tests {
         let admission = Admission::new();
         let place = |account| admission.admit().and_then(|admitted| admission.place(admitted, account));
         let (ana, bea) = (Account::User(UserId::from_u128(1)), Account::User(UserId::from_u128(2)));
-        let mut held: Vec<Place> = (0..REQUESTS_PER_USER_MAX).filter_map(|_| place(ana).ok()).collect();
+        let mut held: Vec<RequestPermit> = (0..REQUESTS_PER_USER_MAX).filter_map(|_| place(ana).ok()).collect();
         assert_eq!(held.len(), REQUESTS_PER_USER_MAX);
         assert_eq!(place(ana).err().map(|problem| problem.code()), Some(ErrorCode::Overloaded));
         assert!(place(bea).is_ok());
@@ -215,7 +215,7 @@ mod tests {
         held.pop();
         assert!(place(ana).is_ok());
         held.clear();
-        assert!(admission.under_way().is_empty(), "nothing is kept of who has none under way");
+        assert!(admission.in_flight().is_empty(), "nothing is kept of who has none under way");
     }
 
     #[test]

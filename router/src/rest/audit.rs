@@ -25,7 +25,7 @@ pub const REASON: HeaderName = HeaderName::from_static("tertulia-reason");
 
 /// A request's act, once its caller is known. Requests of strangers have none, so that they cannot fill the log.
 #[derive(Clone, Default)]
-pub struct Presented(Arc<Shared>);
+pub struct PendingAudit(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
@@ -33,7 +33,7 @@ struct Shared {
     is_stored_first: AtomicBool,
 }
 
-impl Presented {
+impl PendingAudit {
     /// `route` is the template, without ids.
     pub async fn by(&self, actor: Actor, address: IpAddr, route: &str, parts: &mut Parts) {
         let mut act = Act::new(actor, format!("{} {route}", parts.method), Outcome::Begun);
@@ -80,7 +80,7 @@ fn name_ids<'a>(act: &mut Act, ids: impl Iterator<Item = (&'a str, &'a str)>) {
 /// The record of one request.
 pub struct Audit<'a> {
     pub auditor: &'a Auditor,
-    pub presented: Presented,
+    pub presented: PendingAudit,
     pub method: &'a Method,
     pub route: &'a str,
     /// `None` while there is no response.

@@ -17,10 +17,10 @@ use tertulia_wire::{
 };
 
 use super::{
-    Api, Left, Problem,
-    admission::{Account, Admitted, Placed},
-    audit::Presented,
-    cluster::Ask,
+    AllowanceCell, Api, Problem,
+    admission::{Account, Admitted, PermitCell},
+    audit::PendingAudit,
+    cluster::ClusterAccess,
     desk, scopes,
 };
 use crate::{
@@ -42,7 +42,7 @@ pub struct AsUser {
     restraints: Restraints,
     api: Api,
     trace: Option<Trace>,
-    left: Option<Left>,
+    left: Option<AllowanceCell>,
 }
 
 /// The app's back end, or one of the desk's staff on a route that their role may call.
@@ -50,10 +50,10 @@ pub struct AsApp {
     staff: Option<StaffRole>,
     reads_messages: bool,
     writes_app_data: bool,
-    presented: Presented,
+    presented: PendingAudit,
     api: Api,
     trace: Option<Trace>,
-    left: Option<Left>,
+    left: Option<AllowanceCell>,
 }
 
 impl AsUser {
@@ -61,9 +61,9 @@ impl AsUser {
         self.identity.user
     }
 
-    pub fn ask(&self) -> Ask<'_> {
+    pub fn ask(&self) -> ClusterAccess<'_> {
         let screen = Some(self.api.shared.moderation.screen(&self.restraints, unix_ms()));
-        Ask { screen, ..self.api.ask(self.trace, self.left.as_ref()) }
+        ClusterAccess { screen, ..self.api.ask(self.trace, self.left.as_ref()) }
     }
 
     pub async fn command<T: ReplyData>(&self, command: Command) -> Result<T, Problem> {
@@ -85,7 +85,7 @@ impl AsUser {
 }
 
 impl AsApp {
-    pub fn ask(&self) -> Ask<'_> {
+    pub fn ask(&self) -> ClusterAccess<'_> {
         self.api.ask(self.trace, self.left.as_ref())
     }
 
@@ -153,12 +153,12 @@ impl FromRequestParts<Api> for AsUser {
 impl AsUser {
     async fn authenticate(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let (admitted, identity) = identify(api, &parts.headers).await?;
-        placed(parts)?.put(api.admission.place(admitted, Account::User(identity.user))?);
+        permit_cell(parts)?.put(api.admission.place(admitted, Account::User(identity.user))?);
         let trace = parts.extensions.get::<Trace>().copied();
         let restraints = api.sign_ins.check(&api.ask(trace, None), &identity).await?;
         let origin = RelayOrigin { at_ms: unix_ms(), sign_in: Some(identity.sign_in) };
         let call = Caller { user: identity.user, session: None, authority: Authority::Member, origin };
-        let left = parts.extensions.get::<Left>().cloned();
+        let left = parts.extensions.get::<AllowanceCell>().cloned();
         Ok(Self { identity, call, restraints, api: api.clone(), trace, left })
     }
 }
@@ -189,8 +189,9 @@ impl AsApp {
         } else {
             return Err(Problem::new(ErrorCode::Unauthorized, "invalid API key"));
         };
-        placed(parts)?.put(api.admission.place(admitted, account)?);
-        let (trace, left) = (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<Left>().cloned());
+        permit_cell(parts)?.put(api.admission.place(admitted, account)?);
+        let (trace, left) =
+            (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<AllowanceCell>().cloned());
         Ok(Self { staff, reads_messages, writes_app_data, presented, api: api.clone(), trace, left })
     }
 }
@@ -211,10 +212,10 @@ async fn identify(api: &Api, headers: &HeaderMap) -> Result<(Admitted, Identity)
 }
 
 /// Checks the key's networks, expiry and scopes, and enters it in the request's audit record.
-async fn authorise(key: &ApiKey, parts: &mut Parts) -> Result<Presented, Problem> {
+async fn authorise(key: &ApiKey, parts: &mut Parts) -> Result<PendingAudit, Problem> {
     let known = &parts.extensions;
     let (Some(&ClientAddress(address)), Some(route), Some(presented)) =
-        (known.get(), known.get::<MatchedPath>().cloned(), known.get::<Presented>().cloned())
+        (known.get(), known.get::<MatchedPath>().cloned(), known.get::<PendingAudit>().cloned())
     else {
         return Err(Problem::internal());
     };
@@ -231,7 +232,7 @@ async fn authorise(key: &ApiKey, parts: &mut Parts) -> Result<Presented, Problem
     Ok(presented)
 }
 
-fn placed(parts: &Parts) -> Result<&Placed, Problem> {
+fn permit_cell(parts: &Parts) -> Result<&PermitCell, Problem> {
     parts.extensions.get().ok_or_else(Problem::internal)
 }
 

@@ -17,12 +17,12 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Left, Problem};
+use super::{AllowanceCell, Problem};
 use crate::{
     attachments::Attachments,
     auth::Identity,
     commands::{self, Caller, Checks, Outcome, Routed, Work},
-    limits::{Allowance, Deed, Limits},
+    limits::{Allowance, LimitKey, Limits},
     moderation::Screen,
 };
 
@@ -30,7 +30,7 @@ use crate::{
 pub const HOLD_MAX: Duration = Duration::from_secs(5);
 
 /// One request's access to the cluster.
-pub struct Ask<'a> {
+pub struct ClusterAccess<'a> {
     pub routes: &'a Arc<Routes>,
     pub limits: &'a Limits,
     pub attachments: Option<&'a Attachments>,
@@ -40,7 +40,7 @@ pub struct Ask<'a> {
     pub deadline: Instant,
     pub trace: Option<Trace>,
     /// Receives the remaining rate limit, for the response's headers.
-    pub left: Option<&'a Left>,
+    pub left: Option<&'a AllowanceCell>,
 }
 
 /// The reply `ok`.
@@ -54,7 +54,7 @@ impl ReplyData for Done {
     }
 }
 
-impl Ask<'_> {
+impl ClusterAccess<'_> {
     pub async fn command<T: ReplyData>(&self, caller: &Caller, command: Command) -> Result<T, Problem> {
         let what = command.type_name();
         match self.execute(caller, command).await {
@@ -72,7 +72,7 @@ impl Ask<'_> {
             let checks = Checks { receipts: self.attachments.map(Attachments::receipts), screen: self.screen };
             let (reply, left) =
                 commands::execute(self.routes, self.limits, checks, caller, command, self.deadline, self.trace).await;
-            self.tell(left);
+            self.record_allowance(left);
             reply
         })
     }
@@ -80,20 +80,20 @@ impl Ask<'_> {
     fn carry_out(&self, work: Work) -> BoxFuture<'_, Outcome> {
         Box::pin(async move {
             let (outcome, left) = commands::carry_out(self.routes, self.limits, &work, self.deadline, self.trace).await;
-            self.tell(left);
+            self.record_allowance(left);
             outcome
         })
     }
 
     /// Applies a rate limit to an action that the router performs itself.
-    pub async fn count(&self, deed: Deed) -> Result<(), Problem> {
-        self.count_all(&[deed]).await
+    pub async fn count(&self, limit_key: LimitKey) -> Result<(), Problem> {
+        self.count_all(&[limit_key]).await
     }
 
     /// Applies several rate limits. The response's headers report the first, or the one that refuses.
-    pub async fn count_all(&self, deeds: &[Deed]) -> Result<(), Problem> {
-        let admitted = self.limits.admit_all(deeds).boxed().await;
-        self.tell(admitted.unwrap_or_else(|limited| Some(limited.allowance)));
+    pub async fn count_all(&self, limit_keys: &[LimitKey]) -> Result<(), Problem> {
+        let admitted = self.limits.admit_all(limit_keys).boxed().await;
+        self.record_allowance(admitted.unwrap_or_else(|limited| Some(limited.allowance)));
         admitted.map(drop).map_err(|limited| limited.error().into())
     }
 
@@ -139,7 +139,7 @@ impl Ask<'_> {
     }
 
     /// Returns the profile that decides whether the user may sign in. An unknown user is signed in first.
-    pub async fn let_in(&self, identity: &Identity) -> Result<ProfileRecord, Problem> {
+    pub async fn profile_for_sign_in(&self, identity: &Identity) -> Result<ProfileRecord, Problem> {
         match self.profile(identity.user).await? {
             Some(profile) if profile.disabled || profile.has_signed_out(&identity.sign_in) => Ok(profile),
             Some(profile) if profile.name.is_some() || identity.name.is_none() => Ok(profile),
@@ -165,10 +165,10 @@ impl Ask<'_> {
         }
     }
 
-    fn tell(&self, left: Option<Allowance>) {
-        if let (Some(left), Some(told)) = (left, self.left) {
+    fn record_allowance(&self, left: Option<Allowance>) {
+        if let (Some(left), Some(cell)) = (left, self.left) {
             // One request does one thing: there is nothing to overwrite.
-            let _ = told.set(left);
+            let _ = cell.set(left);
         }
     }
 

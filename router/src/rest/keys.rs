@@ -10,10 +10,10 @@ use tertulia_wire::{
     cluster::{Approach, InvalidKeys, KeysRead, KeysWrite, StrangersRead, call::Request},
 };
 
-use super::{Problem, cluster::Ask};
+use super::{Problem, cluster::ClusterAccess};
 use crate::{
     commands::{self, Failure},
-    limits::{Action, Deed},
+    limits::{Action, LimitKey},
 };
 
 /// The number of slots that one request calls concurrently.
@@ -26,14 +26,14 @@ pub struct Part<T> {
     pub outcome: Result<T, Problem>,
 }
 
-impl Ask<'_> {
+impl ClusterAccess<'_> {
     /// The level that all processes of the cluster support.
     pub fn level(&self) -> Level {
         self.routes.level()
     }
 
     pub async fn count_keys(&self, user: UserId) -> Result<(), Problem> {
-        self.count(Deed::of_user(user, Action::Keys)).await
+        self.count(LimitKey::of_user(user, Action::Keys)).await
     }
 
     /// Those of `others` who are to be treated as if they had no devices.

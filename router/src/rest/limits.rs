@@ -13,7 +13,7 @@ const POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
 const LEFT: HeaderName = HeaderName::from_static("ratelimit");
 
 /// Sets the rate-limit headers. They use whole seconds, so windows and waits are rounded up.
-pub fn tell(allowance: &Allowance, headers: &mut HeaderMap) {
+pub fn add_headers(allowance: &Allowance, headers: &mut HeaderMap) {
     let Allowance { action, limit, remaining, resets_in } = allowance;
     let seconds = |time: &std::time::Duration| time.as_millis().div_ceil(1000).max(1);
     let policy = format!("\"{}\";q={};w={}", action.as_str(), limit.count, seconds(&limit.window));
@@ -28,7 +28,7 @@ pub fn tell(allowance: &Allowance, headers: &mut HeaderMap) {
 /// The response to a request that is refused by a rate limit before it is read.
 pub fn refusal(limited: &Limited) -> Response {
     let mut response = Problem::from(limited.error()).into_response();
-    tell(&limited.allowance, response.headers_mut());
+    add_headers(&limited.allowance, response.headers_mut());
     response
 }
 
@@ -44,7 +44,7 @@ mod tests {
         let limit = Limit { count: 30, window: Duration::from_secs(60) };
         let (remaining, resets_in) = (12, Duration::from_millis(34_100));
         let mut headers = HeaderMap::new();
-        tell(&Allowance { action: Action::Send, limit, remaining, resets_in }, &mut headers);
+        add_headers(&Allowance { action: Action::Send, limit, remaining, resets_in }, &mut headers);
         assert_eq!(headers["ratelimit-policy"], "\"sends\";q=30;w=60");
         assert_eq!(headers["ratelimit"], "\"sends\";r=12;t=35");
     }

@@ -50,9 +50,9 @@ pub use limits::refusal;
 pub use problem::Problem;
 
 use self::{
-    admission::{Admission, Aim, Placed},
-    audit::{Audit, Presented},
-    cluster::{Ask, HOLD_MAX},
+    admission::{Admission, PermitCell, RequestKind},
+    audit::{Audit, PendingAudit},
+    cluster::{ClusterAccess, HOLD_MAX},
     json::Json,
     sign_in::SignIns,
 };
@@ -67,7 +67,7 @@ use crate::{
 const TRACE: HeaderName = HeaderName::from_static("x-trace-id");
 
 /// The remainder of the rate limit that a request counted against, for the response's headers.
-type Left = Arc<OnceLock<Allowance>>;
+type AllowanceCell = Arc<OnceLock<Allowance>>;
 
 /// What the handlers need. Cheap to clone.
 #[derive(Clone)]
@@ -101,10 +101,10 @@ impl Api {
         Self { desk, ..self }
     }
 
-    fn ask<'a>(&'a self, trace: Option<Trace>, left: Option<&'a Left>) -> Ask<'a> {
+    fn ask<'a>(&'a self, trace: Option<Trace>, left: Option<&'a AllowanceCell>) -> ClusterAccess<'a> {
         let Shared { policy, limits, attachments, .. } = &*self.shared;
         let (deadline, attachments) = (Instant::now() + policy.hold.min(HOLD_MAX), attachments.as_ref());
-        Ask { routes: &self.routes, limits, attachments, screen: None, deadline, trace, left }
+        ClusterAccess { routes: &self.routes, limits, attachments, screen: None, deadline, trace, left }
     }
 }
 
@@ -124,14 +124,14 @@ pub fn router<S: Clone + Send + Sync + 'static>(api: Api) -> Router<S> {
         })
         .layer(DefaultBodyLimit::max(extract::BODY_BYTES))
         .layer(from_fn_with_state(api.routes.clone(), json::fetch_texts))
-        .layer(from_fn_with_state(api.clone(), accompany))
+        .layer(from_fn_with_state(api.clone(), trace_and_count))
         .with_state(api)
         .merge(reference::router())
         .merge(staff_sign_in)
 }
 
 /// The fallback for paths that match no route.
-pub async fn nothing_here(uri: Uri) -> Response {
+pub async fn not_found(uri: Uri) -> Response {
     match uri.path() {
         "/v1" => unknown(),
         path if path.starts_with("/v1/") => unknown(),
@@ -144,7 +144,7 @@ fn unknown() -> Response {
 }
 
 /// Middleware that counts each request and gives it a trace, which the response names.
-async fn accompany(State(api): State<Api>, mut request: Request, next: Next) -> Response {
+async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Next) -> Response {
     let started = Instant::now();
     let path = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();
     let method = request.method().clone();
@@ -153,23 +153,28 @@ async fn accompany(State(api): State<Api>, mut request: Request, next: Next) -> 
     if let Some(trace) = step.trace() {
         request.extensions_mut().insert(trace);
     }
-    let left = Left::default();
+    let left = AllowanceCell::default();
     request.extensions_mut().insert(left.clone());
-    let placed = Placed::default();
-    request.extensions_mut().insert(placed.clone());
+    let permit_cell = PermitCell::default();
+    request.extensions_mut().insert(permit_cell.clone());
     // A question that is too long for a path.
-    let aim = if method.is_safe() || path == "/v1/keys/query" { Aim::Read } else { Aim::Change };
-    let audit =
-        Audit { auditor: &api.auditor, presented: Presented::default(), method: &method, route: &path, status: None };
+    let kind = if method.is_safe() || path == "/v1/keys/query" { RequestKind::Read } else { RequestKind::Change };
+    let audit = Audit {
+        auditor: &api.auditor,
+        presented: PendingAudit::default(),
+        method: &method,
+        route: &path,
+        status: None,
+    };
     request.extensions_mut().insert(audit.presented.clone());
-    let mut response = placed.answer(aim, next.run(request).await).await;
+    let mut response = permit_cell.answer(kind, next.run(request).await).await;
     if let Err(error) = audit.store_first(response.status()).await {
         response = Problem::new(ErrorCode::Unavailable, error.to_string()).into_response();
     }
     audit.answered(response.status());
     let headers = response.headers_mut();
     if let Some(left) = left.get() {
-        limits::tell(left, headers);
+        limits::add_headers(left, headers);
     }
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     if let Some(trace) = step.trace().and_then(|trace| HeaderValue::try_from(trace.to_string()).ok()) {

@@ -16,13 +16,13 @@ use tertulia_wire::{
     cluster::ProfileRecord,
 };
 
-use super::{Problem, cluster::Ask};
+use super::{Problem, cluster::ClusterAccess};
 use crate::{auth::Identity, clock::unix_ms, moderation::Restraints};
 
 /// How long an answer is used, counted from the question. Disabling or signing out can take this long to have an effect.
-const KEPT: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 /// Above this size the cache is cleared. Each entry then costs one call to fetch again.
-const KEPT_MAX: usize = 16 * 1024;
+const CACHE_ENTRIES_MAX: usize = 16 * 1024;
 
 /// The part of a profile that decides about all of the user's tokens.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -60,12 +60,12 @@ pub struct SignIns {
 }
 
 impl SignIns {
-    pub async fn check(&self, ask: &Ask<'_>, identity: &Identity) -> Result<Restraints, Problem> {
+    pub async fn check(&self, ask: &ClusterAccess<'_>, identity: &Identity) -> Result<Restraints, Problem> {
         let now = Instant::now();
         let access = match self.recall(identity.user, now) {
             Some(access) => access,
             None => {
-                let access = Access::of(&ask.let_in(identity).await?);
+                let access = Access::of(&ask.profile_for_sign_in(identity).await?);
                 self.keep(identity.user, access.clone(), now);
                 access
             }
@@ -81,15 +81,15 @@ impl SignIns {
     fn recall(&self, user: UserId, now: Instant) -> Option<Access> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let (access, at) = known.get(&user)?;
-        (now.saturating_duration_since(*at) < KEPT).then(|| access.clone())
+        (now.saturating_duration_since(*at) < CACHE_TTL).then(|| access.clone())
     }
 
     fn keep(&self, user: UserId, access: Access, now: Instant) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.len() >= KEPT_MAX {
-            known.retain(|_, (_, at)| now.saturating_duration_since(*at) < KEPT);
+        if known.len() >= CACHE_ENTRIES_MAX {
+            known.retain(|_, (_, at)| now.saturating_duration_since(*at) < CACHE_TTL);
         }
-        if known.len() >= KEPT_MAX {
+        if known.len() >= CACHE_ENTRIES_MAX {
             known.clear();
         }
         known.insert(user, (access, now));
@@ -108,12 +108,12 @@ mod tests {
         let disabled = Access { disabled: true, ..Access::default() };
         sign_ins.keep(user, disabled.clone(), now);
         assert_eq!(sign_ins.recall(user, now), Some(disabled));
-        assert_eq!(sign_ins.recall(user, now + KEPT), None);
+        assert_eq!(sign_ins.recall(user, now + CACHE_TTL), None);
         sign_ins.forget(user);
         assert_eq!(sign_ins.recall(user, now), None);
-        for number in 0..=KEPT_MAX as u128 {
+        for number in 0..=CACHE_ENTRIES_MAX as u128 {
             sign_ins.keep(UserId::from_u128(number), Access::default(), now);
         }
-        assert!(sign_ins.known.lock().unwrap().len() <= KEPT_MAX);
+        assert!(sign_ins.known.lock().unwrap().len() <= CACHE_ENTRIES_MAX);
     }
 }

@@ -28,7 +28,7 @@ use tertulia_wire::{
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::{Detacher, Ended, ProfileFlags, PushQueue, Registry, presence};
+use super::{Detacher, EndedSession, ProfileFlags, PushQueue, Registry, presence};
 use crate::{
     metrics::{REATTACHED, WATCHES_RENEWED},
     moderation::Restraints,
@@ -85,7 +85,7 @@ enum RoundEnd {
     Failed,
 }
 
-struct NotNow;
+struct RetryLater;
 
 struct Reattachment {
     routes: Arc<Routes>,
@@ -165,7 +165,7 @@ impl Reattachment {
         renewals.buffer_unordered(ATTACHES_AT_ONCE).filter(|failed| std::future::ready(*failed)).count().await
     }
 
-    async fn attach(&self, push_queue: &PushQueue, user: UserId) -> Result<(), NotNow> {
+    async fn attach(&self, push_queue: &PushQueue, user: UserId) -> Result<(), RetryLater> {
         let details = push_queue.details_at(self.routes.level());
         let (has_details, before) = (details.is_some(), push_queue.signed_in().and_then(|it| it.attached));
         let attach = Attach { user, session: push_queue.id, name: None, details };
@@ -198,7 +198,7 @@ impl Reattachment {
                 push_queue.set_attached(attachment);
                 Ok(())
             }
-            _ => Err(NotNow),
+            _ => Err(RetryLater),
         }
     }
 
@@ -208,7 +208,7 @@ impl Reattachment {
             && let Some(signed_in) = push_queue.signed_in()
         {
             let watched = push_queue.take_watches();
-            self.detacher.ended(Ended { user: signed_in.user, session: push_queue.id, watched });
+            self.detacher.ended(EndedSession { user: signed_in.user, session: push_queue.id, watched });
         }
     }
 }

@@ -3,15 +3,15 @@
 //! Invariants:
 //! - Every command is answered once, at the latest when its hold expires.
 //! - Commands in flight are bounded.
-//! - Writes to one conversation start in order (see [`lanes`](super::lanes)).
+//! - Writes to one conversation start in order (see [`write_order`](super::write_order)).
 //! - Nothing is carried out for a user who may not sign in, or for a token that is known to be signed out.
 //! - No effect follows a `Close`.
 //!
 //! Not here: the socket ([driver](super::driver)), the push queue ([push_queue](super::push_queue)), presence subscriptions
 //! and calls to nodes ([`perform`](super::perform)), and the meaning of [`commands`](crate::commands).
 
-mod carry;
 mod clock;
+mod dispatch;
 mod hello;
 mod renew;
 mod sign_out;
@@ -36,18 +36,18 @@ use tertulia_wire::{
 
 use self::{renew::Renewals, typing::Throttle};
 use super::{
-    delay::Pace,
-    drain::Leave,
+    delay::DelayPolicy,
+    drain::LeaveSchedule,
     held::{HeldBytes, HeldPermit},
-    lanes::{Lanes, Ticket},
-    marks::{Flight, Marks},
+    marks::{MarkCall, Marks},
     meter::Meter,
+    write_order::{Ticket, WriteOrder},
 };
 use crate::{
     attachments::Attachments,
     auth::{Identity, Verifier},
     clock::unix_ms,
-    commands::{Asked, Caller, Routed, Work, overloaded},
+    commands::{Caller, ReplyContext, Routed, Work, overloaded},
     device_owners::DeviceOwners,
     limits::Limits,
     moderation::{Restraints, Screener},
@@ -90,7 +90,7 @@ pub struct Shared {
     pub routes: Arc<Routes>,
     pub held: HeldBytes,
     pub meter: Meter,
-    pub pace: Pace,
+    pub pace: DelayPolicy,
     pub traces: Traces,
 }
 
@@ -98,7 +98,7 @@ pub struct Shared {
 #[derive(Default)]
 struct MarkCalls {
     under_way: usize,
-    waiting: VecDeque<(Ticket, Flight)>,
+    waiting: VecDeque<(Ticket, MarkCall)>,
 }
 
 /// The two clocks: one for waiting, one for tokens.
@@ -223,7 +223,7 @@ struct PendingQuery {
     id: Option<CommandId>,
     /// The command's type.
     kind: &'static str,
-    asked: Asked,
+    asked: ReplyContext,
     received: Instant,
     trace: Option<Trace>,
     /// Not started yet.
@@ -241,7 +241,7 @@ pub struct Core {
     restraints: Restraints,
     /// As the client has last set it.
     is_idle: bool,
-    lanes: Lanes,
+    write_order: WriteOrder,
     marks: Marks,
     mark_calls: Option<Box<MarkCalls>>,
     queries: Vec<PendingQuery>,
@@ -252,10 +252,10 @@ pub struct Core {
     trace: Option<Trace>,
     /// Whether that command has `no_reply`.
     no_reply: bool,
-    last_heard: Instant,
+    last_received: Instant,
     next_ping: Instant,
     /// Set while the router stops: close by then, or earlier once nothing is in flight.
-    leave: Option<Box<Leave>>,
+    leave: Option<Box<LeaveSchedule>>,
 }
 
 impl Core {
@@ -270,7 +270,7 @@ impl Core {
             phase: Phase::AwaitHello { until, user: None },
             restraints: Restraints::NONE,
             is_idle: false,
-            lanes: Lanes::default(),
+            write_order: WriteOrder::default(),
             marks: Marks::default(),
             mark_calls: None,
             queries: Vec::new(),
@@ -278,7 +278,7 @@ impl Core {
             next_ticket: 0,
             trace: None,
             no_reply: false,
-            last_heard: now.instant,
+            last_received: now.instant,
             next_ping,
             leave: None,
         }
@@ -289,8 +289,8 @@ impl Core {
     }
 
     /// Anything at all came from the client.
-    pub fn heard(&mut self, now: Now) {
-        self.last_heard = now.instant;
+    pub fn note_received(&mut self, now: Now) {
+        self.last_received = now.instant;
     }
 
     /// A text or binary frame of the session's format.
@@ -304,12 +304,12 @@ impl Core {
                     (self.trace, self.no_reply) = (decoded.trace, decoded.no_reply);
                     match decoded.command {
                         Ok(command) => self.command(decoded.id, command, now, effects),
-                        Err(error) => self.complain(decoded.id, error, effects),
+                        Err(error) => self.send_error(decoded.id, error, effects),
                     }
                     (self.trace, self.no_reply) = (None, false);
                 }
             }
-            Err(error) => self.complain(None, error.to_reply(), effects),
+            Err(error) => self.send_error(None, error.to_reply(), effects),
         }
     }
 
@@ -358,7 +358,7 @@ impl Core {
             return;
         }
         if flags.disabled {
-            self.complain(None, ErrorReply::new(ErrorCode::Forbidden, DISABLED), effects);
+            self.send_error(None, ErrorReply::new(ErrorCode::Forbidden, DISABLED), effects);
             return self.close(CloseCode::Unauthorized, effects);
         }
         if flags.signed_out {
@@ -367,7 +367,7 @@ impl Core {
         if let Some(ban) = flags.restraints.ban() {
             // An attaching session's error answers its `hello`.
             let hello = if let Phase::Attaching { hello, .. } = self.phase { hello } else { None };
-            self.complain(hello, ban, effects);
+            self.send_error(hello, ban, effects);
             return self.close(CloseCode::Unauthorized, effects);
         }
         match &mut self.phase {
@@ -396,14 +396,14 @@ impl Core {
     /// Commands without a reply.
     fn in_flight(&self) -> usize {
         let waiting = if let Phase::Attaching { waiting, .. } = &self.phase { waiting.len() } else { 0 };
-        self.lanes.len() + self.marks.len() + self.queries.len() + waiting
+        self.write_order.len() + self.marks.len() + self.queries.len() + waiting
     }
 
     /// Takes so much of what all sessions may have the router hold, unless that, or this session's part, is used up.
     fn hold(&self, bytes: usize) -> Result<HeldPermit, ErrorReply> {
         let waiting = if let Phase::Attaching { waiting, .. } = &self.phase { waiting.as_slice() } else { &[] };
         let of_waiting: usize = waiting.iter().map(|it| it.held.bytes()).sum();
-        if self.lanes.held_bytes() + of_waiting + bytes > SESSION_HELD_BYTES_MAX {
+        if self.write_order.held_bytes() + of_waiting + bytes > SESSION_HELD_BYTES_MAX {
             return Err(overloaded(
                 &format!("pending commands would exceed {SESSION_HELD_BYTES_MAX} bytes; wait for replies, then retry"),
                 OVERLOADED_RETRY_AFTER_MS,
@@ -441,8 +441,8 @@ impl Core {
     }
 
     /// An error that answers no known command.
-    fn complain(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
-        self.shared.meter.complained(&error);
+    fn send_error(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
+        self.shared.meter.count_error(&error);
         effects.push(Effect::Reply { id, reply: Reply::Error(error) });
     }
 }

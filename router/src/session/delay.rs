@@ -28,14 +28,14 @@ pub enum Urgency {
 }
 
 /// Decides for a whole router how long an envelope may wait.
-pub struct Pace {
+pub struct DelayPolicy {
     delay: Duration,
     started: Instant,
     /// When a quiet router would have written all envelopes so far, in microseconds since `started`.
     caught_up_us: AtomicU64,
 }
 
-impl Pace {
+impl DelayPolicy {
     pub fn new(delay: Duration, now: Instant) -> Self {
         Self { delay, started: now, caught_up_us: AtomicU64::new(0) }
     }
@@ -64,7 +64,7 @@ pub enum Output {
 
 impl Output {
     /// Adds envelopes that may wait, of which so many are replies.
-    pub fn add_delayable(&mut self, new_replies: u8, pace: &Pace, now: Instant) {
+    pub fn add_delayable(&mut self, new_replies: u8, pace: &DelayPolicy, now: Instant) {
         *self = match (*self, pace.deadline(now)) {
             (Self::Nothing, Some(until)) => Self::Delayed { until, replies: new_replies },
             (Self::Delayed { until, replies }, _) if replies + new_replies < REPLIES_MAX => {
@@ -86,8 +86,8 @@ mod tests {
     const DELAY: Duration = Duration::from_millis(250);
     const BURST: u64 = MEMORY_US / QUIET_GAP_US;
 
-    fn busy(delay: Duration, now: Instant) -> Pace {
-        let pace = Pace::new(delay, now);
+    fn busy(delay: Duration, now: Instant) -> DelayPolicy {
+        let pace = DelayPolicy::new(delay, now);
         (0..BURST).for_each(|_| assert_eq!(pace.deadline(now), None));
         pace
     }
@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn only_a_busy_router_delays_and_only_while_it_is_busy() {
         let start = Instant::now();
-        let quiet = Pace::new(DELAY, start);
+        let quiet = DelayPolicy::new(DELAY, start);
         (0..10 * BURST).for_each(|n| assert_eq!(quiet.deadline(start + Duration::from_micros(n * QUIET_GAP_US)), None));
         let pace = busy(DELAY, start);
         (0..10 * BURST).for_each(|_| assert_eq!(pace.deadline(start), Some(start + DELAY)));

@@ -22,7 +22,7 @@ const DETACH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A session that is no more.
 #[derive(Debug, Clone)]
-pub struct Ended {
+pub struct EndedSession {
     pub user: UserId,
     pub session: SessionId,
     /// Whose presence it watched.
@@ -32,17 +32,17 @@ pub struct Ended {
 /// Takes note of sessions that ended.
 #[derive(Clone)]
 pub struct Detacher {
-    queue: mpsc::Sender<Ended>,
+    queue: mpsc::Sender<EndedSession>,
 }
 
 impl Detacher {
     /// Creates a queue with room for `sessions_max`, because all sessions may end at once.
-    pub fn new(sessions_max: usize) -> (Self, mpsc::Receiver<Ended>) {
+    pub fn new(sessions_max: usize) -> (Self, mpsc::Receiver<EndedSession>) {
         let (queue, ended) = mpsc::channel(sessions_max.max(1));
         (Self { queue }, ended)
     }
 
-    pub fn ended(&self, session: Ended) {
+    pub fn ended(&self, session: EndedSession) {
         if self.queue.try_send(session).is_err() {
             metrics::counter!(DETACHES_DROPPED).increment(1);
         }
@@ -67,16 +67,16 @@ impl Drop for DetachGuard {
         drop(self.registration.take());
         if let Some(signed_in) = self.push_queue.signed_in() {
             let (session, watched) = (self.push_queue.id, self.push_queue.take_watches());
-            self.detacher.ended(Ended { user: signed_in.user, session, watched });
+            self.detacher.ended(EndedSession { user: signed_in.user, session, watched });
         }
     }
 }
 
 /// Sends detaches until the last [`Detacher`] is gone or `shutdown`.
-pub async fn detach(routes: Arc<Routes>, mut ended: mpsc::Receiver<Ended>, shutdown: CancellationToken) {
+pub async fn detach(routes: Arc<Routes>, mut ended: mpsc::Receiver<EndedSession>, shutdown: CancellationToken) {
     let queue = stream::poll_fn(move |cx| ended.poll_recv(cx));
     let calls = queue
-        .map(|Ended { user, session, watched }| {
+        .map(|EndedSession { user, session, watched }| {
             let routes = routes.clone();
             async move {
                 let deadline = Instant::now() + DETACH_TIMEOUT;

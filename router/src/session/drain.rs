@@ -5,7 +5,7 @@
 //! closed with 1001. Balancers get the same quarter to notice that this router takes no new sessions. The rest is for
 //! commands in flight.
 //!
-//! [`Drain`] decides (pure), and [`let_go`] acts. Invariant: however many sessions there are, all are told within the
+//! [`Drain`] decides (pure), and [`drain_sessions`] acts. Invariant: however many sessions there are, all are told within the
 //! first half, and must be gone by the end.
 
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ const LEAVE_MAX: Duration = Duration::from_secs(10);
 
 /// One session's schedule for leaving.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Leave {
+pub struct LeaveSchedule {
     /// The client leaves by itself within this.
     pub retry_after: Duration,
     /// From then on it is closed once nothing is in flight,
@@ -33,7 +33,7 @@ pub struct Leave {
 /// The time that a stopping router has.
 #[derive(Debug, Clone, Copy)]
 pub struct Drain {
-    tell_until: Instant,
+    notify_until: Instant,
     end: Instant,
     leave: Duration,
     /// Told in one tick where there is no hurry.
@@ -45,7 +45,7 @@ impl Drain {
     pub fn new(time: Duration, handshakes_per_second: u32, now: Instant) -> Self {
         let per_tick = f64::from(handshakes_per_second) / 2.0 * TICK.as_secs_f64();
         Self {
-            tell_until: now + time / 2,
+            notify_until: now + time / 2,
             end: now + time,
             leave: (time / 4).min(LEAVE_MAX),
             batch: (per_tick as usize).max(1),
@@ -58,31 +58,31 @@ impl Drain {
     }
 
     /// Whether so many sessions are more than another router takes in the time.
-    pub fn hurries(&self, sessions: usize, now: Instant) -> bool {
+    pub fn exceeds_pace(&self, sessions: usize, now: Instant) -> bool {
         self.batch(sessions, now) > 2 * self.batch
     }
 
     /// How many of the remaining sessions to tell now.
-    pub fn batch(&self, untold: usize, now: Instant) -> usize {
-        let ticks_left = self.tell_until.saturating_duration_since(now).as_nanos() / TICK.as_nanos();
-        let needed = untold.div_ceil((ticks_left as usize).max(1));
-        needed.max(self.batch).min(untold)
+    pub fn batch(&self, unnotified: usize, now: Instant) -> usize {
+        let ticks_left = self.notify_until.saturating_duration_since(now).as_nanos() / TICK.as_nanos();
+        let needed = unnotified.div_ceil((ticks_left as usize).max(1));
+        needed.max(self.batch).min(unnotified)
     }
 
-    /// The schedule for a session that is told now. `dice`, from 0 to 1, spreads a batch over the time until the next.
-    pub fn leave(&self, now: Instant, dice: f64) -> Leave {
-        let close_from = now + self.leave + TICK.min(self.leave).mul_f64(dice.clamp(0.0, 1.0));
-        Leave { retry_after: self.leave, close_from: close_from.min(self.end), close_by: self.end }
+    /// The schedule for a session that is told now. `random`, from 0 to 1, spreads a batch over the time until the next.
+    pub fn leave(&self, now: Instant, random: f64) -> LeaveSchedule {
+        let close_from = now + self.leave + TICK.min(self.leave).mul_f64(random.clamp(0.0, 1.0));
+        LeaveSchedule { retry_after: self.leave, close_from: close_from.min(self.end), close_by: self.end }
     }
 }
 
 /// Tells the sessions, and returns when none is left.
-pub async fn let_go(registry: &Registry, drain: Drain) {
+pub async fn drain_sessions(registry: &Registry, drain: Drain) {
     while !registry.is_empty() {
         let now = Instant::now();
-        let mut untold = 0;
-        registry.for_each(|push_queue| untold += usize::from(!push_queue.is_leaving()));
-        let mut batch = drain.batch(untold, now);
+        let mut unnotified = 0;
+        registry.for_each(|push_queue| unnotified += usize::from(!push_queue.is_leaving()));
+        let mut batch = drain.batch(unnotified, now);
         registry.for_each(|push_queue| {
             if batch > 0 && !push_queue.is_leaving() {
                 push_queue.go_away(drain.leave(now, rand::random()));
@@ -103,12 +103,12 @@ mod tests {
     fn batches(sessions: usize, per_second: u32) -> Vec<usize> {
         let mut now = Instant::now();
         let drain = Drain::new(TIME, per_second, now);
-        let (mut untold, mut batches) = (sessions, Vec::new());
-        while untold > 0 {
-            let batch = drain.batch(untold, now);
+        let (mut unnotified, mut batches) = (sessions, Vec::new());
+        while unnotified > 0 {
+            let batch = drain.batch(unnotified, now);
             assert!(batch > 0);
             batches.push(batch);
-            untold -= batch;
+            unnotified -= batch;
             now += TICK;
         }
         batches

@@ -36,9 +36,9 @@ use super::{
     delay::{DELAYED_BYTES_MAX, Output, Urgency},
     encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
-    lanes::Ticket,
     push_queue::{PushQueue, Queued},
     sessions::End,
+    write_order::Ticket,
 };
 use crate::{
     commands::{Outcome, Routed},
@@ -174,7 +174,7 @@ where
             }
             let Poll::Ready(message) = self.socket.poll_next_unpin(cx) else { return None };
             let now = Now::read();
-            self.core.heard(now);
+            self.core.note_received(now);
             match (message, self.push_queue.format) {
                 (Some(Ok(Message::Text(text))), Format::Json) => {
                     self.core.frame(text.as_bytes(), now, &mut self.effects);
@@ -323,7 +323,7 @@ where
             self.unwritten.shrink_to(OUT_IDLE_CAPACITY);
         }
         if self.blocked.take().is_some() {
-            self.core.heard(Now::read());
+            self.core.note_received(Now::read());
         }
     }
 

@@ -10,7 +10,7 @@ use std::time::Instant;
 use tertulia_shard_map::Seq;
 use tertulia_wire::{client::CommandId, cluster::Mark};
 
-use super::lanes::Ticket;
+use super::write_order::Ticket;
 
 /// A `dm:delivered` or `dm:read` without an answer yet.
 pub struct PendingMark {
@@ -32,7 +32,7 @@ impl PendingMark {
 
 /// A call to make.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Flight {
+pub struct MarkCall {
     pub mark: Mark,
     pub deadline: Instant,
 }
@@ -59,10 +59,10 @@ impl Marks {
     }
 
     /// Adds a mark; the call to make now under `ticket`, unless one to that conversation is under way.
-    pub fn accept(&mut self, ticket: Ticket, pending: PendingMark) -> Option<Flight> {
+    pub fn accept(&mut self, ticket: Ticket, pending: PendingMark) -> Option<MarkCall> {
         let conversation = pending.mark.conversation;
         let waits = self.entries.iter().any(|it| it.pending.mark.conversation == conversation);
-        let flight = (!waits).then(|| Flight { mark: pending.mark.clone(), deadline: pending.deadline });
+        let flight = (!waits).then(|| MarkCall { mark: pending.mark.clone(), deadline: pending.deadline });
         self.entries.push(Entry { pending, flight: flight.as_ref().map(|_| ticket) });
         flight
     }
@@ -82,13 +82,13 @@ impl Marks {
         end: MarkEnd,
         next: Ticket,
         answered: &mut Vec<PendingMark>,
-    ) -> Option<Flight> {
-        let flown = |it: &Entry| it.flight == Some(ticket);
-        let conversation = self.entries.iter().find(|it| flown(it))?.pending.mark.conversation;
-        let highest = self.entries.iter().filter(|it| flown(it)).map(|it| it.pending.seq()).max();
-        let nearest = self.entries.iter().filter(|it| flown(it)).map(|it| it.pending.deadline).min();
+    ) -> Option<MarkCall> {
+        let is_in_call = |it: &Entry| it.flight == Some(ticket);
+        let conversation = self.entries.iter().find(|it| is_in_call(it))?.pending.mark.conversation;
+        let highest = self.entries.iter().filter(|it| is_in_call(it)).map(|it| it.pending.seq()).max();
+        let nearest = self.entries.iter().filter(|it| is_in_call(it)).map(|it| it.pending.deadline).min();
         let over = |it: &Entry| {
-            flown(it)
+            is_in_call(it)
                 && match end {
                     MarkEnd::Settled => true,
                     MarkEnd::Refused => Some(it.pending.seq()) == highest,
@@ -97,14 +97,14 @@ impl Marks {
         };
         answered.extend(self.entries.extract_if(.., |it| over(it)).map(|it| it.pending));
 
-        let mut flight: Option<Flight> = None;
+        let mut flight: Option<MarkCall> = None;
         for Entry { pending, flight: under } in &mut self.entries {
             if pending.mark.conversation != conversation {
                 continue;
             }
             *under = Some(next);
             match &mut flight {
-                None => flight = Some(Flight { mark: pending.mark.clone(), deadline: pending.deadline }),
+                None => flight = Some(MarkCall { mark: pending.mark.clone(), deadline: pending.deadline }),
                 Some(flight) => {
                     flight.mark.delivered = flight.mark.delivered.max(pending.mark.delivered);
                     flight.mark.read = flight.mark.read.max(pending.mark.read);
@@ -145,11 +145,11 @@ mod tests {
             Self { marks: Marks::default(), start: Instant::now() }
         }
 
-        fn delivered(&mut self, ticket: u32, conversation: u128, seq: u64) -> Option<Flight> {
+        fn delivered(&mut self, ticket: u32, conversation: u128, seq: u64) -> Option<MarkCall> {
             self.accept(ticket, conversation, seq, 0)
         }
 
-        fn accept(&mut self, ticket: u32, conversation: u128, delivered: u64, read: u64) -> Option<Flight> {
+        fn accept(&mut self, ticket: u32, conversation: u128, delivered: u64, read: u64) -> Option<MarkCall> {
             let mark = Mark {
                 conversation: ConversationId::from_u128(conversation),
                 user: UserId::from_u128(9),

@@ -37,7 +37,7 @@ impl Meter {
     /// `kind` is the command's type, `after` the time since it came.
     pub(super) fn answered(&self, kind: &'static str, reply: &Reply, after: Duration) {
         if let Reply::Error(error) = reply {
-            self.complained(error);
+            self.count_error(error);
             count_command(kind, reply);
             return;
         }
@@ -52,7 +52,7 @@ impl Meter {
     }
 
     /// An error that answers no known command.
-    pub(crate) fn complained(&self, error: &ErrorReply) {
+    pub(crate) fn count_error(&self, error: &ErrorReply) {
         metrics::counter!(ERRORS, "code" => error.code.as_str()).increment(1);
     }
 }

@@ -16,7 +16,6 @@ mod driver;
 mod encoding;
 mod fragments;
 mod held;
-mod lanes;
 mod marks;
 mod meter;
 mod perform;
@@ -28,15 +27,15 @@ mod registry;
 mod sessions;
 mod trace;
 mod watches;
+mod write_order;
 
 pub use self::{
     attachments::reattach,
     core::{Core, Effect, Job, Now, Policy, ProfileFlags, Shared},
-    delay::Pace,
-    detaches::{Detacher, Ended, detach},
-    drain::{Drain, Leave, let_go},
+    delay::DelayPolicy,
+    detaches::{Detacher, EndedSession, detach},
+    drain::{Drain, LeaveSchedule, drain_sessions},
     held::{HeldBytes, HeldPermit},
-    lanes::Ticket,
     meter::Meter,
     perform::{begin, perform},
     push_queue::{PushQueue, Pushed, Queued, SignedIn, Taken},
@@ -44,6 +43,7 @@ pub use self::{
     registry::Registry,
     sessions::{Client, Sessions},
     trace::SessionTrace,
+    write_order::Ticket,
 };
 pub(crate) use self::{
     closing::{CLOSE_GRACE, DISCARD_BYTES_MAX},

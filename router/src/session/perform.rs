@@ -47,11 +47,11 @@ pub async fn perform(
                 Box::pin(routes.wait_to_retry(key, attempt, deadline)).await;
             }
             // Counted once, however often it is tried.
-            let deed = limiter.limits().deed(&call).filter(|_| attempt == 0);
-            match deed {
-                Some(deed) => {
+            let limit_key = limiter.limits().limit_key(&call).filter(|_| attempt == 0);
+            match limit_key {
+                Some(limit_key) => {
                     let attempt = async { routes.attempt(key, call, deadline, trace).await.0 };
-                    let passed = Box::pin(limiter.pass(deed, attempt)).await;
+                    let passed = Box::pin(limiter.pass(limit_key, attempt)).await;
                     passed.map_or_else(|limited| Outcome::Failed(Failure::Limited(limited)), Outcome::from)
                 }
                 None => routes.attempt(key, call, deadline, trace).await.0.into(),

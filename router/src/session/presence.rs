@@ -35,9 +35,13 @@ pub async fn watch(
             return Outcome::Failed(Failure::Refused(Refusal::LimitReached(limit)));
         }
     };
-    match subscribe(routes, push_queue, users, Patience::Hold, deadline, trace, |news| push_queue.tell(news)).await {
+    match subscribe(routes, push_queue, users, RetryMode::Hold, deadline, trace, |changes| {
+        push_queue.record_sent(changes)
+    })
+    .await
+    {
         // What was pushed meanwhile is in it too.
-        Ok(()) => Outcome::Answered(Answer::WatchPresence(push_queue.told(users))),
+        Ok(()) => Outcome::Answered(Answer::WatchPresence(push_queue.last_sent(users))),
         Err(failure) => {
             push_queue.unwatch(&new);
             end(routes, push_queue.id, &new, deadline, trace).await;
@@ -47,23 +51,23 @@ pub async fn watch(
 }
 
 #[derive(Clone, Copy)]
-enum Patience {
+enum RetryMode {
     /// Until the deadline.
     Hold,
     /// One attempt, for whoever comes back to it.
     Once,
 }
 
-/// Calls the owners of these users, and notes what they say. `tell` hears what of it is news to the client. The first
+/// Calls the owners of these users, and notes what they say. `record_sent` hears what of it is news to the client. The first
 /// failure, once all have answered.
 async fn subscribe(
     routes: &Routes,
     push_queue: &PushQueue,
     users: &[UserId],
-    patience: Patience,
+    retry_mode: RetryMode,
     deadline: Instant,
     trace: Option<Trace>,
-    mut tell: impl FnMut(&Presence),
+    mut record_sent: impl FnMut(&Presence),
 ) -> Result<(), Outcome> {
     let (Some(signed_in), Some(by_slot)) = (push_queue.signed_in(), routes.users_by_slot(users)) else {
         return Err(Outcome::Failed(Failure::Hold(HoldReason::NoMap)));
@@ -73,9 +77,9 @@ async fn subscribe(
         .map(|(slot, users)| async move {
             let key = Key::Slot(slot);
             let call = WatchPresence { slot, watcher, session, users: users.clone() }.into_call();
-            let answer = match patience {
-                Patience::Hold => routes.hold(key, &call, deadline, trace).await,
-                Patience::Once => routes.attempt(key, call, deadline, trace).await,
+            let answer = match retry_mode {
+                RetryMode::Hold => routes.hold(key, &call, deadline, trace).await,
+                RetryMode::Once => routes.attempt(key, call, deadline, trace).await,
             };
             (users, answer)
         })
@@ -84,7 +88,7 @@ async fn subscribe(
     while let Some((users, (verdict, at))) = answers.next().await {
         match (verdict.answer_to::<WatchPresence>(), at) {
             (Ok(states), Some(at)) => {
-                push_queue.watched(&users, &states, at).iter().for_each(&mut tell);
+                push_queue.watched(&users, &states, at).iter().for_each(&mut record_sent);
                 settle(routes, push_queue, &users, at, deadline, trace).await;
             }
             (other, _) => result = result.and(Err(other.map(Answer::WatchPresence).into())),
@@ -106,7 +110,7 @@ pub async fn renew(
         encode_push(push_queue.format, &Push::Presence(presence_state(*presence)), &mut envelope);
         push_queue.push_presence(presence, envelope.into());
     };
-    subscribe(routes, push_queue, users, Patience::Once, deadline, None, push).await
+    subscribe(routes, push_queue, users, RetryMode::Once, deadline, None, push).await
 }
 
 /// After an owner has begun to watch: what changed meanwhile, unseen by it.

@@ -27,7 +27,7 @@ use tertulia_wire::{
 use super::{
     core::ProfileFlags,
     delay::{DELAYED_BYTES_MAX, Urgency},
-    drain::Leave,
+    drain::LeaveSchedule,
     watches::{TooManyWatched, Watches},
 };
 use crate::{clock::unix_ms, moderation::Restraints};
@@ -60,7 +60,7 @@ struct State {
     omits_receipts: bool,
     resync: Option<ResyncReason>,
     /// Until the session's task has taken it.
-    leave: Option<Box<Leave>>,
+    leave: Option<Box<LeaveSchedule>>,
     /// Whether there was one.
     is_leaving: bool,
     flags: Option<Box<ProfileFlags>>,
@@ -70,7 +70,7 @@ struct State {
     /// Few sessions have any.
     watches: Option<Box<Watches>>,
     /// Flags came after the mailbox was asked for them: its answer, when it is looked at, is older.
-    flags_heard: bool,
+    flags_pushed: bool,
 }
 
 struct Details {
@@ -115,7 +115,7 @@ pub enum Pushed {
 pub struct Taken {
     pub urgency: Urgency,
     pub resync: Option<ResyncReason>,
-    pub leave: Option<Box<Leave>>,
+    pub leave: Option<Box<LeaveSchedule>>,
     pub flags: Option<ProfileFlags>,
 }
 
@@ -207,7 +207,7 @@ impl PushQueue {
         let mut state = self.state();
         let outcome = self.queue_ephemeral(&mut state, envelope);
         if let (Pushed::Queued, Some(watches)) = (outcome, &mut state.watches) {
-            watches.tell(presence);
+            watches.record_sent(presence);
         }
         drop(state);
         self.wake_after(outcome)
@@ -252,20 +252,20 @@ impl PushQueue {
     }
 
     /// Whether the session watches the user, and its client does not know this yet.
-    pub fn is_news(&self, presence: &Presence) -> bool {
-        self.state().watches.as_ref().is_some_and(|it| it.is_news(presence))
+    pub fn is_change(&self, presence: &Presence) -> bool {
+        self.state().watches.as_ref().is_some_and(|it| it.is_change(presence))
     }
 
     /// Records presence that the caller is sending to the client.
-    pub fn tell(&self, presence: &Presence) {
+    pub fn record_sent(&self, presence: &Presence) {
         if let Some(watches) = &mut self.state().watches {
-            watches.tell(presence);
+            watches.record_sent(presence);
         }
     }
 
     /// The presence last sent to the client for these users.
-    pub fn told(&self, users: &[UserId]) -> Vec<Presence> {
-        self.state().watches.as_ref().map_or_else(Vec::new, |it| it.told(users))
+    pub fn last_sent(&self, users: &[UserId]) -> Vec<Presence> {
+        self.state().watches.as_ref().map_or_else(Vec::new, |it| it.last_sent(users))
     }
 
     /// Those of the users that the session does not watch.
@@ -313,19 +313,19 @@ impl PushQueue {
             if !state.flags.as_ref().is_some_and(|it| it.signed_out) {
                 state.flags = Some(Box::new(flags));
             }
-            state.flags_heard = true;
+            state.flags_pushed = true;
         }
         self.waker.wake();
     }
 
     /// The mailbox's owner is about to be asked for it.
     pub fn ask_flags(&self) {
-        self.state().flags_heard = false;
+        self.state().flags_pushed = false;
     }
 
     /// Stores the flags from the owner's answer, unless it has pushed newer ones since.
     pub fn answer_flags(&self, flags: ProfileFlags) {
-        if flags.signed_out || !self.state().flags_heard {
+        if flags.signed_out || !self.state().flags_pushed {
             self.set_flags(flags);
         }
     }
@@ -337,7 +337,7 @@ impl PushQueue {
     }
 
     /// Tells the client that the router is stopping, and schedules the close. Only the first call counts.
-    pub fn go_away(&self, leave: Leave) {
+    pub fn go_away(&self, leave: LeaveSchedule) {
         {
             let mut state = self.state();
             if !std::mem::replace(&mut state.is_leaving, true) {

@@ -130,7 +130,7 @@ impl RouterInbox {
     pub(super) fn resume(&self, deferred: DeferredPush) {
         let mut push = self.lazy(&deferred.item, deferred.trace);
         for push_queue in deferred.sessions {
-            if !matches!(push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
+            if !matches!(push.item, PushItem::Presence(presence) if !push_queue.is_change(presence)) {
                 let envelope = push.shared(push_queue.format);
                 self.hand_over(&push, envelope, Urgency::Now, &push_queue);
             }
@@ -167,7 +167,7 @@ impl RouterInbox {
     /// Tells the session what concerns itself, which never waits. Returns whether its client gets the item.
     fn is_for_client(item: &PushItem, push_queue: &PushQueue) -> bool {
         match item {
-            PushItem::Presence(presence) => push_queue.is_news(presence),
+            PushItem::Presence(presence) => push_queue.is_change(presence),
             PushItem::Profile(record) => {
                 let flags = push_queue.flags_of(record);
                 let stays = !flags.disabled && !flags.signed_out && flags.restraints.ban().is_none();

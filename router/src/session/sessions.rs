@@ -14,11 +14,11 @@ use super::{
     core::{Core, Job, Now, Shared},
     detaches::{DetachGuard, Detacher},
     driver::Driver,
-    lanes::Ticket,
     perform::{begin, perform},
     push_queue::PushQueue,
     registry::Registry,
     trace::SessionTrace,
+    write_order::Ticket,
 };
 use crate::{
     clock::unix_ms,

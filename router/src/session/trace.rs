@@ -2,7 +2,7 @@
 
 use tertulia_wire::{Trace, TraceId};
 
-use super::lanes::Ticket;
+use super::write_order::Ticket;
 
 /// A command that names a trace itself is part of that one.
 #[derive(Debug, Clone, Copy)]
@@ -19,7 +19,7 @@ const COMMAND_BITS: u32 = 32;
 
 impl SessionTrace {
     pub fn new(named: Option<Trace>) -> Self {
-        named.map_or_else(|| Self::Made(made()), Self::Named)
+        named.map_or_else(|| Self::Made(generate()), Self::Named)
     }
 
     /// The session's own trace id.
@@ -39,7 +39,7 @@ impl SessionTrace {
     }
 }
 
-fn made() -> TraceId {
+fn generate() -> TraceId {
     let random: u128 = rand::random();
     TraceId::new((random | 1 << 127) >> COMMAND_BITS << COMMAND_BITS).expect("one bit is set")
 }

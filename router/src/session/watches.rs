@@ -21,9 +21,9 @@ struct Watch {
     /// `None` until the owner has answered.
     at: Option<Attachment>,
     /// What the client knows.
-    told: Option<State>,
+    last_sent: Option<State>,
     /// An owner spoke of the user after it was asked last: its answer, when it is looked at, is older.
-    heard: bool,
+    is_updated: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,7 +78,7 @@ impl Watches {
     pub fn asked(&mut self, users: &[UserId]) {
         for user in users {
             if let Some(watch) = self.users.get_mut(user) {
-                watch.heard = false;
+                watch.is_updated = false;
             }
         }
     }
@@ -90,30 +90,30 @@ impl Watches {
                 watch.at = Some(at);
             }
         }
-        let current = |it: &&Presence| self.users.get(&it.user).is_some_and(|watch| !watch.heard);
-        states.iter().filter(current).filter(|it| self.is_news(it)).copied().collect()
+        let current = |it: &&Presence| self.users.get(&it.user).is_some_and(|watch| !watch.is_updated);
+        states.iter().filter(current).filter(|it| self.is_change(it)).copied().collect()
     }
 
     /// Whether the client asked for it and does not know it.
-    pub fn is_news(&self, presence: &Presence) -> bool {
-        self.users.get(&presence.user).is_some_and(|watch| watch.told != Some(presence.into()))
+    pub fn is_change(&self, presence: &Presence) -> bool {
+        self.users.get(&presence.user).is_some_and(|watch| watch.last_sent != Some(presence.into()))
     }
 
     /// Records presence that is being sent to the client.
-    pub fn tell(&mut self, presence: &Presence) {
+    pub fn record_sent(&mut self, presence: &Presence) {
         if let Some(watch) = self.users.get_mut(&presence.user) {
-            watch.told = Some(presence.into());
-            watch.heard = true;
+            watch.last_sent = Some(presence.into());
+            watch.is_updated = true;
         }
     }
 
     /// The presence last sent to the client for these users.
-    pub fn told(&self, users: &[UserId]) -> Vec<Presence> {
-        let told = |user: &UserId| {
-            let State { online, last_seen_ms } = self.users.get(user)?.told?;
+    pub fn last_sent(&self, users: &[UserId]) -> Vec<Presence> {
+        let last_sent = |user: &UserId| {
+            let State { online, last_seen_ms } = self.users.get(user)?.last_sent?;
             Some(Presence { user: *user, online, last_seen_ms })
         };
-        users.iter().filter_map(told).collect()
+        users.iter().filter_map(last_sent).collect()
     }
 
     /// The users whose subscription is not at the owner that `target` names. Subscriptions that are still in flight are
@@ -161,12 +161,12 @@ mod tests {
     fn only_news_of_watched_users_is_told() {
         let mut watches = Watches::default();
         watches.add(&[user(1)]).unwrap();
-        assert!(!watches.is_news(&online(2)), "nobody asked");
-        assert!(watches.is_news(&online(1)));
-        watches.tell(&online(1));
-        assert!(!watches.is_news(&online(1)), "the client knows");
-        assert!(watches.is_news(&Presence { online: false, ..online(1) }));
-        assert_eq!(watches.told(&ids(1..3)), [online(1)]);
+        assert!(!watches.is_change(&online(2)), "nobody asked");
+        assert!(watches.is_change(&online(1)));
+        watches.record_sent(&online(1));
+        assert!(!watches.is_change(&online(1)), "the client knows");
+        assert!(watches.is_change(&Presence { online: false, ..online(1) }));
+        assert_eq!(watches.last_sent(&ids(1..3)), [online(1)]);
     }
 
     #[test]
@@ -174,9 +174,9 @@ mod tests {
         let mut watches = Watches::default();
         watches.add(&ids(1..4)).unwrap();
         assert!(watches.misplaced(|_| Some(at(1))).is_empty(), "their subscription is under way");
-        let news = watches.answered(&ids(1..3), &[online(1), online(2)], at(1));
-        assert_eq!(news, [online(1), online(2)]);
-        news.iter().for_each(|it| watches.tell(it));
+        let changes = watches.answered(&ids(1..3), &[online(1), online(2)], at(1));
+        assert_eq!(changes, [online(1), online(2)]);
+        changes.iter().for_each(|it| watches.record_sent(it));
         assert!(watches.misplaced(|_| None).is_empty(), "an owner that is away is waited for");
         assert_eq!(watches.misplaced(|_| Some(at(2))), ids(1..3));
         watches.asked(&ids(1..3));
@@ -190,8 +190,8 @@ mod tests {
         let mut watches = Watches::default();
         watches.add(&[user(1)]).unwrap();
         let left = Presence { online: false, ..online(1) };
-        watches.tell(&left);
+        watches.record_sent(&left);
         assert!(watches.answered(&[user(1)], &[online(1)], at(1)).is_empty());
-        assert_eq!(watches.told(&[user(1)]), [left]);
+        assert_eq!(watches.last_sent(&[user(1)]), [left]);
     }
 }

@@ -29,7 +29,7 @@ use tokio::time::Sleep;
 
 use super::{
     envelope::{self, Event},
-    link::{Link, News},
+    link::{Link, LinkStatus},
     session::{Admitted, HELLO},
 };
 use crate::{
@@ -77,8 +77,8 @@ pub(super) struct Driver<S, F> {
     /// The sizes of what the library has and has not written.
     transit: VecDeque<(usize, Option<NonZeroI64>)>,
     transit_bytes: usize,
-    greeting: Option<Box<Greeting>>,
-    news: News,
+    pending_hello: Option<Box<PendingHello>>,
+    status: LinkStatus,
     timer: Pin<Box<Sleep>>,
     armed: Instant,
     closing: Option<Closing>,
@@ -93,10 +93,10 @@ struct Outgoing {
 }
 
 /// Until the client is welcome.
-struct Greeting {
+struct PendingHello {
     hello: Hello,
     backoff: Backoff,
-    again_at: Option<Instant>,
+    retry_at: Option<Instant>,
 }
 
 /// On the way out: first everything that is queued, then the library is told, then it closes.
@@ -145,8 +145,8 @@ where
             out_bytes: 0,
             transit: VecDeque::new(),
             transit_bytes: 0,
-            greeting: Some(Box::new(Greeting { hello, backoff: HELLO_BACKOFF, again_at: None })),
-            news: News::default(),
+            pending_hello: Some(Box::new(PendingHello { hello, backoff: HELLO_BACKOFF, retry_at: None })),
+            status: LinkStatus::default(),
             timer: Box::pin(tokio::time::sleep_until(armed.into())),
             armed,
             closing: None,
@@ -170,7 +170,7 @@ where
 
     /// Everything that can be done now. `Some` where the session is over.
     fn step(&mut self, cx: &mut Context<'_>) -> Option<End> {
-        if let Some(end) = self.take_news().or_else(|| self.keep_time()) {
+        if let Some(end) = self.take_status().or_else(|| self.check_deadlines()) {
             return Some(end);
         }
         self.poll_work(cx);
@@ -180,26 +180,26 @@ where
         self.poll_work(cx);
         // What is left after these waits for the library to have written something, which wakes.
         self.hand_over();
-        self.go_on_closing();
+        self.advance_close();
         self.poll_timer(cx);
         None
     }
 
     /// What became of the connection. `Some` where the session is over.
-    fn take_news(&mut self) -> Option<End> {
-        self.news = self.link.news();
-        for _ in 0..self.news.packets_written {
+    fn take_status(&mut self) -> Option<End> {
+        self.status = self.link.status();
+        for _ in 0..self.status.packets_written {
             let (bytes, since_ms) = self.transit.pop_front().unwrap_or_default();
             self.transit_bytes -= bytes;
             since_ms.into_iter().for_each(|since_ms| self.shared.meter.delivered(since_ms));
         }
-        if let Some(instant) = self.news.heard {
-            self.core.heard(Now { instant, ..Now::read() });
+        if let Some(instant) = self.status.last_received {
+            self.core.note_received(Now { instant, ..Now::read() });
         }
-        if self.news.is_gone {
+        if self.status.is_gone {
             return Some(self.closing.as_ref().map_or(End::Client, |closing| closing.end));
         }
-        if self.news.has_left && self.closing.is_none() {
+        if self.status.has_left && self.closing.is_none() {
             (self.out, self.out_bytes) = (VecDeque::new(), 0);
             self.begin_close(End::Client, NORMAL_CLOSE);
         }
@@ -242,7 +242,7 @@ where
 
     /// What the client sent. Between two attempts to greet it waits: the core would take no command.
     fn take_commands(&mut self, cx: &mut Context<'_>) {
-        if self.greeting.as_ref().is_some_and(|greeting| greeting.again_at.is_some()) {
+        if self.pending_hello.as_ref().is_some_and(|pending_hello| pending_hello.retry_at.is_some()) {
             return;
         }
         for _ in 0..COMMANDS_PER_POLL {
@@ -259,7 +259,7 @@ where
                     self.apply();
                 }
                 Err(error) => {
-                    self.shared.meter.complained(&error);
+                    self.shared.meter.count_error(&error);
                     self.reply(&Reply::Error(error), event.ack);
                 }
             }
@@ -277,7 +277,7 @@ where
 
     fn perform(&mut self, effect: Effect) {
         match effect {
-            Effect::Reply { id: Some(HELLO), reply } => self.greeted(reply),
+            Effect::Reply { id: Some(HELLO), reply } => self.hello_answered(reply),
             Effect::Reply { id, reply } => match encoded_reply(Format::Json, None, &reply) {
                 (envelope, missing) if missing.is_empty() => self.answer(id, envelope),
                 (_, missing) => {
@@ -313,21 +313,21 @@ where
         self.queue(envelope, ack);
     }
 
-    fn greeted(&mut self, reply: Reply) {
-        match (&reply, &mut self.greeting) {
-            (Reply::Error(error), Some(greeting)) if error.retryable => greeting.wait_for(error),
+    fn hello_answered(&mut self, reply: Reply) {
+        match (&reply, &mut self.pending_hello) {
+            (Reply::Error(error), Some(pending_hello)) if error.retryable => pending_hello.wait_for(error),
             _ => {
-                self.greeting = None;
+                self.pending_hello = None;
                 self.reply(&reply, None);
             }
         }
     }
 
-    fn greet_again(&mut self, now: Now) {
-        let Some(greeting) = &mut self.greeting else { return };
-        if greeting.again_at.is_some_and(|at| at <= now.instant) {
-            greeting.again_at = None;
-            let hello = Command::Hello(greeting.hello.clone());
+    fn retry_hello(&mut self, now: Now) {
+        let Some(pending_hello) = &mut self.pending_hello else { return };
+        if pending_hello.retry_at.is_some_and(|at| at <= now.instant) {
+            pending_hello.retry_at = None;
+            let hello = Command::Hello(pending_hello.hello.clone());
             self.core.command(Some(HELLO), hello, now, &mut self.effects);
             self.apply();
         }
@@ -383,7 +383,7 @@ where
     }
 
     /// The next step of the end, once everything before it is written.
-    fn go_on_closing(&mut self) {
+    fn advance_close(&mut self) {
         let Some(closing) = &mut self.closing else { return };
         if !self.out.is_empty() || !self.transit.is_empty() {
             return;
@@ -403,16 +403,16 @@ where
     }
 
     /// `Some` where the session is over.
-    fn keep_time(&mut self) -> Option<End> {
+    fn check_deadlines(&mut self) -> Option<End> {
         let now = Now::read();
-        if self.news.blocked.is_some_and(|since| since + self.stall() <= now.instant) {
+        if self.status.blocked.is_some_and(|since| since + self.stall() <= now.instant) {
             return Some(End::Closed(CloseCode::TooSlow));
         }
         match &self.closing {
             Some(closing) => (closing.until <= now.instant).then_some(closing.end),
             None => {
                 if self.next_deadline(now) <= now.instant {
-                    self.greet_again(now);
+                    self.retry_hello(now);
                     self.core.tick(now, &mut self.effects);
                     self.apply();
                     // What a burst took is given back in a while.
@@ -437,13 +437,13 @@ where
     }
 
     fn next_deadline(&self, now: Now) -> Instant {
-        let again_at = self.greeting.as_ref().and_then(|greeting| greeting.again_at);
+        let retry_at = self.pending_hello.as_ref().and_then(|pending_hello| pending_hello.retry_at);
         let due = match &self.closing {
             Some(closing) => closing.until,
             None => self.core.next_deadline(now),
         };
-        let blocked = self.news.blocked.map(|since| since + self.stall());
-        [again_at, blocked].into_iter().flatten().fold(due, Instant::min)
+        let blocked = self.status.blocked.map(|since| since + self.stall());
+        [retry_at, blocked].into_iter().flatten().fold(due, Instant::min)
     }
 
     fn stall(&self) -> Duration {
@@ -451,10 +451,10 @@ where
     }
 }
 
-impl Greeting {
+impl PendingHello {
     fn wait_for(&mut self, error: &ErrorReply) {
         let wait = self.backoff.next_delay().max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)));
-        self.again_at = Some(Instant::now() + wait.min(HELLO_BACKOFF.max()));
+        self.retry_at = Some(Instant::now() + wait.min(HELLO_BACKOFF.max()));
     }
 }
 

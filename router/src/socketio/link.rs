@@ -41,7 +41,7 @@ struct State {
     inbox: VecDeque<Incoming>,
     inbox_bytes: usize,
     written: FrameCounter,
-    news: News,
+    status: LinkStatus,
     ending: Ending,
     reader: Option<Waker>,
     writer: Option<Waker>,
@@ -49,11 +49,11 @@ struct State {
 
 /// What the driver has to know of the connection.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct News {
+pub(super) struct LinkStatus {
     /// Packets that were written since it last asked.
     pub(super) packets_written: usize,
     /// When the client last sent anything.
-    pub(super) heard: Option<Instant>,
+    pub(super) last_received: Option<Instant>,
     /// Since when the socket takes nothing.
     pub(super) blocked: Option<Instant>,
     /// The client has left the namespace, or the library has given the connection up.
@@ -109,7 +109,7 @@ impl Link {
     pub(super) fn receive(&self, event: Incoming) {
         {
             let mut state = self.state();
-            if state.news.has_left || state.news.is_gone || !matches!(state.ending, Ending::Open) {
+            if state.status.has_left || state.status.is_gone || !matches!(state.ending, Ending::Open) {
                 return;
             }
             state.inbox_bytes += event.cost_bytes();
@@ -119,7 +119,7 @@ impl Link {
     }
 
     pub(super) fn left(&self) {
-        self.state().news.has_left = true;
+        self.state().status.has_left = true;
         self.driver.wake();
     }
 
@@ -131,7 +131,7 @@ impl Link {
         match state.ending {
             Ending::Open if state.inbox_bytes >= INBOX_BYTES => Reading::Pause,
             // The library answers at once what is no sign-in, and nobody else looks after who does not read that.
-            Ending::Open if !state.had_session && state.news.blocked.is_some() => Reading::Pause,
+            Ending::Open if !state.had_session && state.status.blocked.is_some() => Reading::Pause,
             Ending::Open => Reading::FromClient,
             Ending::Close(frame) => {
                 state.ending = Ending::Closed;
@@ -141,8 +141,8 @@ impl Link {
         }
     }
 
-    pub(super) fn heard(&self) {
-        self.state().news.heard = Some(Instant::now());
+    pub(super) fn note_received(&self) {
+        self.state().status.last_received = Some(Instant::now());
     }
 
     pub(super) fn is_aborted(&self) -> bool {
@@ -157,8 +157,8 @@ impl Link {
         let (wake, reader) = {
             let mut state = self.state();
             let packets = state.written.written(bytes);
-            state.news.packets_written += packets;
-            let was_blocked = state.news.blocked.take().is_some();
+            state.status.packets_written += packets;
+            let was_blocked = state.status.blocked.take().is_some();
             let reader = if was_blocked { state.reader.take() } else { None };
             (packets > 0 || was_blocked, reader)
         };
@@ -174,8 +174,8 @@ impl Link {
         let wake = {
             let mut state = self.state();
             remember(&mut state.writer, cx);
-            let was_blocked = state.news.blocked.is_some();
-            state.news.blocked.get_or_insert_with(Instant::now);
+            let was_blocked = state.status.blocked.is_some();
+            state.status.blocked.get_or_insert_with(Instant::now);
             !was_blocked
         };
         if wake {
@@ -185,7 +185,7 @@ impl Link {
 
     pub(super) fn gone(&self) {
         let mut state = self.state();
-        state.news.is_gone = true;
+        state.status.is_gone = true;
         // What they hold leads back here.
         let events = std::mem::take(&mut state.inbox);
         let admitted = state.admitted.take();
@@ -201,11 +201,11 @@ impl Link {
         self.driver.register(waker);
     }
 
-    pub(super) fn news(&self) -> News {
+    pub(super) fn status(&self) -> LinkStatus {
         let mut state = self.state();
-        let news = state.news;
-        state.news.packets_written = 0;
-        news
+        let status = state.status;
+        state.status.packets_written = 0;
+        status
     }
 
     pub(super) fn next(&self) -> Option<Incoming> {
@@ -354,15 +354,15 @@ mod tests {
         assert_eq!(wakes.count(), 0, "a ping is no news");
         link.wrote(b"\x81\x0442[]");
         assert_eq!(wakes.count(), 1);
-        assert_eq!((link.news().packets_written, link.news().packets_written), (1, 0));
+        assert_eq!((link.status().packets_written, link.status().packets_written), (1, 0));
         link.register(&waker);
         link.blocked(&cx);
-        let since = link.news().blocked;
+        let since = link.status().blocked;
         assert!(since.is_some() && wakes.count() == 2);
         link.blocked(&cx);
-        assert_eq!(link.news().blocked, since, "since the first time");
+        assert_eq!(link.status().blocked, since, "since the first time");
         link.wrote(b"\x81");
-        assert!(link.news().blocked.is_none());
+        assert!(link.status().blocked.is_none());
     }
 
     #[test]

@@ -34,7 +34,7 @@ const QUEUE_PACKETS: usize = 2 * TRANSIT_PACKETS_MAX;
 /// Attachments are refused, but only once they are there: what the library may hold of them until then.
 const ATTACHMENTS_MAX: usize = 8;
 const ATTACHMENTS_BYTES_MAX: usize = limits::CLIENT_FRAME_BYTES;
-const ATTACHMENTS_WITHIN: Duration = Duration::from_secs(10);
+const ATTACHMENTS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Takes connections. Cheap to clone.
 #[derive(Clone)]
@@ -49,7 +49,7 @@ impl Transport {
         let parser = ParserConfig::common()
             .max_incoming_binaries(ATTACHMENTS_MAX)
             .max_incoming_binary_buf_size(ATTACHMENTS_BYTES_MAX)
-            .packet_completion_timeout(ATTACHMENTS_WITHIN);
+            .packet_completion_timeout(ATTACHMENTS_TIMEOUT);
         let (service, io) = SocketIo::builder()
             .transports([TransportType::Websocket])
             .ping_interval(ping_interval)
@@ -93,16 +93,16 @@ fn link_of(socket: &SocketRef) -> Option<Arc<Link>> {
 
 /// Before the client is told that it is connected. Its events can come from right after on, so the handlers are set here.
 fn admit(sessions: &Sessions, socket: &SocketRef, auth: Option<&Value>) -> Result<(), String> {
-    let complain = |error: ErrorReply| {
-        sessions.shared.meter.complained(&error);
+    let refuse = |error: ErrorReply| {
+        sessions.shared.meter.count_error(&error);
         envelope::refusal(&error)
     };
-    let link = link_of(socket).ok_or_else(|| complain(internal()))?;
+    let link = link_of(socket).ok_or_else(|| refuse(internal()))?;
     if !link.claim() {
-        return Err(complain(ErrorReply::new(ErrorCode::NotExpected, "this connection already has a session")));
+        return Err(refuse(ErrorReply::new(ErrorCode::NotExpected, "this connection already has a session")));
     }
     let admitted = envelope::hello(auth)
-        .map_err(complain)
+        .map_err(refuse)
         .and_then(|hello| Admitted::admit(sessions, hello, &link).map_err(|error| envelope::refusal(&error)));
     match admitted {
         Ok(admitted) => link.admit(admitted),

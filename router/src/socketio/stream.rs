@@ -42,8 +42,8 @@ impl AsyncRead for ClientStream {
         let this = self.get_mut();
         if let Some(too_big) = &mut this.too_big {
             // A client that has not even read the last frame would take the close frame for a part of it.
-            let can_be_told = this.link.is_between_frames();
-            return if can_be_told { too_big.poll(&mut this.stream, cx) } else { Poll::Ready(Ok(())) };
+            let can_send_close = this.link.is_between_frames();
+            return if can_send_close { too_big.poll(&mut this.stream, cx) } else { Poll::Ready(Ok(())) };
         }
         match this.link.reading(cx) {
             Reading::FromClient => {}
@@ -65,7 +65,7 @@ impl AsyncRead for ClientStream {
                 return Poll::Ready(Ok(()));
             }
         }
-        this.link.heard();
+        this.link.note_received();
         if let Some(fitting) = this.sizes.read(&mut buffer.filled_mut()[before..]) {
             buffer.set_filled(before + fitting);
             this.too_big = Some(Box::new(TooBig::new()));

@@ -9,7 +9,7 @@ use tokio::net::TcpListener;
 use super::cluster;
 use crate::fake::{
     client::{TestClient, message, user},
-    rest::Asker,
+    rest::RestClient,
 };
 
 /// Longer than the limit that `docs/reference/files.md` states.
@@ -61,7 +61,7 @@ async fn a_completion_that_another_one_overtakes_has_its_answer() {
     for answers in cases {
         let cluster = cluster(&instead_of_a_bucket(&answers).await, &[]).await;
         let _node = cluster.node(1).await;
-        let ana = Asker::user(&cluster, "ana").await;
+        let ana = RestClient::user(&cluster, "ana").await;
         let announced = ana.announce("a.png", "image/png", 5).await.success();
         let file = ana.complete(&announced, "a.png").await.success();
         assert_eq!((&file["content_type"], &file["size_bytes"]), (&json!("image/png"), &json!(5)));
@@ -73,7 +73,7 @@ async fn a_completion_that_another_one_overtakes_has_its_answer() {
 async fn a_store_that_knows_no_conditions_copies_without() {
     let cluster = cluster(&instead_of_a_bucket(&[NONE, OBJECT, NO_CONDITIONS, COPIED]).await, &[]).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let announced = ana.announce("a.png", "image/png", 5).await.success();
     ana.complete(&announced, "a.png").await.success();
     cluster.stop().await;
@@ -100,7 +100,7 @@ async fn a_store_that_does_not_do_as_it_should_is_no_more_than_a_reason_to_try_a
     for (what, endpoint) in cases {
         let cluster = cluster(&endpoint, &[]).await;
         let _node = cluster.node(1).await;
-        let ana = Asker::user(&cluster, "ana").await;
+        let ana = RestClient::user(&cluster, "ana").await;
         let announced = ana.announce("a.png", "image/png", 5).await.success();
         let start = Instant::now();
         let (completed, ()) = tokio::join!(ana.complete(&announced, "a.png"), async {

@@ -8,7 +8,7 @@ use tertulia_wire::cluster::LEVEL;
 use super::{cluster, read, remember};
 use crate::{
     bucket::Bucket,
-    fake::rest::{Asker, GROUP},
+    fake::rest::{GROUP, RestClient},
 };
 
 #[tokio::test]
@@ -17,7 +17,7 @@ async fn a_file_is_forwarded_by_who_has_its_receipt() {
     let mut cluster = cluster(&bucket.endpoint(), &[]).await;
     cluster.map = apply(Some(&cluster.map), &Change::RaiseLevel { to: LEVEL }).unwrap();
     let node = cluster.node(1).await;
-    let (ana, bea) = (Asker::user(&cluster, "ana").await, Asker::user(&cluster, "bea").await);
+    let (ana, bea) = (RestClient::user(&cluster, "ana").await, RestClient::user(&cluster, "bea").await);
     let file = ana.file("a.txt", "text/plain", b"bytes").await;
     let path = format!("/v1/conversations/{GROUP}/messages");
     let from = json!({ "sender_id": ana.user, "created_at_ms": 5 });

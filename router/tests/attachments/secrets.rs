@@ -7,7 +7,7 @@ use tertulia_test_support::eventually;
 use super::cluster;
 use crate::{
     bucket::{self, Bucket},
-    fake::rest::Asker,
+    fake::rest::RestClient,
 };
 
 #[tokio::test]
@@ -21,7 +21,7 @@ async fn the_buckets_secret_and_the_receipt_key_are_replaced_without_a_restart()
     let settings = [write("secret_access_key", "an earlier secret"), write("receipt_key", &"a".repeat(32))].concat();
     let cluster = cluster(&bucket.endpoint(), &settings.iter().map(String::as_str).collect::<Vec<_>>()).await;
     let _node = cluster.node(1).await;
-    let ana = Asker::user(&cluster, "ana").await;
+    let ana = RestClient::user(&cluster, "ana").await;
     let uploads = async || ana.upload(&ana.announce("a.png", "image/png", 5).await.success(), b"hello", &[]).await;
     assert_eq!(uploads().await, StatusCode::FORBIDDEN);
     write("secret_access_key", bucket::SECRET);
@@ -38,13 +38,13 @@ async fn the_buckets_secret_and_the_receipt_key_are_replaced_without_a_restart()
 async fn a_session_token_is_signed_into_urls_and_a_role_without_credentials_is_a_reason_to_retry() {
     let with_token = cluster("http://127.0.0.1:1", &["attachments.session_token=temporary"]).await;
     let _node = with_token.node(1).await;
-    let announced = Asker::user(&with_token, "ana").await.announce("a.png", "image/png", 5).await.success();
+    let announced = RestClient::user(&with_token, "ana").await.announce("a.png", "image/png", 5).await.success();
     assert!(announced.to_string().contains("X-Amz-Security-Token=temporary"), "{announced}");
     with_token.stop().await;
 
     let without_role = cluster("http://127.0.0.1:1", &["attachments.credentials=web_identity"]).await;
     let _node = without_role.node(1).await;
-    let refused = Asker::user(&without_role, "ana").await.announce("a.png", "image/png", 5).await;
+    let refused = RestClient::user(&without_role, "ana").await.announce("a.png", "image/png", 5).await;
     assert_eq!(refused.problem(503), "unavailable");
     without_role.stop().await;
 }

@@ -36,7 +36,7 @@ impl Poller {
     /// Returns the payload of `welcome` too.
     pub async fn sign_in(address: SocketAddr, name: &str) -> (Self, Value) {
         let client = Self::open(address, &[]).await;
-        client.say(&format!("40{}", json!({"token": token(address, name).await}))).await;
+        client.send_raw(&format!("40{}", json!({"token": token(address, name).await}))).await;
         let packets = client.until("welcome").await;
         let welcome: Value = serde_json::from_str(&packets.last().unwrap()[2..]).unwrap();
         (client, welcome[1].clone())
@@ -50,7 +50,7 @@ impl Poller {
         raw(self.address, method, &format!("{ENGINE_IO}&sid={}", self.sid), &[], body).await
     }
 
-    pub async fn say(&self, body: &str) {
+    pub async fn send_raw(&self, body: &str) {
         let answer = self.request("POST", body).await;
         assert_eq!((answer.status, answer.body.as_str()), (200, "ok"));
     }
@@ -94,7 +94,7 @@ impl Poller {
 
     pub async fn upgrade(&self) -> SocketIoClient {
         let mut client = SocketIoClient { socket: self.probe().await, open: self.open.clone() };
-        client.say("5").await;
+        client.send_raw("5").await;
         client
     }
 }

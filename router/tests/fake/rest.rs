@@ -14,7 +14,7 @@ use super::{
 pub const GROUP: &str = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
 const API_KEY: &str = "tertulia_test";
 
-/// The setting with which the router knows [`Asker::app`].
+/// The setting with which the router knows [`RestClient::app`].
 pub fn api_key() -> String {
     let hash: String = Sha256::digest(API_KEY).iter().map(|byte| format!("{byte:02x}")).collect();
     format!("auth.api_keys.test={hash}")
@@ -66,13 +66,13 @@ impl Answer {
 
 /// Who asks: a router, and what is shown to it.
 #[derive(Debug, Clone)]
-pub struct Asker {
+pub struct RestClient {
     pub user: UserId,
     pub address: SocketAddr,
     pub token: String,
 }
 
-impl Asker {
+impl RestClient {
     pub async fn user(cluster: &Cluster, name: &str) -> Self {
         let address = cluster.router.address;
         Self { user: user(name), address, token: token(address, name).await }

@@ -51,7 +51,7 @@ impl SocketIoClient {
     /// Opens and connects with this `auth`.
     pub async fn connect(address: SocketAddr, auth: Value) -> (Self, Packet) {
         let mut client = Self::open(address).await;
-        client.say(&format!("40{auth}")).await;
+        client.send_raw(&format!("40{auth}")).await;
         let answer = client.next().await;
         (client, answer)
     }
@@ -68,17 +68,17 @@ impl SocketIoClient {
     }
 
     /// One text frame.
-    pub async fn say(&mut self, frame: &str) {
+    pub async fn send_raw(&mut self, frame: &str) {
         self.socket.send(Message::text(frame)).await.unwrap();
     }
 
     pub async fn emit(&mut self, kind: &str, data: Value) {
-        self.say(&format!("42{}", json!([kind, data]))).await;
+        self.send_raw(&format!("42{}", json!([kind, data]))).await;
     }
 
     /// Emits with a callback, and waits for what it gets; events before it are dropped.
     pub async fn call(&mut self, ack: u64, kind: &str, data: Value) -> Value {
-        self.say(&format!("42{ack}{}", json!([kind, data]))).await;
+        self.send_raw(&format!("42{ack}{}", json!([kind, data]))).await;
         loop {
             match self.next().await {
                 Packet::Ack(id, answer) if id == ack => return answer,
@@ -125,7 +125,7 @@ impl SocketIoClient {
     pub async fn packet(&mut self) -> Result<Packet, Option<u16>> {
         loop {
             match self.socket.next().await {
-                Some(Ok(Message::Text(text))) if text == "2" => self.say("3").await,
+                Some(Ok(Message::Text(text))) if text == "2" => self.send_raw("3").await,
                 // The library takes its leave; the close frame follows.
                 Some(Ok(Message::Text(text))) if text == "1" => {}
                 Some(Ok(Message::Text(text))) => return Ok(packet(text.strip_prefix('4').unwrap())),

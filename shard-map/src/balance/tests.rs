@@ -96,16 +96,16 @@ proptest! {
 
         let mut before = vec![0usize; members.len()];
         seats.iter().filter_map(|seat| seat.member).for_each(|member| before[member] += 1);
-        let homeless = seats.iter().filter(|seat| seat.member.is_none()).count();
+        let unassigned = seats.iter().filter(|seat| seat.member.is_none()).count();
         let above: usize = before.iter().zip(&bounds).map(|(load, bounds)| load.saturating_sub(bounds.high)).sum();
         let below: usize = before.iter().zip(&bounds).map(|(&load, bounds)| bounds.low.saturating_sub(load)).sum();
         let moved = seats.iter().zip(&seated).filter(|(seat, to)| seat.member != Some(to.member)).count();
-        prop_assert_eq!(moved, (homeless + above).max(below));
+        prop_assert_eq!(moved, (unassigned + above).max(below));
 
         for (seat, to) in seats.iter().zip(&seated) {
             prop_assert_eq!(seat.slot, to.slot);
             prop_assert_eq!(to.cause == Cause::Stays, seat.member == Some(to.member));
-            prop_assert_eq!(to.cause == Cause::Homeless, seat.member.is_none());
+            prop_assert_eq!(to.cause == Cause::Unassigned, seat.member.is_none());
         }
         let again: Vec<_> = seated.iter().map(|to| Seat { slot: to.slot, member: Some(to.member) }).collect();
         prop_assert!(balance.seat(&again).iter().all(|to| to.cause == Cause::Stays));

@@ -202,13 +202,13 @@ fn a_map_over_stores_that_were_there_is_sent_like_this_and_to_the_first_release_
 #[test]
 fn a_rev_that_was_told_before_the_stores_were_put_back_is_none_of_today() {
     let first = small_map();
-    let told = first.told_rev(Rev::new(7));
-    assert_eq!((told, first.own_rev(told)), (Rev::new(7), Some(Rev::new(7))));
+    let sent = first.client_rev(Rev::new(7));
+    assert_eq!((sent, first.own_rev(sent)), (Rev::new(7), Some(Rev::new(7))));
     let second = inherited_map(1_000);
-    assert_eq!(second.own_rev(told), None);
-    let told_since = second.told_rev(Rev::new(5));
-    assert_eq!(second.own_rev(told_since), Some(Rev::new(5)));
-    assert_eq!(inherited_map(2_000).own_rev(told_since), None, "also when it happens again");
+    assert_eq!(second.own_rev(sent), None);
+    let sent_since = second.client_rev(Rev::new(5));
+    assert_eq!(second.own_rev(sent_since), Some(Rev::new(5)));
+    assert_eq!(inherited_map(2_000).own_rev(sent_since), None, "also when it happens again");
 }
 
 proptest! {

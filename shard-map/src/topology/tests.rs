@@ -53,12 +53,12 @@ fn a_node_at_the_address_of_another_replaces_it() {
 
 #[test]
 fn a_token_is_revoked_only_without_nodes_and_then_admits_none() {
-    let [first, unborn] = [1, 2].map(JoinTokenId::new);
+    let [first, unissued] = [1, 2].map(JoinTokenId::new);
     let revoke: Change = TopologyChange::RevokeToken { id: first }.into();
     let used = after(&after(&map(), &token("t")), &join("new:1", "a", Some(1)));
     assert_eq!(apply(Some(&used), &revoke), Err(ChangeRefused::TokenInUse { token: first, node: NodeId::new(4) }));
     let revoked = after(&after(&used, &Change::RemoveNode { node: NodeId::new(4) }), &revoke);
-    assert_eq!([first, unborn].map(|id| revoked.topology().is_revoked(id)), [true, false]);
+    assert_eq!([first, unissued].map(|id| revoked.topology().is_revoked(id)), [true, false]);
     assert_eq!(apply(Some(&revoked), &join("new:1", "b", Some(1))), Err(ChangeRefused::UnknownToken(first)));
     assert!(after(&revoked, &token("t")).topology().is_revoked(first), "its id is not reused");
 }

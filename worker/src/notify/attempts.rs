@@ -8,9 +8,9 @@ use tertulia_wire::cluster::{PushAttempt, PushSubject, call};
 use tokio::time::Instant;
 
 use super::Notifier;
-use crate::jobs::Done;
+use crate::jobs::JobOutcome;
 
-const RECORD_WITHIN: Duration = Duration::from_secs(1);
+const RECORD_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How an attempt ended for one device, or for all.
 pub(super) struct DeviceResult {
@@ -18,7 +18,7 @@ pub(super) struct DeviceResult {
     pub outcome: &'static str,
     pub detail: Option<String>,
     /// What it means for the job. `None` if the device has the push, or is gone.
-    pub done: Option<Done>,
+    pub done: Option<JobOutcome>,
 }
 
 impl DeviceResult {
@@ -26,18 +26,18 @@ impl DeviceResult {
         Self { device: Some(device), outcome, detail: None, done: None }
     }
 
-    pub fn of(device: Option<DeviceId>, done: Done) -> Self {
+    pub fn of(device: Option<DeviceId>, done: JobOutcome) -> Self {
         let (outcome, detail) = match &done {
-            Done::Finished(outcome) => (*outcome, None),
-            Done::Again { why, .. } => ("failed", Some(why.clone())),
-            Done::Busy(why) => ("failed", Some((*why).to_owned())),
-            Done::Never { why } => ("rejected", Some(why.clone())),
+            JobOutcome::Finished(outcome) => (*outcome, None),
+            JobOutcome::Again { why, .. } => ("failed", Some(why.clone())),
+            JobOutcome::Busy(why) => ("failed", Some((*why).to_owned())),
+            JobOutcome::Never { why } => ("rejected", Some(why.clone())),
         };
         Self { device, outcome, detail, done: Some(done) }
     }
 
     pub fn refused(device: DeviceId, why: String) -> Self {
-        Self { detail: Some(why), ..Self::of(Some(device), Done::Finished("refused")) }
+        Self { detail: Some(why), ..Self::of(Some(device), JobOutcome::Finished("refused")) }
     }
 }
 
@@ -57,7 +57,7 @@ impl Notifier {
             detail: it.detail.clone(),
         };
         let record = call::notify::Record { user, attempts: results.iter().map(attempt).collect() };
-        self.routes.ask_once(Key::User(user), record, Instant::now() + RECORD_WITHIN, None).await.is_ok()
+        self.routes.ask_once(Key::User(user), record, Instant::now() + RECORD_TIMEOUT, None).await.is_ok()
     }
 }
 

@@ -11,10 +11,10 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Ended, Notifier};
+use super::{EarlyExit, Notifier};
 
 /// A conversation whose owner takes longer counts as its inbox row has it.
-const OWNERS_WITHIN: Duration = Duration::from_millis(2500);
+const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 #[derive(Default)]
 pub(super) struct Badge {
@@ -34,7 +34,7 @@ impl Badge {
 }
 
 impl Notifier {
-    pub(super) async fn badge(&self, user: UserId, trace: Option<Trace>) -> Result<Badge, Ended> {
+    pub(super) async fn badge(&self, user: UserId, trace: Option<Trace>) -> Result<Badge, EarlyExit> {
         let (spans, further) = self.ask(trace, Key::User(user), call::notify::Unread { user }).await?;
         let mut counts: BTreeMap<ConversationId, u64> = BTreeMap::new();
         let mut by_node: BTreeMap<NodeId, Vec<UnreadSpan>> = BTreeMap::new();
@@ -44,7 +44,7 @@ impl Notifier {
                 by_node.entry(target.attachment.node).or_default().push(span);
             }
         }
-        let (deadline, mut calls) = (Instant::now() + OWNERS_WITHIN, Vec::new());
+        let (deadline, mut calls) = (Instant::now() + OWNERS_TIMEOUT, Vec::new());
         for spans in by_node.into_values() {
             let key = Key::Conversation(spans[0].conversation);
             calls.push(self.routes.ask_once(key, call::notify::Counts { user, spans }, deadline, trace));

@@ -9,13 +9,13 @@ use tertulia_wire::cluster::{
 };
 
 use super::{
-    Ended, Notifier, Sending,
+    EarlyExit, Notifier, Sending,
     attempts::{DeviceResult, unix_ms},
     finished,
 };
 use crate::{
     ask::ask,
-    jobs::Done,
+    jobs::JobOutcome,
     push::{self, Push, PushOutcome, Route, Target, receipts::Awaited},
 };
 
@@ -27,8 +27,9 @@ impl Notifier {
         &self,
         taken: &Taken,
         mut devices: Vec<NotificationDevice>,
-    ) -> Result<Vec<NotificationDevice>, Ended> {
-        let sent = self.consumer.parts_done(taken).await.map_err(|error| Ended(Done::again(error.to_string())))?;
+    ) -> Result<Vec<NotificationDevice>, EarlyExit> {
+        let sent =
+            self.consumer.parts_done(taken).await.map_err(|error| EarlyExit(JobOutcome::again(error.to_string())))?;
         devices.retain(|device| {
             let part = device.device.to_string();
             !sent.contains(&part) && !self.recent.has(&taken.id, &part)
@@ -38,7 +39,7 @@ impl Notifier {
 
     pub(super) async fn send(&self, sending: Sending<'_>, device: NotificationDevice, push: Push<'_>) -> DeviceResult {
         let id = device.device;
-        self.try_send(sending, device, push).await.unwrap_or_else(|Ended(done)| DeviceResult::of(Some(id), done))
+        self.try_send(sending, device, push).await.unwrap_or_else(|EarlyExit(done)| DeviceResult::of(Some(id), done))
     }
 
     async fn try_send(
@@ -46,7 +47,7 @@ impl Notifier {
         sending: Sending<'_>,
         device: NotificationDevice,
         push: Push<'_>,
-    ) -> Result<DeviceResult, Ended> {
+    ) -> Result<DeviceResult, EarlyExit> {
         let Sending { taken, user, subject } = sending;
         let (target, device) = (target_of(&device), device.device);
         if self.has_changed_hands(user, device).await? {
@@ -73,10 +74,12 @@ impl Notifier {
                 tracing::debug!(%device, why, "a push service refused a notification");
                 DeviceResult::refused(device, why)
             }
-            PushOutcome::Rejected { why } => return Err(Ended(Done::Never { why })),
-            PushOutcome::Busy => return Err(Ended(Done::Busy("too many requests to the push service in flight"))),
+            PushOutcome::Rejected { why } => return Err(EarlyExit(JobOutcome::Never { why })),
+            PushOutcome::Busy => {
+                return Err(EarlyExit(JobOutcome::Busy("too many requests to the push service in flight")));
+            }
             PushOutcome::Retry { after, why } => {
-                return Err(Ended(Done::Again { why, not_before: after.unwrap_or_default() }));
+                return Err(EarlyExit(JobOutcome::Again { why, not_before: after.unwrap_or_default() }));
             }
         };
         self.recent.add(&taken.id, &part);
@@ -123,9 +126,9 @@ impl Notifier {
     }
 
     /// Whether another user has registered the device since this one did. As long as that is not known, nothing is shown there.
-    async fn has_changed_hands(&self, user: UserId, device: DeviceId) -> Result<bool, Ended> {
-        let others = self.device_owners.in_place_of(user, device).await;
-        let others = others.ok_or_else(|| Ended(Done::again("failed to read device owners from Redis")))?;
+    async fn has_changed_hands(&self, user: UserId, device: DeviceId) -> Result<bool, EarlyExit> {
+        let others = self.device_owners.other_owners(user, device).await;
+        let others = others.ok_or_else(|| EarlyExit(JobOutcome::again("failed to read device owners from Redis")))?;
         if others.is_empty() {
             return Ok(false);
         }
@@ -135,12 +138,12 @@ impl Notifier {
     }
 
     /// `None` where the user does not have it.
-    async fn registered_at_ms(&self, user: UserId, device: DeviceId) -> Result<Option<i64>, Ended> {
+    async fn registered_at_ms(&self, user: UserId, device: DeviceId) -> Result<Option<i64>, EarlyExit> {
         let devices = self.ask(None, Key::User(user), call::Devices { user }).await?;
         Ok(devices.into_iter().find(|it| it.device == device).map(|it| it.registered_at_ms))
     }
 
-    async fn deactivate(&self, user: UserId, device: DeviceId, reason: &'static str) -> Result<(), Ended> {
+    async fn deactivate(&self, user: UserId, device: DeviceId, reason: &'static str) -> Result<(), EarlyExit> {
         let change = DeviceChange { user, change: DeviceWork::Deactivate(device) };
         match ask(&self.routes, None, Key::User(user), change).await {
             // Removed meanwhile.

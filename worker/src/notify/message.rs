@@ -18,7 +18,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    Ended, Notifier, Sending,
+    EarlyExit, Notifier, Sending,
     attempts::{DeviceResult, unix_ms},
     badge::Badge,
     finished,
@@ -31,7 +31,7 @@ use crate::{
 };
 
 impl Notifier {
-    pub(super) async fn notify(&self, sending: Sending<'_>, job: PushJob) -> Result<Vec<DeviceResult>, Ended> {
+    pub(super) async fn notify(&self, sending: Sending<'_>, job: PushJob) -> Result<Vec<DeviceResult>, EarlyExit> {
         let message = self.message(job).await?;
         let body = decode_message(&message.body).map_err(|_| finished("unreadable"))?;
         let mentioned = body.mentions_all || body.mentions.contains(&job.user);
@@ -94,7 +94,7 @@ impl Notifier {
         Ok(join_all(sends).await)
     }
 
-    async fn heading(&self, job: PushJob) -> Result<ConversationHeading, Ended> {
+    async fn heading(&self, job: PushJob) -> Result<ConversationHeading, EarlyExit> {
         let read = call::notify::Heading { user: job.user, conversation: job.conversation };
         self.ask(job.trace, Key::Conversation(job.conversation), read).await
     }
@@ -106,7 +106,7 @@ impl Notifier {
     }
 
     /// The message, as the user may see it now.
-    async fn message(&self, job: PushJob) -> Result<EventRecord, Ended> {
+    async fn message(&self, job: PushJob) -> Result<EventRecord, EarlyExit> {
         let before = Seq::new(job.seq.get().saturating_sub(1));
         let read = HistoryRead {
             conversation: job.conversation,

@@ -9,13 +9,13 @@ use tertulia_wire::{
     cluster::{NotificationDevice, Platform},
 };
 
-use super::{Ended, Notifier, Sending, attempts::DeviceResult, finished};
+use super::{EarlyExit, Notifier, Sending, attempts::DeviceResult, finished};
 use crate::{
-    jobs::Done,
+    jobs::JobOutcome,
     push::{Push, Withdrawal, Withdrawn},
 };
 
-const PATIENCE: Duration = Duration::from_secs(1);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Takes one of `ARGV[2]` places in the last hour for the job `ARGV[1]`. A retry keeps its place.
 const SPEND: &str = "local now = tonumber(redis.call('TIME')[1])
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - 3600)
@@ -33,7 +33,7 @@ impl SilentBudget {
         Self(RedisLink::required(client))
     }
 
-    async fn spend(&self, job: WithdrawalJob, device: &NotificationDevice) -> Result<bool, Ended> {
+    async fn spend(&self, job: WithdrawalJob, device: &NotificationDevice) -> Result<bool, EarlyExit> {
         // Apple asks for at most two or three an hour. Reads leave a third of the budget to deletions.
         let per_hour: u32 = if device.platform == Platform::Ios { 3 } else { 60 };
         let limit = if job.deleted.is_some() { per_hour } else { per_hour * 2 / 3 };
@@ -41,12 +41,19 @@ impl SilentBudget {
         let key = format!("tertulia:silent:{}:{}", job.user, device.device);
         let mut spend = redis::cmd("EVAL");
         spend.arg(SPEND).arg(1).arg(key).arg(job.id()).arg(limit);
-        self.0.command(&spend, PATIENCE).await.map_err(|_| Ended(Done::again("failed to count silent pushes in Redis")))
+        self.0
+            .command(&spend, REDIS_TIMEOUT)
+            .await
+            .map_err(|_| EarlyExit(JobOutcome::again("failed to count silent pushes in Redis")))
     }
 }
 
 impl Notifier {
-    pub(super) async fn withdraw(&self, sending: Sending<'_>, job: WithdrawalJob) -> Result<Vec<DeviceResult>, Ended> {
+    pub(super) async fn withdraw(
+        &self,
+        sending: Sending<'_>,
+        job: WithdrawalJob,
+    ) -> Result<Vec<DeviceResult>, EarlyExit> {
         let WithdrawalJob { user, conversation, seq, deleted } = job;
         let (mut devices, connected) = self.targets(user).await?;
         // A connected app is most likely where the user has read, and learns of any read by its session.
@@ -61,7 +68,7 @@ impl Notifier {
         for device in devices {
             match self.budget.spend(job, &device).await? {
                 true => allowed.push(device),
-                false => results.push(DeviceResult::of(Some(device.device), Done::Finished("over_budget"))),
+                false => results.push(DeviceResult::of(Some(device.device), JobOutcome::Finished("over_budget"))),
             }
         }
         if !allowed.is_empty() || !on_ios.is_empty() {

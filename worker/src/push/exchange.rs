@@ -52,7 +52,7 @@ pub(super) fn client(timeout: Duration) -> ClientBuilder {
 
 /// No whole answer. No variant has the error below it: that quotes addresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Broken {
+pub(crate) enum TransportError {
     #[error("cannot connect")]
     Connect,
     #[error("timed out")]
@@ -66,7 +66,7 @@ pub(crate) enum Broken {
     TooLong,
 }
 
-impl From<reqwest::Error> for Broken {
+impl From<reqwest::Error> for TransportError {
     fn from(error: reqwest::Error) -> Self {
         if is_refused(&error) {
             Self::Forbidden
@@ -80,24 +80,24 @@ impl From<reqwest::Error> for Broken {
     }
 }
 
-impl From<Broken> for PushOutcome {
-    fn from(broken: Broken) -> Self {
+impl From<TransportError> for PushOutcome {
+    fn from(broken: TransportError) -> Self {
         Self::Retry { after: None, why: broken.to_string() }
     }
 }
 
-pub(super) async fn exchange(request: RequestBuilder) -> Result<Answer, Broken> {
+pub(super) async fn exchange(request: RequestBuilder) -> Result<Answer, TransportError> {
     exchange_up_to(request, ANSWER_BYTES_MAX).await
 }
 
-pub(super) async fn exchange_up_to(request: RequestBuilder, bytes_max: usize) -> Result<Answer, Broken> {
+pub(super) async fn exchange_up_to(request: RequestBuilder, bytes_max: usize) -> Result<Answer, TransportError> {
     let mut response = request.send().await?;
     let status = response.status();
     let retry_after = retry_after(&response);
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
         if body.len() + chunk.len() > bytes_max {
-            return Err(Broken::TooLong);
+            return Err(TransportError::TooLong);
         }
         body.extend_from_slice(&chunk);
     }

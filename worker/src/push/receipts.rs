@@ -22,9 +22,9 @@ const WAITING_MAX: usize = 100_000;
 /// Expo allows 1,000.
 const BATCH_MAX: usize = 100;
 /// Expo deletes receipts after a day.
-const KEPT_MS: i64 = 86_400_000;
+const RECEIPT_TTL_MS: i64 = 86_400_000;
 const PAUSE_MAX: Duration = Duration::from_secs(5);
-const PATIENCE: Duration = Duration::from_secs(2);
+const REDIS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Arguments: the limit, the due time, the entry, the set's lifetime.
 const ADD: &str = "
@@ -65,8 +65,14 @@ impl Receipts {
     pub async fn expect(&self, awaited: &Awaited) {
         let app = awaited.app.as_deref();
         let mut add = redis::cmd("EVAL");
-        add.arg(ADD).arg(1).arg(key(app)).arg(WAITING_MAX).arg(self.due_ms()).arg(encode_job(awaited)).arg(KEPT_MS);
-        if !self.redis.command::<bool>(&add, PATIENCE).await.unwrap_or(false) {
+        add.arg(ADD)
+            .arg(1)
+            .arg(key(app))
+            .arg(WAITING_MAX)
+            .arg(self.due_ms())
+            .arg(encode_job(awaited))
+            .arg(RECEIPT_TTL_MS);
+        if !self.redis.command::<bool>(&add, REDIS_TIMEOUT).await.unwrap_or(false) {
             results(PushProvider::Expo, app, "no_receipt").increment(1);
         }
     }
@@ -100,12 +106,14 @@ impl Receipts {
     ) -> RedisResult<usize> {
         let mut take = redis::cmd("EVAL");
         take.arg(TAKE).arg(1).arg(key(app)).arg(now_ms()).arg(BATCH_MAX).arg(self.due_ms());
-        let entries: Vec<Vec<u8>> = self.redis.command(&take, PATIENCE).await?;
+        let entries: Vec<Vec<u8>> = self.redis.command(&take, REDIS_TIMEOUT).await?;
         let mut checked = entries.len();
         let (mut finished, mut waiting) = (Vec::new(), Vec::new());
         for entry in entries {
             match decode_job::<Awaited>(&entry) {
-                Ok(awaited) if now_ms().saturating_sub(awaited.sent_ms) < KEPT_MS => waiting.push((entry, awaited)),
+                Ok(awaited) if now_ms().saturating_sub(awaited.sent_ms) < RECEIPT_TTL_MS => {
+                    waiting.push((entry, awaited))
+                }
                 _ => finished.push(entry),
             }
         }
@@ -129,7 +137,7 @@ impl Receipts {
             finished.push(entry);
         }
         if !finished.is_empty() {
-            self.redis.command::<usize>(redis::cmd("ZREM").arg(key(app)).arg(finished), PATIENCE).await?;
+            self.redis.command::<usize>(redis::cmd("ZREM").arg(key(app)).arg(finished), REDIS_TIMEOUT).await?;
         }
         Ok(checked)
     }

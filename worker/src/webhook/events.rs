@@ -8,8 +8,8 @@ use tertulia_wire::{
     cluster::{HistoryRange, HistoryRead, Reader, Refusal, StillUnread, UnreadCheck},
 };
 
-use super::Ended;
-use crate::{ask::ask, jobs::Done};
+use super::EarlyExit;
+use crate::{ask::ask, jobs::JobOutcome};
 
 /// The event as the reader sees it now.
 pub(super) async fn fetch(
@@ -17,19 +17,19 @@ pub(super) async fn fetch(
     reader: Reader,
     (conversation, seq, id): (ConversationId, Seq, EventId),
     trace: Option<Trace>,
-) -> Result<EventRecord, Ended> {
+) -> Result<EventRecord, EarlyExit> {
     let range = HistoryRange::After(Seq::new(seq.get().saturating_sub(1)));
     let read = HistoryRead { conversation, reader, range, limit: 1 };
     let page = match ask(routes, trace, Key::Conversation(conversation), read).await {
         Err(Unanswered::Refused(Refusal::NotFound)) if reader.user().is_some() => {
-            return Err(Ended(Done::Finished("not_visible")));
+            return Err(EarlyExit(JobOutcome::Finished("not_visible")));
         }
         other => other?,
     };
     match page.events.into_iter().next().filter(|record| record.id == id) {
         Some(record) if !has_lost_content(&record) => Ok(record),
-        None if page.last_seq < seq => Err(Ended(Done::again("event not found"))),
-        _ => Err(Ended(Done::Finished("deleted"))),
+        None if page.last_seq < seq => Err(EarlyExit(JobOutcome::again("event not found"))),
+        _ => Err(EarlyExit(JobOutcome::Finished("deleted"))),
     }
 }
 
@@ -37,17 +37,19 @@ fn has_lost_content(record: &EventRecord) -> bool {
     record.body.is_empty() && record.kind != EventKind::Delete
 }
 
-pub(super) fn decode(record: &EventRecord) -> Result<Box<Event>, Ended> {
-    let unreadable = |_| Ended(Done::Never { why: "failed to decode the event".to_owned() });
+pub(super) fn decode(record: &EventRecord) -> Result<Box<Event>, EarlyExit> {
+    let unreadable = |_| EarlyExit(JobOutcome::Never { why: "failed to decode the event".to_owned() });
     Event::from_record(record).map(Box::new).map_err(unreadable)
 }
 
 /// The user's unread count in the message's conversation.
-pub(super) async fn unread(routes: &Routes, user: UserId, message: &EventRecord) -> Result<u64, Ended> {
+pub(super) async fn unread(routes: &Routes, user: UserId, message: &EventRecord) -> Result<u64, EarlyExit> {
     let check = UnreadCheck { user, conversation: message.conversation, seq: message.seq, sender: message.sender };
     match ask(routes, None, Key::User(user), check).await? {
         StillUnread::Yes { unread } => Ok(unread),
-        StillUnread::No(reason) => Err(Ended(Done::Finished(reason.as_str()))),
-        StillUnread::NotDelivered => Err(Ended(Done::again("the message has not reached the user's mailbox"))),
+        StillUnread::No(reason) => Err(EarlyExit(JobOutcome::Finished(reason.as_str()))),
+        StillUnread::NotDelivered => {
+            Err(EarlyExit(JobOutcome::again("the message has not reached the user's mailbox")))
+        }
     }
 }

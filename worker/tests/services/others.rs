@@ -17,7 +17,7 @@ fn firebase(fcm: &FakeFcm, section: &str) -> [(String, String); 2] {
 async fn a_push_webhook_is_signed_keeps_its_id_and_retires_a_device_only_in_so_many_words() {
     let receiver = Receiver::start().await;
     let phone = target(PushProvider::Webhook, Platform::Android, "vendor-token");
-    let impatient = services(&webhook(&receiver), &["push.request_timeout_ms=100"]);
+    let short_timeout = services(&webhook(&receiver), &["push.request_timeout_ms=100"]);
     let services = services(&webhook(&receiver), &[]);
     for (answer, expected) in [
         (Answer::Later(Duration::from_secs(9)), retry(Some(9), "the push webhook returned HTTP 503")),
@@ -40,7 +40,7 @@ async fn a_push_webhook_is_signed_keeps_its_id_and_retires_a_device_only_in_so_m
     let (_, silent) = receiver.taken("push.send").into_iter().find(|(other, _)| *other != id).unwrap();
     assert_eq!((silent["data"].get("notification"), &silent["data"]["data"]), (None, &withdrawn_data()));
     receiver.answer(Answer::Hang);
-    assert_eq!(show(&impatient, &phone).await, retry(None, "timed out"));
+    assert_eq!(show(&short_timeout, &phone).await, retry(None, "timed out"));
 }
 
 #[tokio::test]

@@ -185,7 +185,7 @@ impl InboxWriter {
             PersonWork::SignOut(sign_out) => reply.send(sign_out.answer(&profile.fields.value().sign_outs)),
             PersonWork::Attach { session, sign_in, .. } => {
                 let Some(head) = self.memory.head(user) else { return reply.refuse(Refusal::StoreUnavailable) };
-                let rev = self.map.borrow().as_ref().map_or(head.rev, |map| map.told_rev(head.rev));
+                let rev = self.map.borrow().as_ref().map_or(head.rev, |map| map.client_rev(head.rev));
                 let large = head.large.clone();
                 // The router reads the same from the profile, and closes the session.
                 let is_signed_out = sign_in.is_some_and(|sign_in| profile.has_signed_out(&sign_in));

@@ -34,7 +34,7 @@ pub(super) struct Jwks {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Finding {
+pub(super) enum SignatureCheck {
     Signed,
     NotSigned,
     /// The issuer may have a key that is not here yet.
@@ -73,7 +73,7 @@ impl Jwks {
         Self { name, cache, _fetching: Arc::new(dropped.drop_guard()) }
     }
 
-    pub fn check(&self, token: &Token<'_>) -> Finding {
+    pub fn check(&self, token: &Token<'_>) -> SignatureCheck {
         self.cache.check(token)
     }
 
@@ -109,9 +109,9 @@ impl Jwks {
 }
 
 impl Cache {
-    fn check(&self, token: &Token<'_>) -> Finding {
+    fn check(&self, token: &Token<'_>) -> SignatureCheck {
         if token.algorithm == Algorithm::HS256 {
-            return Finding::NotSigned;
+            return SignatureCheck::NotSigned;
         }
         // Together, so that the finding is about the keys that were tried.
         let (keys, fetched) = {
@@ -119,12 +119,12 @@ impl Cache {
             (copy.keys.clone(), copy.fetched)
         };
         if keys.iter().any(|key| key.signed(token)) {
-            return Finding::Signed;
+            return SignatureCheck::Signed;
         }
         // Also for a known `kid`: some issuers keep it when they replace the key.
         self.wanted.notify_one();
         if token.kid.is_some() && keys.iter().any(|key| key.kid == token.kid) {
-            return Finding::NotSigned;
+            return SignatureCheck::NotSigned;
         }
         // Without a `kid`, nothing tells whether two tokens are of the same key.
         let name = Sha256::digest(token.kid.as_deref().unwrap_or(token.signature)).into();
@@ -133,7 +133,11 @@ impl Cache {
             copy.unknown.clear();
         }
         let begun = copy.begun;
-        if fetched > *copy.unknown.entry(name).or_insert(begun) { Finding::NotSigned } else { Finding::Pending }
+        if fetched > *copy.unknown.entry(name).or_insert(begun) {
+            SignatureCheck::NotSigned
+        } else {
+            SignatureCheck::Pending
+        }
     }
 
     fn begin_fetch(&self) {
@@ -170,20 +174,20 @@ mod tests {
     fn only_a_fetch_that_began_after_a_kid_was_seen_refuses_it() {
         let cache = Cache::default();
         cache.begin_fetch();
-        assert_eq!(cache.check(&token("new")), Finding::Pending);
+        assert_eq!(cache.check(&token("new")), SignatureCheck::Pending);
         cache.replace(Vec::new());
-        assert_eq!(cache.check(&token("new")), Finding::Pending, "that fetch may have been too early");
+        assert_eq!(cache.check(&token("new")), SignatureCheck::Pending, "that fetch may have been too early");
         cache.begin_fetch();
-        assert_eq!(cache.check(&token("new")), Finding::Pending, "this one has not ended, or has failed");
+        assert_eq!(cache.check(&token("new")), SignatureCheck::Pending, "this one has not ended, or has failed");
         cache.replace(Vec::new());
-        assert_eq!(cache.check(&token("new")), Finding::NotSigned);
-        assert_eq!(cache.check(&token("newer")), Finding::Pending);
+        assert_eq!(cache.check(&token("new")), SignatureCheck::NotSigned);
+        assert_eq!(cache.check(&token("newer")), SignatureCheck::Pending);
     }
 
     #[test]
     fn unknown_kids_take_bounded_memory() {
         let cache = Cache::default();
-        assert!((0..2 * UNKNOWN_KIDS_MAX + 1).all(|kid| cache.check(&token(kid)) == Finding::Pending));
+        assert!((0..2 * UNKNOWN_KIDS_MAX + 1).all(|kid| cache.check(&token(kid)) == SignatureCheck::Pending));
         assert!(cache.copy().unknown.len() <= UNKNOWN_KIDS_MAX);
     }
 }

@@ -29,11 +29,11 @@ pub struct Provider {
     http: Client,
     supervisor: Supervisor,
     /// Held during a fetch, so that there is one at a time.
-    known: Mutex<Known>,
+    known: Mutex<CachedEndpoints>,
 }
 
 #[derive(Default)]
-struct Known {
+struct CachedEndpoints {
     endpoints: Option<Arc<Endpoints>>,
     next_fetch: Option<Instant>,
 }

@@ -24,7 +24,7 @@ const NONCE_DOMAIN: &str = "tertulia/desk-nonce/v1";
 
 /// Where to send a browser, and what it must keep until it is back.
 #[derive(Serialize)]
-pub struct Departure {
+pub struct AuthorizationRequest {
     url: String,
     state: String,
     verifier: String,
@@ -45,7 +45,7 @@ pub enum SignInError {
 }
 
 impl Provider {
-    pub async fn begin(&self, config: &DeskConfig) -> Result<Departure, SignInError> {
+    pub async fn begin(&self, config: &DeskConfig) -> Result<AuthorizationRequest, SignInError> {
         let [state, verifier] = [(); 2].map(|()| URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>()));
         let mut url = self.endpoints().await?.authorization.clone();
         let scopes = config.scopes.iter().filter(|scope| *scope != "openid");
@@ -60,7 +60,7 @@ impl Provider {
             ("code_challenge", digest("", &verifier).as_str()),
             ("code_challenge_method", "S256"),
         ]);
-        Ok(Departure { url: url.into(), state, verifier })
+        Ok(AuthorizationRequest { url: url.into(), state, verifier })
     }
 
     /// Redeems the code with which a browser has come back.

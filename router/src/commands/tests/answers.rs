@@ -119,7 +119,9 @@ fn conversation_record(view: ConversationView) -> Outcome {
 
 #[test]
 fn a_conversation_is_shown_as_its_reader_sees_it() {
-    let info = |view| match (Asked::Conversation { conversation: GROUP, reader: ME }).reply(conversation_record(view)) {
+    let info = |view| match (ReplyContext::Conversation { conversation: GROUP, reader: ME })
+        .reply(conversation_record(view))
+    {
         Reply::Conversation(info) => (info.kind, info.peer_id, info.name),
         other => panic!("{other:?}"),
     };
@@ -155,7 +157,7 @@ fn rows_say_what_they_are_and_what_is_unread() {
     let direct = InboxRow { peer: Some(OTHER), size: GroupSize::Small, name: None, ..row.clone() };
     let rows =
         SyncRows { rows: vec![row, left, direct], rev: Rev::new(2), has_more: true, reset: false, unread_total: 10 };
-    let Reply::SyncPage(page) = Asked::Sync.reply(Outcome::Answered(Answer::Sync(rows))) else { panic!() };
+    let Reply::SyncPage(page) = ReplyContext::Sync.reply(Outcome::Answered(Answer::Sync(rows))) else { panic!() };
     let seen: Vec<_> = page.conversations.iter().map(|row| (row.kind, row.unread)).collect();
     use ConversationKind::{Direct, Group, LargeGroup};
     assert_eq!(seen, [(LargeGroup, 5), (Group, 0), (Direct, 5)]);
@@ -173,9 +175,9 @@ fn whether_presence_is_shared_is_shown_to_the_user_alone() {
         fields: Default::default(),
     };
     let answer = Outcome::Answered(Answer::Profiles(vec![record(ME), record(OTHER)]));
-    let Reply::Profiles(list) = (Asked::Profiles { reader: ME }).reply(answer) else { panic!() };
+    let Reply::Profiles(list) = (ReplyContext::Profiles { reader: ME }).reply(answer) else { panic!() };
     assert_eq!(list.users.iter().map(|it| it.shares_presence).collect::<Vec<_>>(), [Some(false), None]);
-    let Reply::Profile(own) = Asked::OwnProfile.reply(Outcome::Answered(Answer::SetProfile(record(ME)))) else {
+    let Reply::Profile(own) = ReplyContext::OwnProfile.reply(Outcome::Answered(Answer::SetProfile(record(ME)))) else {
         panic!()
     };
     assert_eq!(own.shares_presence, Some(false));
@@ -184,7 +186,7 @@ fn whether_presence_is_shared_is_shown_to_the_user_alone() {
 #[test]
 fn presence_is_answered_for_every_user_that_was_asked_for() {
     let known = vec![Presence { user: OTHER, online: true, last_seen_ms: Some(5) }];
-    let reply = Asked::Presence(vec![ME, OTHER]).reply(Outcome::Answered(Answer::WatchPresence(known)));
+    let reply = ReplyContext::Presence(vec![ME, OTHER]).reply(Outcome::Answered(Answer::WatchPresence(known)));
     let Reply::Presence(list) = reply else { panic!() };
     let offline = PresenceState { user_id: ME, online: false, last_seen_ms: None };
     assert_eq!(list.users, [offline, PresenceState { user_id: OTHER, online: true, last_seen_ms: None }]);
@@ -192,18 +194,18 @@ fn presence_is_answered_for_every_user_that_was_asked_for() {
 
 #[test]
 fn the_remaining_answers_are_passed_on() {
-    let answered = |asked: Asked, answer| asked.reply(Outcome::Answered(answer));
+    let answered = |asked: ReplyContext, answer| asked.reply(Outcome::Answered(answer));
     let marked = cluster::Marked { delivered: Seq::new(5), read: Seq::new(4) };
     let want = client::Marked { conversation_id: GROUP, delivered_seq: Seq::new(5), read_seq: Seq::new(4) };
-    assert_eq!(answered(Asked::Mark(GROUP), Answer::Mark(marked)), Reply::Marked(want));
-    assert_eq!(answered(Asked::NoPresence, Answer::UnwatchPresence), Reply::Ok);
+    assert_eq!(answered(ReplyContext::Mark(GROUP), Answer::Mark(marked)), Reply::Marked(want));
+    assert_eq!(answered(ReplyContext::NoPresence, Answer::UnwatchPresence), Reply::Ok);
     let blocks = BlocksPage { users: vec![OTHER], has_more: true };
     let want = BlockList { user_ids: vec![OTHER], has_more: true };
-    assert_eq!(answered(Asked::Blocks, Answer::Blocks(blocks)), Reply::Blocks(want));
+    assert_eq!(answered(ReplyContext::Blocks, Answer::Blocks(blocks)), Reply::Blocks(want));
     let (joined_seq, delivered_seq, read_seq) = (Seq::new(1), Seq::new(2), Seq::new(3));
     let one = MemberRecord { user: OTHER, role: Role::Owner, joined_seq, delivered_seq, read_seq };
     let page = MembersPage { members: vec![one], has_more: false };
-    let Reply::MemberPage(page) = answered(Asked::Members(GROUP), Answer::Members(page)) else { panic!() };
+    let Reply::MemberPage(page) = answered(ReplyContext::Members(GROUP), Answer::Members(page)) else { panic!() };
     let want = Member { user_id: OTHER, role: RoleName::Owner, joined_seq, delivered_seq, read_seq };
     assert_eq!((page.conversation_id, page.members), (GROUP, vec![want]));
     let body = tertulia_wire::encode_message(&MessageBody { content: Some("hi".into()), ..MessageBody::default() });
@@ -212,6 +214,6 @@ fn the_remaining_answers_are_passed_on() {
         has_more: false,
         last_seq: Seq::new(4),
     };
-    let Reply::HistoryPage(page) = answered(Asked::History(GROUP), Answer::History(read)) else { panic!() };
+    let Reply::HistoryPage(page) = answered(ReplyContext::History(GROUP), Answer::History(read)) else { panic!() };
     assert_eq!(page.events.iter().map(|it| it.content.as_deref()).collect::<Vec<_>>(), [Some("hi"), None]);
 }

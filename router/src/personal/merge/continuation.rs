@@ -19,7 +19,7 @@ impl Merge<'_> {
     /// One that exists, or was deleted, stays as it is. `custom` is not copied: a user may have written it, and their erasure
     /// would not find the copy.
     pub(super) async fn open_continuation(&self, old: &ConversationRecord, peer: UserId) -> anyhow::Result<()> {
-        let (means, was) = (&self.attempt.means, old.settings.value());
+        let (context, was) = (&self.attempt.context, old.settings.value());
         let is_opened_by_app = was.key.is_some() || old.created_by == APP && peer != APP;
         // Only those that are set, because an older cluster has none of them.
         let given = SettingsChange {
@@ -32,7 +32,7 @@ impl Merge<'_> {
             ..SettingsChange::default()
         };
         let has_apps_settings = was.closed || !was.r#type.is_empty() || !given.is_empty();
-        let is_the_apps = is_opened_by_app || has_apps_settings || !means.users_open_direct;
+        let is_the_apps = is_opened_by_app || has_apps_settings || !context.users_open_direct;
         if !is_the_apps || was.continued_in.is_some() {
             return Ok(());
         }
@@ -58,7 +58,7 @@ impl Merge<'_> {
             }
             let before = users;
             for user in &mut users {
-                *user = means.calls.profile_fields(*user).await?.merged_into.unwrap_or(*user);
+                *user = context.calls.profile_fields(*user).await?.merged_into.unwrap_or(*user);
             }
             if users == before {
                 break;

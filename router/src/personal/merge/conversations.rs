@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// A row follows its conversation's event.
-const ROW_WITHIN: Duration = Duration::from_secs(10);
+const ROW_TIMEOUT: Duration = Duration::from_secs(10);
 const ROW_PAUSE: Duration = Duration::from_millis(100);
 
 /// The higher of the two users' read positions.
@@ -32,7 +32,7 @@ type Read = HashMap<ConversationId, Seq>;
 impl Merge<'_> {
     /// The rows of `from`, the newest first, and how far either user has read.
     pub(super) async fn inboxes(&self) -> anyhow::Result<(Vec<InboxRow>, Read)> {
-        let calls = &self.attempt.means.calls;
+        let calls = &self.attempt.context.calls;
         let (theirs, own) = (calls.inbox(self.from).await?, calls.inbox(self.into).await?);
         let mut read = Read::new();
         for row in theirs.iter().chain(&own) {
@@ -102,7 +102,7 @@ impl Merge<'_> {
     /// Gives the blocks and sanctions between `from` and a peer to the conversation that continues theirs. Either of its users may
     /// have been merged meanwhile, by a job that has already passed it: then they go on to the next one.
     async fn carry_bars(&self, parties: [Party; 2], key: Option<&str>) -> anyhow::Result<()> {
-        let calls = &self.attempt.means.calls;
+        let calls = &self.attempt.context.calls;
         let old = DirectPair::new(parties[0].user, parties[1].user).id(key);
         let mut sanctions = [Vec::new(), Vec::new()];
         for (party, sanctions) in parties.iter().zip(&mut sanctions) {
@@ -151,7 +151,7 @@ impl Merge<'_> {
 
     /// Pins, drafts and the like. They are cleared where they were, so that a later run does not bring back what was undone.
     pub(super) async fn move_kept(&self) -> anyhow::Result<()> {
-        for InboxRow { conversation, fields, .. } in self.attempt.means.calls.inbox(self.from).await? {
+        for InboxRow { conversation, fields, .. } in self.attempt.context.calls.inbox(self.from).await? {
             let Some(theirs) = fields.value().kept else { continue };
             if theirs.threads_read.is_empty() && inherited(&Kept::default(), &theirs).is_empty() {
                 continue;
@@ -174,7 +174,7 @@ impl Merge<'_> {
         change: KeptChange,
         threads_read: Vec<ThreadMark>,
     ) -> anyhow::Result<Option<Kept>> {
-        let (user, deadline) = (self.into, Instant::now() + ROW_WITHIN);
+        let (user, deadline) = (self.into, Instant::now() + ROW_TIMEOUT);
         let keep = Keep { user, conversation, origin: None, change: Open::new(change), threads_read };
         let membership = ConversationRead { conversation, reader: Reader::Member(user) };
         loop {

@@ -25,8 +25,8 @@ use tertulia_wire::{
 };
 use tokio::time::sleep;
 
-use self::rules::{Account, obstacle};
-use super::{Attempt, Impossible, LEASE_MS};
+use self::rules::{Account, refusal_reason};
+use super::{Attempt, LEASE_MS, PermanentFailure};
 use crate::clock::unix_ms;
 
 /// The roll forward of one account into another.
@@ -43,13 +43,13 @@ impl Attempt {
     }
 
     pub(super) async fn commit_merge(&self) -> anyhow::Result<()> {
-        let merge = self.progress.borrow().merge.clone().ok_or(Impossible("the merge job has no target user"))?;
+        let merge = self.progress.borrow().merge.clone().ok_or(PermanentFailure("the merge job has no target user"))?;
         if merge.is_committed {
             return Ok(());
         }
         let (from, into) = (self.account(self.user).await?, self.account(merge.into).await?);
-        if let Some(why) = obstacle(&from, &into, unix_ms()) {
-            bail!(Impossible(why));
+        if let Some(why) = refusal_reason(&from, &into, unix_ms()) {
+            bail!(PermanentFailure(why));
         }
         // If the outcome of this save is unknown, every later save of this attempt commits too.
         self.progress.send_modify(|it| it.merge.iter_mut().for_each(|merge| merge.is_committed = true));
@@ -59,7 +59,7 @@ impl Attempt {
 
     /// The jobs are read before the profile: one that ends in between has changed the profile by then.
     async fn account(&self, user: UserId) -> anyhow::Result<Account> {
-        let calls = &self.means.calls;
+        let calls = &self.context.calls;
         let merge = calls.job(user, PersonalJobKind::Merge).await?;
         let erasure = calls.job(user, PersonalJobKind::Erasure).await?;
         let (profile, scheduled) = (calls.profile(user).await?, self.scheduled(user).await?);
@@ -67,7 +67,7 @@ impl Attempt {
     }
 
     pub(super) async fn merge(&self) -> anyhow::Result<()> {
-        let calls = &self.means.calls;
+        let calls = &self.context.calls;
         let (map, into) = (calls.map()?, self.committed_into().context("the merge is not committed")?);
         let mut merge = Merge { attempt: self, from: self.user, into };
         let heir = loop {
@@ -94,16 +94,16 @@ impl Attempt {
             detail: Some(format!("into={into}{counts}")),
             ..Act::new(Actor::Cluster, "merge", Outcome::Ok)
         };
-        self.means.auditor.record(act).await.ok().context("failed to write the result to the audit log")
+        self.context.auditor.record(act).await.ok().context("failed to write the result to the audit log")
     }
 }
 
 impl Merge<'_> {
     async fn roll_forward(&self) -> anyhow::Result<()> {
         let Self { attempt, from, into } = *self;
-        let means = &attempt.means;
+        let context = &attempt.context;
         let (name, avatar_url) =
-            means.calls.profile(into).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
+            context.calls.profile(into).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
         let retired = self.change_profile(from, MergedProfile::Retired { into, name, avatar_url }).await?;
         let mut former_ids = retired.fields.value().former_ids;
         former_ids.push(from);
@@ -116,12 +116,12 @@ impl Merge<'_> {
         for row in rows.iter().rev().filter(|row| row.left_seq.is_none()) {
             self.hand_over(row.conversation, &read).await?;
         }
-        sleep(means.commands_linger).await;
+        sleep(context.commands_linger).await;
         // Only the owners know all: an inbox lags, and has no row for a conversation that is only a block.
         let (_, read) = self.inboxes().await?;
-        let slots: Vec<_> = means.calls.map()?.slot_count().slots().collect();
+        let slots: Vec<_> = context.calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
-            for involvement in means.calls.involvements(slot, from).await? {
+            for involvement in context.calls.involvements(slot, from).await? {
                 if involvement.joined_seq.is_some() {
                     self.hand_over(involvement.conversation, &read).await?;
                 }
@@ -135,7 +135,7 @@ impl Merge<'_> {
     }
 
     async fn ask<R: Request>(&self, key: Key, request: R) -> anyhow::Result<R::Answer> {
-        self.attempt.means.calls.ask(key, request).await
+        self.attempt.context.calls.ask(key, request).await
     }
 
     fn count(&self, what: &str) {
@@ -169,7 +169,7 @@ impl Merge<'_> {
 
     /// They keep their ids, so one that was lifted since is not imposed again. Those of a direct conversation go with it.
     async fn carry_sanctions(&self) -> anyhow::Result<()> {
-        let calls = &self.attempt.means.calls;
+        let calls = &self.attempt.context.calls;
         let theirs = calls.profile_fields(self.from).await?.sanctions.in_force(unix_ms());
         let own = calls.profile_fields(self.into).await?.sanctions;
         for sanction in theirs.all().iter().filter(|it| own.get(it.sanction_id).is_none()) {

@@ -37,7 +37,7 @@ impl Account {
 }
 
 /// Why the merge is refused. The job of `from` is stored before `into` is read, so in a cycle of merges at least one sees another.
-pub(super) fn obstacle(from: &Account, into: &Account, now_ms: i64) -> Option<&'static str> {
+pub(super) fn refusal_reason(from: &Account, into: &Account, now_ms: i64) -> Option<&'static str> {
     let both = [from.fields(), into.fields()];
     let former_ids: usize = both.iter().map(|it| it.former_ids.len()).sum();
     let sanctions: usize = both.iter().map(|it| it.sanctions.in_force(now_ms).all().len()).sum();
@@ -116,11 +116,11 @@ mod tests {
     #[test]
     fn of_two_opposite_merges_none_is_committed_while_the_other_runs() {
         let merging = || Account { merge: Some(job(PersonalJobKind::Merge, None)), ..plain() };
-        assert_eq!(obstacle(&merging(), &plain(), 5), None);
-        assert!(obstacle(&merging(), &merging(), 5).is_some());
-        assert!(obstacle(&merging(), &account(|it| it.merged_into = Some(USER)), 5).is_some());
+        assert_eq!(refusal_reason(&merging(), &plain(), 5), None);
+        assert!(refusal_reason(&merging(), &merging(), 5).is_some());
+        assert!(refusal_reason(&merging(), &account(|it| it.merged_into = Some(USER)), 5).is_some());
         let has_failed = Account { merge: Some(job(PersonalJobKind::Merge, Some(2))), ..plain() };
-        assert_eq!(obstacle(&merging(), &has_failed, 5), None);
+        assert_eq!(refusal_reason(&merging(), &has_failed, 5), None);
     }
 
     #[test]
@@ -131,11 +131,11 @@ mod tests {
             Account { erasure: erasure(None), ..plain() },
             Account { erasure: erasure(Some(2)), ..disabled() },
         ] {
-            assert!(obstacle(&bad, &plain(), 5).is_some() && obstacle(&plain(), &bad, 5).is_some());
+            assert!(refusal_reason(&bad, &plain(), 5).is_some() && refusal_reason(&plain(), &bad, 5).is_some());
         }
         let has_started_again = Account { erasure: erasure(Some(2)), ..plain() };
-        assert_eq!(obstacle(&disabled(), &has_started_again, 5), None);
-        assert_eq!(obstacle(&plain(), &disabled(), 5), Some("`into` is disabled"));
+        assert_eq!(refusal_reason(&disabled(), &has_started_again, 5), None);
+        assert_eq!(refusal_reason(&plain(), &disabled(), 5), Some("`into` is disabled"));
     }
 
     #[test]
@@ -147,8 +147,8 @@ mod tests {
     #[test]
     fn what_would_not_fit_into_one_account_is_refused() {
         let with_former = |count| account(|it| it.former_ids = vec![USER; count]);
-        assert_eq!(obstacle(&with_former(1), &with_former(FORMER_IDS_MAX - 2), 5), None);
-        assert!(obstacle(&with_former(1), &with_former(FORMER_IDS_MAX - 1), 5).is_some());
+        assert_eq!(refusal_reason(&with_former(1), &with_former(FORMER_IDS_MAX - 2), 5), None);
+        assert!(refusal_reason(&with_former(1), &with_former(FORMER_IDS_MAX - 1), 5).is_some());
 
         let sanction = |id| Sanction {
             sanction_id: SanctionId::from_u128(id),
@@ -163,7 +163,7 @@ mod tests {
             account(|it| ids.for_each(|id| it.sanctions.apply(&SanctionStep::Impose(sanction(id)))))
         };
         let (from, into) = (sanctioned(0..1), sanctioned(1..SANCTIONS_MAX as u128 + 1));
-        assert_eq!([8, 9].map(|now_ms| obstacle(&from, &into, now_ms).is_some()), [true, false]);
+        assert_eq!([8, 9].map(|now_ms| refusal_reason(&from, &into, now_ms).is_some()), [true, false]);
     }
 
     #[test]

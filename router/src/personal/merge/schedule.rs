@@ -13,7 +13,7 @@ use crate::personal::Attempt;
 
 impl Attempt {
     pub(super) async fn scheduled(&self, user: UserId) -> anyhow::Result<Vec<ScheduledAppend>> {
-        self.means.calls.ask(Key::User(user), call::Schedule { user, conversation: None }).await
+        self.context.calls.ask(Key::User(user), call::Schedule { user, conversation: None }).await
     }
 }
 
@@ -29,7 +29,7 @@ impl Merge<'_> {
             // It is encrypted as from a device of `from`, or counts the messages of a conversation that has ended.
             let has_condition = append.terms.get().is_some_and(|terms| terms.if_last_message_no.is_some());
             let is_bound = is_encrypted(&append) || has_condition && conversation.is_direct();
-            let is_moved = !is_bound && self.give(append, send_at_ms).await?;
+            let is_moved = !is_bound && self.reschedule(append, send_at_ms).await?;
             self.schedule(ScheduleChange::Cancel { user: self.from, conversation, temp_id }).await?;
             self.count(if is_moved { "scheduled_messages" } else { "dropped_scheduled_messages" });
         }
@@ -37,7 +37,7 @@ impl Merge<'_> {
     }
 
     /// Schedules a message for `into`. It keeps its `temp_id`, unless that user has scheduled another message under it.
-    async fn give(&self, append: Append, send_at_ms: i64) -> anyhow::Result<bool> {
+    async fn reschedule(&self, append: Append, send_at_ms: i64) -> anyhow::Result<bool> {
         let hash = Sha256::digest(format!("{}{}{}", self.from, append.conversation, append.temp_id));
         let spare_id: String = hash[..16].iter().map(|byte| format!("{byte:02x}")).collect();
         let append = self.readdressed(append).await?;
@@ -53,7 +53,7 @@ impl Merge<'_> {
 
     async fn readdressed(&self, mut append: Append) -> anyhow::Result<Append> {
         append.sender = self.into;
-        if let (Some(bucket), Action::Message { body }) = (&self.attempt.means.bucket, &mut append.action)
+        if let (Some(bucket), Action::Message { body }) = (&self.attempt.context.bucket, &mut append.action)
             && let Ok(mut message) = decode_message(body)
         {
             bucket.add_receipts(self.from, &mut message.attachments);
@@ -64,7 +64,7 @@ impl Merge<'_> {
                 Some(peer) => peer,
                 None => self.peer_in(append.conversation).await?,
             };
-            let peer = self.attempt.means.calls.profile_fields(peer).await?.merged_into.unwrap_or(peer);
+            let peer = self.attempt.context.calls.profile_fields(peer).await?.merged_into.unwrap_or(peer);
             let key = self.direct(append.conversation).await?.and_then(|it| it.settings.value().key);
             append.readdress(peer, key.as_deref());
             append.terms.change(|terms| terms.thread = None);

@@ -19,7 +19,7 @@ use tokio::{
 };
 
 /// Clients choose the router that a request names, so they must not decide how often the nodes are asked.
-const ASK_EVERY: Duration = Duration::from_millis(200);
+const LOOKUP_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) struct Addresses {
     own: RouterId,
@@ -47,7 +47,7 @@ impl Addresses {
         if self.known(router).is_none() {
             let mut asked_at = self.asked_at.lock().await;
             if *asked_at < wanted_at {
-                sleep_until(*asked_at + ASK_EVERY).await;
+                sleep_until(*asked_at + LOOKUP_INTERVAL).await;
                 *asked_at = Instant::now();
                 if let Some(routers) = self.routes.routers().await {
                     self.reported.set(routers);

@@ -40,7 +40,7 @@ use crate::{
 };
 
 /// Longer than the other router lets a request wait, and shorter than this one does.
-const ANSWER_WITHIN: Duration = Duration::from_secs(13);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(13);
 /// The bodies that are being passed on. Nobody has checked their sessions yet.
 const BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
 
@@ -150,7 +150,7 @@ impl Hops {
         to: RouterId,
         exchange: impl Future<Output = reqwest::Result<Response>>,
     ) -> Result<Response, HopError> {
-        let ended = self.0.lifetime.closed.run_until_cancelled(timeout(ANSWER_WITHIN, exchange)).await;
+        let ended = self.0.lifetime.closed.run_until_cancelled(timeout(RESPONSE_TIMEOUT, exchange)).await;
         let (outcome, answered) = match ended {
             Some(Ok(Ok(response))) => {
                 self.0.trouble.worked(Instant::now());

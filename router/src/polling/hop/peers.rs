@@ -23,7 +23,7 @@ use tokio_rustls::{StartHandshake, rustls::ServerConfig, server::TlsStream};
 use super::addresses::Addresses;
 
 /// For TCP and TLS together.
-const CONNECT_WITHIN: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Well below the 10 s after which the other router closes an idle connection.
 const IDLE_MAX: Duration = Duration::from_secs(4);
 /// Per router. Admission does not count them.
@@ -60,7 +60,7 @@ impl Peers {
     /// Any router of the cluster may connect, unless its join token was revoked.
     pub(super) async fn accept(&self, start: StartHandshake<TcpStream>) -> Option<TlsStream<TcpStream>> {
         let tls = self.tls()?;
-        let stream = timeout(CONNECT_WITHIN, start.into_stream(tls.accepting.clone())).await.ok()?.ok()?;
+        let stream = timeout(CONNECT_TIMEOUT, start.into_stream(tls.accepting.clone())).await.ok()?.ok()?;
         let (name, token) = tls.identity.process_in(stream.get_ref().1.peer_certificates()?).ok()?;
         let is_revoked = token.zip(self.routes.map()).is_some_and(|(token, map)| map.topology().is_revoked(token));
         (matches!(name, PeerName::Router(_)) && !is_revoked).then_some(stream)
@@ -87,7 +87,7 @@ impl Tls {
             .no_proxy()
             .redirect(redirect::Policy::none())
             .http1_only()
-            .connect_timeout(CONNECT_WITHIN)
+            .connect_timeout(CONNECT_TIMEOUT)
             .pool_idle_timeout(IDLE_MAX)
             .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
             .build()?;

@@ -17,17 +17,17 @@ use tertulia_wire::{
 
 use self::rights::Shows;
 pub use self::sign_in::router;
-use super::{Problem, audit::Presented};
+use super::{Problem, audit::PendingAudit};
 use crate::{
     admission::ClientAddress,
     auth::staff::{Staff, StaffRole},
 };
 
 /// Checks the role and the reason, and enters the person in the request's audit record.
-pub async fn authorise(staff: &Staff, parts: &mut Parts) -> Result<Presented, Problem> {
+pub async fn authorise(staff: &Staff, parts: &mut Parts) -> Result<PendingAudit, Problem> {
     let known = &parts.extensions;
     let (Some(&ClientAddress(address)), Some(route), Some(presented)) =
-        (known.get(), known.get::<MatchedPath>().cloned(), known.get::<Presented>().cloned())
+        (known.get(), known.get::<MatchedPath>().cloned(), known.get::<PendingAudit>().cloned())
     else {
         return Err(Problem::internal());
     };

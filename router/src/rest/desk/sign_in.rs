@@ -21,7 +21,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use crate::{
     admission::ClientAddress,
     auth::{
-        openid::{Departure, SignInError},
+        openid::{AuthorizationRequest, SignInError},
         staff::{Roster, Staff, StaffAuth, StaffRefusal, StaffRole},
     },
     clock::unix_ms,
@@ -32,7 +32,7 @@ use crate::{
 const SIGN_INS_MAX: usize = 16;
 
 #[derive(Clone)]
-struct Door {
+struct SignInState {
     desk: StaffAuth,
     auditor: Auditor,
     room: Arc<Semaphore>,
@@ -40,21 +40,21 @@ struct Door {
 
 /// The ways to sign in.
 #[derive(Serialize)]
-struct Ways {
+struct SignInMethods {
     provider: bool,
     development: bool,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Return {
+struct AuthorizationResponse {
     code: String,
     verifier: String,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Anybody {
+struct DevSignIn {
     name: String,
     role: StaffRole,
 }
@@ -67,14 +67,14 @@ struct SignedIn {
 
 pub fn router<S: Clone + Send + Sync + 'static>(desk: StaffAuth, auditor: Auditor) -> Router<S> {
     Router::new()
-        .route("/desk/api/ways", get(ways))
+        .route("/desk/api/ways", get(methods))
         .route("/desk/api/begin", post(begin))
         .route("/desk/api/finish", post(finish))
         .route("/desk/api/development", post(development))
-        .with_state(Door { desk, auditor, room: Arc::new(Semaphore::new(SIGN_INS_MAX)) })
+        .with_state(SignInState { desk, auditor, room: Arc::new(Semaphore::new(SIGN_INS_MAX)) })
 }
 
-impl Door {
+impl SignInState {
     fn roster(&self) -> Result<Arc<Roster>, Problem> {
         self.desk.roster().ok_or_else(closed)
     }
@@ -101,38 +101,38 @@ impl Door {
     }
 }
 
-async fn ways(State(door): State<Door>) -> Result<Json<Ways>, Problem> {
-    let roster = door.roster()?;
-    Ok(Json(Ways { provider: roster.provider.is_some(), development: roster.config.dev_sign_in }))
+async fn methods(State(state): State<SignInState>) -> Result<Json<SignInMethods>, Problem> {
+    let roster = state.roster()?;
+    Ok(Json(SignInMethods { provider: roster.provider.is_some(), development: roster.config.dev_sign_in }))
 }
 
-async fn begin(State(door): State<Door>) -> Result<Json<Departure>, Problem> {
-    let (roster, _permit) = (door.roster()?, door.enter()?);
+async fn begin(State(state): State<SignInState>) -> Result<Json<AuthorizationRequest>, Problem> {
+    let (roster, _permit) = (state.roster()?, state.enter()?);
     Ok(Json(roster.provider.as_ref().ok_or_else(closed)?.begin(&roster.config).await?))
 }
 
 async fn finish(
-    State(door): State<Door>,
+    State(state): State<SignInState>,
     Extension(ClientAddress(address)): Extension<ClientAddress>,
-    Body(body): Body<Return>,
+    Body(body): Body<AuthorizationResponse>,
 ) -> Result<Response, Problem> {
-    let (roster, _permit) = (door.roster()?, door.enter()?);
+    let (roster, _permit) = (state.roster()?, state.enter()?);
     let provider = roster.provider.as_ref().ok_or_else(closed)?;
     let person = provider.finish(&roster.config, &body.code, &body.verifier).await?;
-    door.answer(roster.admit(person, unix_ms()), address)
+    state.answer(roster.admit(person, unix_ms()), address)
 }
 
 async fn development(
-    State(door): State<Door>,
+    State(state): State<SignInState>,
     Extension(ClientAddress(address)): Extension<ClientAddress>,
-    Body(body): Body<Anybody>,
+    Body(body): Body<DevSignIn>,
 ) -> Result<Response, Problem> {
-    let roster = door.roster()?;
+    let roster = state.roster()?;
     if !roster.config.dev_sign_in {
         return Err(closed());
     }
     let name = body.name.parse::<DevName>().map_err(|error| Problem::new(ErrorCode::BadRequest, error.to_string()))?;
-    door.answer(roster.admit_anybody(name.as_str(), body.role, unix_ms()), address)
+    state.answer(roster.admit_anybody(name.as_str(), body.role, unix_ms()), address)
 }
 
 fn closed() -> Problem {

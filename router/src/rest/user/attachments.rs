@@ -9,13 +9,13 @@ use tertulia_wire::client::{ClientEventKind, Command, ErrorCode, FileAttachment,
 use utoipa::ToSchema;
 
 use crate::{
-    attachments::{Attachments, Link, Upload, Wanted},
+    attachments::{Attachments, Link, Upload, UploadRequest},
     clock::unix_ms,
-    limits::{Action, Deed},
+    limits::{Action, LimitKey},
     rest::{
         Json, Problem,
         caller::AsUser,
-        cluster::Ask,
+        cluster::ClusterAccess,
         extract::{Body, Path},
         params::{AttachmentPath, FilePath},
         schemas,
@@ -78,7 +78,7 @@ pub async fn announce_attachment(
     let ask = user.ask();
     // Before it is counted: where there are none, nothing is done.
     available(&ask)?;
-    ask.count_all(&[Action::Upload, Action::UploadOfDay].map(|action| Deed::of_user(user.id(), action))).await?;
+    ask.count_all(&[Action::Upload, Action::UploadOfDay].map(|action| LimitKey::of_user(user.id(), action))).await?;
     announce(&ask, user.id(), body)
 }
 
@@ -113,12 +113,12 @@ pub async fn get_attachment(user: AsUser, Path(path): Path<FilePath>) -> Result<
 // Shared with what the app does.
 
 pub fn announce(
-    ask: &Ask<'_>,
+    ask: &ClusterAccess<'_>,
     user: UserId,
     body: NewAttachment,
 ) -> Result<(StatusCode, Json<AnnouncedAttachment>), Problem> {
     let NewAttachment { filename, content_type, size_bytes } = body;
-    let wanted = Wanted { filename, content_type, size_bytes };
+    let wanted = UploadRequest { filename, content_type, size_bytes };
     let upload = available(ask)?.announce(user, &wanted, unix_ms(), rand::random())?;
     let Upload { id, url, headers, expires_at_ms, ticket } = upload;
     let headers = headers.into_iter().collect();
@@ -127,7 +127,7 @@ pub fn announce(
 }
 
 pub async fn complete(
-    ask: &Ask<'_>,
+    ask: &ClusterAccess<'_>,
     user: UserId,
     path: AttachmentPath,
     body: UploadedAttachment,
@@ -154,7 +154,7 @@ pub fn link(attachments: &Attachments, path: &FilePath, page: &HistoryPage) -> R
     Ok(Json(AttachmentLink { url, expires_at_ms }))
 }
 
-pub fn available<'a>(ask: &Ask<'a>) -> Result<&'a Attachments, Problem> {
+pub fn available<'a>(ask: &ClusterAccess<'a>) -> Result<&'a Attachments, Problem> {
     ask.attachments.ok_or_else(|| Problem::new(ErrorCode::UnknownType, "attachments are not enabled on this cluster"))
 }
 

@@ -17,7 +17,7 @@ use crate::{
         Json, Problem,
         bodies::{IdempotencyKey, NewConversation, NewName},
         caller::AsUser,
-        cluster::Ask,
+        cluster::ClusterAccess,
         cursor::Cursor,
         extract::{Body, Path, Query},
         params::{ConversationPath, ListParams},
@@ -77,7 +77,12 @@ pub fn read_of(user: UserId, params: &ListParams) -> Result<InboxRead, Problem> 
     Ok(InboxRead { user, before: params.cursor.as_ref().map(|cursor| cursor.0), limit })
 }
 
-pub async fn list_of(ask: &Ask<'_>, read: &InboxRead, params: &ListParams, page: InboxRows) -> ConversationList {
+pub async fn list_of(
+    ask: &ClusterAccess<'_>,
+    read: &InboxRead,
+    params: &ListParams,
+    page: InboxRows,
+) -> ConversationList {
     let InboxRead { user, before, limit } = *read;
     let last = page.rows.last().filter(|_| page.has_more);
     let end = last.map(|row| Cursor(InboxPosition { last_at_ms: row.last_at_ms, conversation: row.conversation }));

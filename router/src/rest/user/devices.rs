@@ -17,7 +17,7 @@ use super::push_options;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
-    cluster::Ask,
+    cluster::ClusterAccess,
     extract::{Body, Path},
     params::{ConversationPath, DevicePath},
     schemas,
@@ -188,7 +188,7 @@ pub async fn list_devices(user: AsUser) -> Result<Json<DeviceList>, Problem> {
 }
 
 /// Shared with the app's view of a user.
-pub async fn devices_of(ask: &Ask<'_>, user: UserId) -> Result<DeviceList, Problem> {
+pub async fn devices_of(ask: &ClusterAccess<'_>, user: UserId) -> Result<DeviceList, Problem> {
     Ok(DeviceList { devices: ask.devices(user).await?.into_iter().map(Device::from).collect() })
 }
 

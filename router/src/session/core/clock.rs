@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use tertulia_cluster_client::HoldReason;
 use tertulia_wire::client::{CloseCode, ErrorCode, ErrorReply, GoAway, Push};
 
-use super::{Core, Effect, Leave, Now, Phase};
+use super::{Core, Effect, LeaveSchedule, Now, Phase};
 use crate::{
     auth::TokenError,
     commands::{Failure, Outcome},
@@ -17,7 +17,7 @@ const LEAVE_POLL: Duration = Duration::from_millis(20);
 
 impl Core {
     /// The router is about to stop.
-    pub fn go_away(&mut self, leave: Box<Leave>, effects: &mut Vec<Effect>) {
+    pub fn go_away(&mut self, leave: Box<LeaveSchedule>, effects: &mut Vec<Effect>) {
         if self.leave.is_some() || matches!(self.phase, Phase::Closed) {
             return;
         }
@@ -38,13 +38,13 @@ impl Core {
                 if identity.expires_at_ms <= now.unix_ms =>
             {
                 let error = ErrorReply::new(ErrorCode::TokenExpired, TokenError::Expired.to_string());
-                self.complain(None, error, effects);
+                self.send_error(None, error, effects);
                 return self.close(CloseCode::Unauthorized, effects);
             }
             _ => {}
         }
-        if self.lanes.next_expiry().is_some_and(|expiry| expiry <= now.instant) {
-            let expired: Vec<_> = self.lanes.expire(now.instant).collect();
+        if self.write_order.next_expiry().is_some_and(|expiry| expiry <= now.instant) {
+            let expired: Vec<_> = self.write_order.expire(now.instant).collect();
             for done in expired {
                 self.end(done, Outcome::Failed(Failure::Hold(HoldReason::Behind)), now, effects);
             }
@@ -54,7 +54,7 @@ impl Core {
         {
             return self.close(CloseCode::GoingAway, effects);
         }
-        if self.last_heard + 2 * interval <= now.instant {
+        if self.last_received + 2 * interval <= now.instant {
             return self.close(CloseCode::PingTimeout, effects);
         }
         if self.next_ping <= now.instant {
@@ -67,7 +67,7 @@ impl Core {
     /// A burst must not hold its memory for as long as the session lives.
     fn shrink(&mut self) {
         if self.in_flight() == 0 {
-            self.lanes.shrink();
+            self.write_order.shrink();
             self.marks.shrink();
             self.mark_calls = None;
             self.queries.shrink_to_fit();
@@ -77,7 +77,7 @@ impl Core {
 
     /// When [`Core::tick`] is due next.
     pub fn next_deadline(&self, now: Now) -> Instant {
-        let mut next = self.next_ping.min(self.last_heard + 2 * self.shared.policy.ping_interval);
+        let mut next = self.next_ping.min(self.last_received + 2 * self.shared.policy.ping_interval);
         match &self.phase {
             Phase::AwaitHello { until, .. } => next = next.min(*until),
             Phase::Attaching { identity, .. } | Phase::Active { identity, .. } => {
@@ -86,7 +86,7 @@ impl Core {
             }
             Phase::SignedOut | Phase::Closed => {}
         }
-        if let Some(expiry) = self.lanes.next_expiry() {
+        if let Some(expiry) = self.write_order.next_expiry() {
             next = next.min(expiry);
         }
         if let Some(leave) = &self.leave {

@@ -11,7 +11,7 @@ use tertulia_wire::{
 
 use super::{
     ATTACHING_COMMANDS_MAX, Core, DISABLED, Effect, Job, Now, OVERLOADED_RETRY_AFTER_MS, Phase, Waiting,
-    carry::OVERHEAD_BYTES,
+    dispatch::OVERHEAD_BYTES,
 };
 use crate::{
     auth::Identity,
@@ -39,13 +39,13 @@ impl Core {
             Ok(identity) => Box::new(identity),
             // The token's key is being fetched. The client may try again until its time for `hello` is over.
             Err(error) if error.retryable => return self.answer(id, HELLO, Reply::Error(error), effects),
-            Err(error) => return self.turn_away(id, error, effects),
+            Err(error) => return self.refuse_hello(id, error, effects),
         };
         let (user, name) = (identity.user, identity.name.clone());
         if let Phase::AwaitHello { user: Some(first), .. } = self.phase
             && first != user
         {
-            return self.turn_away(id, another_user(), effects);
+            return self.refuse_hello(id, another_user(), effects);
         }
         let ClientInfo { platform, version } = hello.client.clone();
         let details = Box::new(SessionDetails { sign_in: identity.sign_in, platform, version, since_ms: now.unix_ms });
@@ -93,7 +93,7 @@ impl Core {
         }
     }
 
-    fn turn_away(&mut self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
+    fn refuse_hello(&mut self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
         self.answer(id, HELLO, Reply::Error(error), effects);
         self.close(CloseCode::Unauthorized, effects);
     }
@@ -106,13 +106,13 @@ impl Core {
         let disabled = || ErrorReply::new(ErrorCode::Forbidden, DISABLED);
         let error = match outcome {
             Outcome::Answered(Answer::Attach(attached)) if attached.profile.disabled => {
-                return self.turn_away(hello, disabled(), effects);
+                return self.refuse_hello(hello, disabled(), effects);
             }
             Outcome::Answered(Answer::Attach(attached)) if attached.profile.has_signed_out(&identity.sign_in) => {
-                return self.turn_away(hello, ErrorReply::signed_out(), effects);
+                return self.refuse_hello(hello, ErrorReply::signed_out(), effects);
             }
             Outcome::Failed(Failure::Refused(Refusal::NotAllowed(_))) => {
-                return self.turn_away(hello, disabled(), effects);
+                return self.refuse_hello(hello, disabled(), effects);
             }
             Outcome::Answered(Answer::Attach(mut attached)) => {
                 self.restraints = Restraints::of(&attached.profile, now.unix_ms);
@@ -120,7 +120,7 @@ impl Core {
                     (attached.profile.shares_presence, self.restraints) = (flags.shares_presence, flags.restraints);
                 }
                 if let Some(ban) = self.restraints.ban() {
-                    return self.turn_away(hello, ban, effects);
+                    return self.refuse_hello(hello, ban, effects);
                 }
                 let welcome = self.welcome(identity, attached, now);
                 let after = now.instant.saturating_duration_since(received);

@@ -116,7 +116,7 @@ impl Core {
             Err(error) => {
                 self.answer(id, RENEW, Reply::Error(error.clone()), effects);
                 // Clients read why a session ends from an error without an id.
-                self.complain(None, error, effects);
+                self.send_error(None, error, effects);
                 self.close(CloseCode::Unauthorized, effects);
             }
         }

@@ -83,14 +83,14 @@ fn a_presence_that_was_dropped_is_still_news() {
     let online = Presence { user, online: true, last_seen_ms: None };
     slot.push(envelope());
     assert_eq!(slot.push_presence(&online, envelope()), Pushed::Dropped);
-    assert!(slot.is_news(&online));
+    assert!(slot.is_change(&online));
     slot.take(1000, &mut VecDeque::new());
     let slot = push_queue(1000);
     slot.watch(&[user]).unwrap();
     assert_eq!(slot.push_presence(&online, envelope()), Pushed::Queued);
-    assert!(!slot.is_news(&online));
+    assert!(!slot.is_change(&online));
     assert_eq!(slot.take_watches(), [user]);
-    assert!(!slot.is_news(&online), "nobody is watched any more");
+    assert!(!slot.is_change(&online), "nobody is watched any more");
 }
 
 #[test]

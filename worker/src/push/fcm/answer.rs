@@ -21,7 +21,7 @@ const TOKEN_MESSAGE: &str = "The registration token is not a valid FCM registrat
 const NAME_BYTES_MAX: usize = 64;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum FcmOutcome {
     Final(PushOutcome),
     /// The access token was refused; with another one the message may go.
     StaleAccess,
@@ -34,7 +34,7 @@ struct Accepted {
 }
 
 #[derive(Deserialize)]
-struct Refused {
+struct ErrorResponse {
     error: Error,
 }
 
@@ -95,27 +95,27 @@ fn is_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len()) && text.bytes().all(is_part)
 }
 
-pub(super) fn judge(answer: &Answer) -> Verdict {
+pub(super) fn judge(answer: &Answer) -> FcmOutcome {
     let status = answer.status.as_u16();
-    let later = |after, why: &str| Verdict::Final(PushOutcome::Retry { after, why: format!("{status} {why}") });
+    let later = |after, why: &str| FcmOutcome::Final(PushOutcome::Retry { after, why: format!("{status} {why}") });
     match status {
         200 => {
             return match serde_json::from_slice(&answer.body) {
-                Ok(Accepted { name }) if !name.is_empty() => Verdict::Final(PushOutcome::Sent),
+                Ok(Accepted { name }) if !name.is_empty() => FcmOutcome::Final(PushOutcome::Sent),
                 _ => later(None, "without a message name"),
             };
         }
         400..=599 => {}
         _ => return later(answer.retry_after, "is an unexpected status from FCM"),
     }
-    let refused = serde_json::from_slice(&answer.body).map(|Refused { error }| error);
+    let refused = serde_json::from_slice(&answer.body).map(|ErrorResponse { error }| error);
     let code = refused.as_ref().map_or("in an unknown format", Error::code);
     let verdict = match (status, &refused) {
         (429, _) => return later(answer.retry_after.or(Some(TOO_MANY_WAIT)), code),
         (408 | 500..=599, _) => return later(answer.retry_after, code),
         // The certificate by which FCM reaches Apple, or the key by which it reaches browsers: an operator's to mend.
         (401, Ok(error)) if error.fcm_code() == "THIRD_PARTY_AUTH_ERROR" => return later(None, code),
-        (401, _) => return Verdict::StaleAccess,
+        (401, _) => return FcmOutcome::StaleAccess,
         (_, Err(_)) => return later(answer.retry_after, code),
         (404, Ok(error)) if error.fcm_code() == "UNREGISTERED" => PushOutcome::InvalidToken,
         // The account lacks a role, the API is off, the project is another than the app's (SENDER_ID_MISMATCH): an operator's to mend, and
@@ -127,7 +127,7 @@ pub(super) fn judge(answer: &Answer) -> Verdict {
             None => PushOutcome::Rejected { why: format!("{status} {code}") },
         },
     };
-    Verdict::Final(verdict)
+    FcmOutcome::Final(verdict)
 }
 
 #[cfg(test)]
@@ -139,40 +139,40 @@ mod tests {
 
     use super::*;
 
-    fn judged(status: u16, body: impl AsRef<[u8]>) -> Verdict {
+    fn judged(status: u16, body: impl AsRef<[u8]>) -> FcmOutcome {
         let status = StatusCode::from_u16(status).unwrap();
         judge(&Answer { status, retry_after: None, body: body.as_ref().to_vec() })
     }
 
-    fn refused(status: u16, general: &str, details: Value) -> Verdict {
+    fn refused(status: u16, general: &str, details: Value) -> FcmOutcome {
         let error = json!({"code": status, "message": "of text and token", "status": general, "details": details});
         judged(status, json!({"error": error}).to_string())
     }
 
-    fn of_fcm(status: u16, general: &str, code: &str) -> Verdict {
+    fn of_fcm(status: u16, general: &str, code: &str) -> FcmOutcome {
         refused(status, general, json!([{"@type": FCM_ERROR, "errorCode": code}]))
     }
 
-    fn at_fields(fields: &[&str]) -> Verdict {
+    fn at_fields(fields: &[&str]) -> FcmOutcome {
         let violations: Vec<_> = fields.iter().map(|field| json!({"field": field, "description": "wrong"})).collect();
         let bad_request = json!({"@type": BAD_REQUEST, "fieldViolations": violations});
         let fcm = json!({"@type": FCM_ERROR, "errorCode": "INVALID_ARGUMENT"});
         refused(400, "INVALID_ARGUMENT", json!([fcm, bad_request, {"@type": "type.googleapis.com/google.rpc.Help"}]))
     }
 
-    fn later(after_s: Option<u64>, why: &str) -> Verdict {
-        Verdict::Final(PushOutcome::Retry { after: after_s.map(Duration::from_secs), why: why.to_owned() })
+    fn later(after_s: Option<u64>, why: &str) -> FcmOutcome {
+        FcmOutcome::Final(PushOutcome::Retry { after: after_s.map(Duration::from_secs), why: why.to_owned() })
     }
 
-    fn rejected(why: &str) -> Verdict {
-        Verdict::Final(PushOutcome::Rejected { why: why.to_owned() })
+    fn rejected(why: &str) -> FcmOutcome {
+        FcmOutcome::Final(PushOutcome::Rejected { why: why.to_owned() })
     }
 
-    const INVALID: Verdict = Verdict::Final(PushOutcome::InvalidToken);
+    const INVALID: FcmOutcome = FcmOutcome::Final(PushOutcome::InvalidToken);
 
     #[test]
     fn a_message_with_a_name_is_sent() {
-        assert_eq!(judged(200, r#"{"name": "projects/p/messages/1"}"#), Verdict::Final(PushOutcome::Sent));
+        assert_eq!(judged(200, r#"{"name": "projects/p/messages/1"}"#), FcmOutcome::Final(PushOutcome::Sent));
         for body in ["", "{}", "<html>sign in</html>", r#"{"name": ""}"#] {
             assert_eq!(judged(200, body), later(None, "200 without a message name"));
         }
@@ -233,8 +233,8 @@ mod tests {
 
     #[test]
     fn only_our_own_access_token_is_renewed() {
-        assert_eq!(refused(401, "UNAUTHENTICATED", json!([])), Verdict::StaleAccess);
-        assert_eq!(judged(401, ""), Verdict::StaleAccess);
+        assert_eq!(refused(401, "UNAUTHENTICATED", json!([])), FcmOutcome::StaleAccess);
+        assert_eq!(judged(401, ""), FcmOutcome::StaleAccess);
         let apple = of_fcm(401, "UNAUTHENTICATED", "THIRD_PARTY_AUTH_ERROR");
         assert_eq!(apple, later(None, "401 THIRD_PARTY_AUTH_ERROR"));
     }

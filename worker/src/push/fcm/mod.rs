@@ -23,13 +23,13 @@ use tertulia_runtime::config::AndroidMessages;
 
 use self::{
     account::ServiceAccount,
-    answer::{Verdict, judge},
+    answer::{FcmOutcome, judge},
     payload::App,
     token::{AccessToken, TokenError, Tokens},
 };
 use super::{
     Notification, Push, PushOutcome, Target,
-    exchange::{Broken, exchange},
+    exchange::{TransportError, exchange},
     http_url, is_scheme,
 };
 
@@ -132,7 +132,7 @@ impl Fcm {
         match tokio::time::timeout(self.0.timeout, self.0.deliver(target, push)).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(failure)) => failure.into(),
-            Err(_) => Failure::Message(Broken::TimedOut).into(),
+            Err(_) => Failure::Message(TransportError::TimedOut).into(),
         }
     }
 }
@@ -152,7 +152,7 @@ enum Failure {
     #[error("no access token: {0}")]
     Token(TokenError),
     #[error("{0}")]
-    Message(Broken),
+    Message(TransportError),
     #[error("FCM rejected a new access token")]
     AccessRefused,
 }
@@ -171,21 +171,21 @@ impl Inner {
     async fn deliver(&self, target: &Target, push: Push<'_>) -> Result<PushOutcome, Failure> {
         let body = payload::request(target, push, &self.app, SystemTime::now()).into_bytes();
         let access = self.tokens.get().await.map_err(Failure::Token)?;
-        if let Verdict::Final(outcome) = self.post(&access, body.clone()).await? {
+        if let FcmOutcome::Final(outcome) = self.post(&access, body.clone()).await? {
             return Ok(outcome);
         }
         self.tokens.forget(&access).await;
         let access = self.tokens.get().await.map_err(Failure::Token)?;
         match self.post(&access, body).await? {
-            Verdict::Final(outcome) => Ok(outcome),
-            Verdict::StaleAccess => {
+            FcmOutcome::Final(outcome) => Ok(outcome),
+            FcmOutcome::StaleAccess => {
                 self.tokens.forget(&access).await;
                 Err(Failure::AccessRefused)
             }
         }
     }
 
-    async fn post(&self, access: &AccessToken, body: Vec<u8>) -> Result<Verdict, Failure> {
+    async fn post(&self, access: &AccessToken, body: Vec<u8>) -> Result<FcmOutcome, Failure> {
         let request = self
             .http
             .post(self.url.clone())

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 
 use super::account::ServiceAccount;
-use crate::push::exchange::{Answer, Broken, exchange};
+use crate::push::exchange::{Answer, TransportError, exchange};
 
 /// `urn:ietf:params:oauth:grant-type:jwt-bearer`, as a form has it. An assertion needs no escapes.
 const FORM: &str = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=";
@@ -40,7 +40,7 @@ pub(super) enum TokenError {
     #[error("the assertion cannot be signed")]
     Sign,
     #[error(transparent)]
-    Broken(#[from] Broken),
+    TransportError(#[from] TransportError),
     #[error("refused with status {}", .status.as_u16())]
     Refused { status: StatusCode, retry_after: Option<Duration> },
     #[error("invalid token response")]
@@ -57,7 +57,7 @@ impl TokenError {
 }
 
 #[derive(Default)]
-struct Held {
+struct TokenCache {
     token: Option<AccessToken>,
     /// The last failure, for those who were waiting when it came.
     failure: Option<(Instant, TokenError)>,
@@ -67,7 +67,7 @@ pub(super) struct Tokens {
     account: ServiceAccount,
     http: Client,
     /// Locked while a token is fetched: that is what the others wait for.
-    held: Mutex<Held>,
+    held: Mutex<TokenCache>,
 }
 
 impl Tokens {
@@ -91,11 +91,11 @@ impl Tokens {
         }
         match self.fetch().await {
             Ok(token) => {
-                *held = Held { token: Some(token.clone()), failure: None };
+                *held = TokenCache { token: Some(token.clone()), failure: None };
                 Ok(token)
             }
             Err(failure) => {
-                *held = Held { token: None, failure: Some((Instant::now(), failure.clone())) };
+                *held = TokenCache { token: None, failure: Some((Instant::now(), failure.clone())) };
                 Err(failure)
             }
         }

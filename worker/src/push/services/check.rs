@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use super::{App, Services};
 use crate::push::{Platform, Push, PushOutcome, Route, Target, Withdrawal, Withdrawn};
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(8);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(8);
 
 impl Services {
     pub async fn check(&self) -> Vec<Check> {
@@ -45,8 +45,11 @@ impl App {
                 other => Err(why(other)),
             })
         };
-        let tried =
-            tokio::join!(timeout(ANSWER_WITHIN, fcm), timeout(ANSWER_WITHIN, apns), timeout(ANSWER_WITHIN, expo));
+        let tried = tokio::join!(
+            timeout(RESPONSE_TIMEOUT, fcm),
+            timeout(RESPONSE_TIMEOUT, apns),
+            timeout(RESPONSE_TIMEOUT, expo)
+        );
         let section = name.map_or_else(|| "push".to_owned(), |name| format!("push.apps.{name}"));
         let services =
             [("FCM", "fcm_service_account_file", tried.0), ("APNs", "apns", tried.1), ("Expo", "expo", tried.2)];

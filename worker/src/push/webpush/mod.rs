@@ -41,7 +41,7 @@ use self::{
 use super::{
     Notification, Push, PushOutcome, Target,
     data::{data, fit},
-    exchange::{Answer, Broken, TOO_MANY_WAIT, exchange},
+    exchange::{Answer, TOO_MANY_WAIT, TransportError, exchange},
     is_scheme,
 };
 
@@ -136,7 +136,7 @@ impl WebPush {
         let Ok(_room) = self.0.room.try_acquire() else { return PushOutcome::Busy };
         match tokio::time::timeout(self.0.timeout, self.0.deliver(target, notification)).await {
             Ok(outcome) => outcome,
-            Err(_) => Broken::TimedOut.into(),
+            Err(_) => TransportError::TimedOut.into(),
         }
     }
 }
@@ -155,7 +155,7 @@ impl Inner {
             return PushOutcome::InvalidToken;
         }
         let push = Push::Show(notification);
-        let text = fit(push, room_at(&subscription.endpoint), |push| self.payload(target, push)).into_bytes();
+        let text = fit(push, text_bytes_max(&subscription.endpoint), |push| self.payload(target, push)).into_bytes();
         if text.len() > TEXT_BYTES_MAX {
             return rejected("the message is too long");
         }
@@ -184,7 +184,7 @@ impl Inner {
         match exchange(request).await {
             Ok(answer) => judge(&answer),
             // What a user has registered is at fault, and never this cluster.
-            Err(Broken::Forbidden) => PushOutcome::InvalidToken,
+            Err(TransportError::Forbidden) => PushOutcome::InvalidToken,
             Err(broken) => broken.into(),
         }
     }
@@ -199,7 +199,7 @@ impl Inner {
 
 /// What a text may have for a browser of this service: Firefox on Android takes shorter ones than others, and is not told apart from others of
 /// Mozilla's.
-fn room_at(endpoint: &Url) -> usize {
+fn text_bytes_max(endpoint: &Url) -> usize {
     let is_of_mozilla = endpoint.host_str().is_some_and(|host| host.ends_with(".mozilla.com"));
     if is_of_mozilla { TEXT_BYTES_OF_MOZILLA } else { TEXT_BYTES_MAX }
 }
@@ -230,7 +230,7 @@ mod tests {
 
     #[test]
     fn browsers_of_mozilla_get_shorter_texts() {
-        let at = |host: &str| room_at(&Url::parse(&format!("https://{host}/1")).expect("an address"));
+        let at = |host: &str| text_bytes_max(&Url::parse(&format!("https://{host}/1")).expect("an address"));
         assert_eq!(at("updates.push.services.mozilla.com"), TEXT_BYTES_OF_MOZILLA);
         assert!(at("fcm.googleapis.com") > TEXT_BYTES_OF_MOZILLA && at("mozilla.com.test") > TEXT_BYTES_OF_MOZILLA);
     }

@@ -24,7 +24,7 @@ use self::{
 use crate::{
     clock::unix_ms,
     metrics::{FEED_RECORDS, FEED_RESETS},
-    rest::{Api, Json, Problem, audit::Presented, caller::AsApp, extract::Query, params::page_limit},
+    rest::{Api, Json, Problem, audit::PendingAudit, caller::AsApp, extract::Query, params::page_limit},
 };
 
 pub const PATH: &str = "/v1/app/feed";
@@ -78,7 +78,7 @@ pub struct FeedPage {
 pub async fn read_feed_as_app(
     app: AsApp,
     State(api): State<Api>,
-    Extension(presented): Extension<Presented>,
+    Extension(presented): Extension<PendingAudit>,
     Query(params): Query<FeedParams>,
 ) -> Result<Json<FeedPage>, Problem> {
     let limit = page_limit(params.limit, LIMIT, FEED_PAGE_MAX)?;

@@ -21,21 +21,21 @@ use super::{
 };
 use crate::rest::{
     Problem,
-    cluster::{Ask, unexpected},
+    cluster::{ClusterAccess, unexpected},
 };
 
 /// They share the page's limits.
 const SLOTS_AT_ONCE: usize = 8;
 /// With the longest wait, these two stay within the client port's limit for a request.
-const CHANGED_WITHIN: Duration = Duration::from_millis(500);
-const READ_WITHIN: Duration = Duration::from_secs(3);
+const CHANGED_TIMEOUT: Duration = Duration::from_millis(500);
+const READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a request that does not wait looks for its first record.
 const SCAN: Duration = Duration::from_secs(1);
 /// Before each wait, which may end at once.
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub struct Poll<'a> {
-    pub ask: Ask<'a>,
+    pub ask: ClusterAccess<'a>,
     pub cursor: FeedCursor,
     pub types: Option<Vec<RecordType>>,
     pub limit: u32,
@@ -64,7 +64,7 @@ impl Poll<'_> {
             let mut has_more = slots.len() > at_once;
             slots.truncate(at_once);
 
-            self.ask.deadline = Instant::now() + READ_WITHIN;
+            self.ask.deadline = Instant::now() + READ_TIMEOUT;
             let reads: Vec<_> = slots.iter().map(|slot| self.read(*slot, slots.len() as u32)).collect();
             let answers = join_all(reads).await;
             let mut records = Vec::new();
@@ -121,7 +121,7 @@ impl Poll<'_> {
     /// Those of one owner's slots that may have something new: all, if it does not say.
     async fn changed(&self, slots: Vec<(Slot, FeedPosition)>, wait_ms: u32) -> Vec<Slot> {
         let all: Vec<Slot> = slots.iter().map(|(slot, _)| *slot).collect();
-        let deadline = Instant::now() + Duration::from_millis(wait_ms.into()) + CHANGED_WITHIN;
+        let deadline = Instant::now() + Duration::from_millis(wait_ms.into()) + CHANGED_TIMEOUT;
         self.ask
             .routes
             .ask_once(Key::Slot(all[0]), call::feed::Changed { slots, wait_ms }, deadline, None)

@@ -8,7 +8,7 @@ use std::{
 
 use tertulia_wire::audit::Act;
 
-const RECORD_EVERY: Duration = Duration::from_secs(60);
+const RECORD_INTERVAL: Duration = Duration::from_secs(60);
 /// Each read of a further reader is recorded.
 const READERS_MAX: usize = 1024;
 
@@ -20,7 +20,7 @@ impl FeedReaders {
     /// Whether a recent entry stands for this act too. If not, the caller must record it.
     pub fn is_recorded(&self, act: &Act, now: Instant) -> bool {
         let mut readers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        readers.retain(|_, at| now.duration_since(*at) < RECORD_EVERY);
+        readers.retain(|_, at| now.duration_since(*at) < RECORD_INTERVAL);
         let reader = (act.actor.to_string(), act.from.clone());
         let is_recorded = readers.contains_key(&reader);
         if readers.len() < READERS_MAX {

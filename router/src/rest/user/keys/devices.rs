@@ -12,7 +12,7 @@ use tertulia_wire::{
 };
 use utoipa::ToSchema;
 
-use super::reworded;
+use super::with_detail_for;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
@@ -157,7 +157,8 @@ pub async fn put_key_device(
     ask.count_keys(user.id()).await?;
     let put = body.of(DeviceAddress { user: user.id(), device: path.device_id });
     let detail = "this device id has different keys or was removed; use a new device id";
-    let one_time_keys = ask.write_keys(user.id(), put).await.map_err(|it| reworded(it, ErrorCode::Conflict, detail))?;
+    let one_time_keys =
+        ask.write_keys(user.id(), put).await.map_err(|it| with_detail_for(it, ErrorCode::Conflict, detail))?;
     Ok(Json(KeysLeft { one_time_keys }))
 }
 

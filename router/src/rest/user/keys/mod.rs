@@ -10,10 +10,10 @@ use tertulia_wire::client::ErrorCode;
 use crate::rest::Problem;
 
 /// Replaces the detail text of a problem that has this code.
-fn reworded(problem: Problem, code: ErrorCode, detail: &str) -> Problem {
+fn with_detail_for(problem: Problem, code: ErrorCode, detail: &str) -> Problem {
     if problem.code() == code { Problem::new(code, detail) } else { problem }
 }
 
 fn no_device(problem: Problem) -> Problem {
-    reworded(problem, ErrorCode::NotFound, "device not found, or it has no published keys")
+    with_detail_for(problem, ErrorCode::NotFound, "device not found, or it has no published keys")
 }

@@ -92,7 +92,7 @@ fn a_silent_client_is_pinged_and_then_closed() {
     let mut it = Fixture::attached();
     it.pass(Duration::from_secs(25));
     assert_eq!(it.tick(), [Effect::Ping]);
-    it.core.heard(it.now);
+    it.core.note_received(it.now);
     it.pass(Duration::from_secs(25));
     assert_eq!(it.tick(), [Effect::Ping]);
     it.pass(Duration::from_secs(25));
@@ -163,7 +163,7 @@ fn what_comes_before_the_welcome_is_carried_out_after_it() {
 }
 
 /// Of a drain of 4 seconds.
-fn leave(now: Now) -> Box<Leave> {
+fn leave(now: Now) -> Box<LeaveSchedule> {
     Box::new(Drain::new(Duration::from_secs(4), 1000, now.instant).leave(now.instant, 1.0))
 }
 

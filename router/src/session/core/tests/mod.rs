@@ -20,7 +20,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    carry::{LARGE_QUERIES_AT_ONCE, MARKS_AT_ONCE, QUERIES_AT_ONCE},
+    dispatch::{LARGE_QUERIES_AT_ONCE, MARKS_AT_ONCE, QUERIES_AT_ONCE},
     *,
 };
 use crate::{
@@ -75,7 +75,7 @@ impl Fixture {
             routes: tertulia_cluster_client::Routes::new(),
             held,
             meter,
-            pace: Pace::new(Duration::ZERO, Instant::now()),
+            pace: DelayPolicy::new(Duration::ZERO, Instant::now()),
             traces,
         });
         let start = Instant::now();

@@ -16,11 +16,13 @@ use tertulia_wire::{
 use super::{Core, Effect, Job, Now, OVERLOADED_RETRY_AFTER_MS, PendingQuery, Phase, typing::Throttle};
 use crate::{
     attachments::Attachments,
-    commands::{Asked, Caller, Failure, Ordered, Outcome, Planned, Query, Routed, Screened, Work, overloaded, plan},
+    commands::{
+        Caller, Failure, Ordered, Outcome, Planned, Query, ReplyContext, Routed, Screened, Work, overloaded, plan,
+    },
     metrics::EPHEMERAL_DROPPED,
     session::{
-        lanes::{End, Pending, State, Ticket},
-        marks::{Flight, MarkEnd, PendingMark},
+        marks::{MarkCall, MarkEnd, PendingMark},
+        write_order::{End, Pending, State, Ticket},
     },
 };
 
@@ -32,7 +34,7 @@ pub(super) const LARGE_QUERIES_AT_ONCE: usize = 2;
 pub(super) const MARKS_AT_ONCE: usize = 16;
 /// What a mark has once it is carried out, also where it waited long for those of a shard that does not answer. It is held for twice the
 /// time of other commands at most.
-const MARK_PATIENCE: Duration = Duration::from_secs(1);
+const MARK_TIMEOUT: Duration = Duration::from_secs(1);
 /// What a command without an answer takes beside its texts, in bytes.
 pub(super) const OVERHEAD_BYTES: usize = 512;
 
@@ -53,7 +55,7 @@ impl Core {
                 OVERLOADED_RETRY_AFTER_MS,
             );
             // One client's doing: no answer to a command, or it would look like a fault of the cluster.
-            return self.complain(id, error, effects);
+            return self.send_error(id, error, effects);
         }
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
         let refused = match plan(caller, receipts, command.lowered_to(self.shared.routes.level())) {
@@ -61,7 +63,14 @@ impl Core {
             Ok(Planned::Mark(mark))
                 if self.is_idle && mark.read.get() == 0 && self.shared.routes.level() >= IDLE_SESSIONS =>
             {
-                self.query(id, kind, Asked::Mark(mark.conversation), Job::Hold(Work::IdleDelivery(mark)), now, effects);
+                self.query(
+                    id,
+                    kind,
+                    ReplyContext::Mark(mark.conversation),
+                    Job::Hold(Work::IdleDelivery(mark)),
+                    now,
+                    effects,
+                );
                 Ok(())
             }
             Ok(Planned::Mark(mark)) => {
@@ -69,7 +78,7 @@ impl Core {
                 Ok(())
             }
             Ok(Planned::Typing(typing)) => {
-                self.type_on(typing, now, effects);
+                self.forward_typing(typing, now, effects);
                 if self.no_reply {
                     self.shared.meter.answered(kind, &Reply::Ok, Duration::ZERO);
                 } else {
@@ -78,12 +87,12 @@ impl Core {
                 Ok(())
             }
             Ok(Planned::Watch(users)) => {
-                let asked = Asked::Presence(users.clone());
+                let asked = ReplyContext::Presence(users.clone());
                 self.query(id, kind, asked, Job::Watch(users), now, effects);
                 Ok(())
             }
             Ok(Planned::Unwatch(users)) => {
-                self.query(id, kind, Asked::NoPresence, Job::Unwatch(users), now, effects);
+                self.query(id, kind, ReplyContext::NoPresence, Job::Unwatch(users), now, effects);
                 Ok(())
             }
             Ok(Planned::Query(Query { work, asked })) => {
@@ -118,7 +127,7 @@ impl Core {
         let has_steps = finding.is_some()
             || ordered.has_steps()
             || !self.shared.stored_texts.lacking(ordered.mapped_users()).is_empty();
-        let state = self.lanes.accept(Pending {
+        let state = self.write_order.accept(Pending {
             ticket,
             id,
             kind,
@@ -128,11 +137,11 @@ impl Core {
             received: now.instant,
             deadline,
             attempts: 0,
-            state: State::Flying,
+            state: State::InFlight,
             trace: self.trace,
             held,
         });
-        if state == State::Flying {
+        if state == State::InFlight {
             self.attempt(ticket, 0, effects);
         }
         Ok(())
@@ -140,7 +149,7 @@ impl Core {
 
     /// Starts an attempt of something ordered; `attempt` 0 does not wait.
     fn attempt(&self, ticket: Ticket, attempt: u32, effects: &mut Vec<Effect>) {
-        if let Some(pending) = self.lanes.get(ticket) {
+        if let Some(pending) = self.write_order.get(ticket) {
             let job = match (&pending.finding, &pending.ordered) {
                 (Some(finding), Ordered::Event { append, .. }) => {
                     let screened = Screened { append: append.clone(), send_at_ms: None, finding: finding.clone() };
@@ -160,15 +169,15 @@ impl Core {
         self.start_marks(flight.map(|flight| (ticket, flight)), now, effects);
     }
 
-    fn start_marks(&mut self, next: Option<(Ticket, Flight)>, now: Now, effects: &mut Vec<Effect>) {
+    fn start_marks(&mut self, next: Option<(Ticket, MarkCall)>, now: Now, effects: &mut Vec<Effect>) {
         let calls = self.mark_calls.get_or_insert_default();
         calls.waiting.extend(next);
         while calls.under_way < MARKS_AT_ONCE
-            && let Some((ticket, Flight { mark, deadline })) = calls.waiting.pop_front()
+            && let Some((ticket, MarkCall { mark, deadline })) = calls.waiting.pop_front()
         {
             calls.under_way += 1;
             let latest = deadline + self.shared.policy.hold;
-            let deadline = deadline.max(latest.min(now.instant + MARK_PATIENCE));
+            let deadline = deadline.max(latest.min(now.instant + MARK_TIMEOUT));
             let routed = routed_mark(mark);
             // Of several commands, perhaps: it is part of none of their traces.
             effects.push(Effect::Start { ticket, job: Job::Hold(Work::Call(routed)), deadline, trace: None });
@@ -181,7 +190,7 @@ impl Core {
     }
 
     /// Typing is passed on once, or dropped.
-    fn type_on(&mut self, typing: Typing, now: Now, effects: &mut Vec<Effect>) {
+    fn forward_typing(&mut self, typing: Typing, now: Now, effects: &mut Vec<Effect>) {
         let Phase::Active { shares_presence, .. } = self.phase else { return };
         let busy = self.in_flight() > self.shared.policy.commands_in_flight / 2;
         let screen = self.shared.moderation.screen(&self.restraints, now.unix_ms);
@@ -201,7 +210,7 @@ impl Core {
         &mut self,
         id: Option<CommandId>,
         kind: &'static str,
-        asked: Asked,
+        asked: ReplyContext,
         job: Job,
         now: Now,
         effects: &mut Vec<Effect>,
@@ -220,14 +229,14 @@ impl Core {
     /// follows as [`Effect::FetchedReply`]. Meanwhile it counts as a large query, which bounds such replies.
     pub fn fetch_texts(&mut self, id: Option<CommandId>, reply: Reply, missing: Vec<UserId>, now: Now) -> Effect {
         let (ticket, kind, received) = (self.ticket(), reply.type_name(), now.instant);
-        let asked = Asked::Texts(Box::new(reply));
+        let asked = ReplyContext::Texts(Box::new(reply));
         self.queries.push(PendingQuery { ticket, id, kind, asked, received, trace: None, waiting: None });
         let (job, deadline) = (Job::Hold(Work::Texts(missing)), received + self.shared.policy.hold);
         Effect::Start { ticket, job, deadline, trace: None }
     }
 
     /// Whether one more query may be carried out now.
-    fn may_start(&self, asked: &Asked) -> bool {
+    fn may_start(&self, asked: &ReplyContext) -> bool {
         let weight = Weight::of(asked);
         let (mut running, mut alike) = (0, 0);
         for query in self.queries.iter().filter(|it| it.waiting.is_none()) {
@@ -239,7 +248,7 @@ impl Core {
 
     /// A job was started as part of this trace.
     pub fn started(&mut self, ticket: Ticket, trace: Trace) {
-        self.lanes.trace(ticket, trace);
+        self.write_order.trace(ticket, trace);
     }
 
     /// A job that was started has ended.
@@ -248,7 +257,7 @@ impl Core {
             Phase::Closed => {}
             Phase::Attaching { ticket: attach, .. } if *attach == ticket => self.attached(outcome, now, effects),
             Phase::Active { renewals: Some(it), .. } if it.waits_for(ticket) => self.renewed(outcome, now, effects),
-            _ if self.lanes.get(ticket).is_some() => self.attempted(ticket, outcome, now, effects),
+            _ if self.write_order.get(ticket).is_some() => self.attempted(ticket, outcome, now, effects),
             _ if self.marks.has(ticket) => self.marked(ticket, outcome, now, effects),
             _ => self.answered(ticket, outcome, now, effects),
         }
@@ -257,10 +266,10 @@ impl Core {
     fn attempted(&mut self, ticket: Ticket, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         let end = match &outcome {
             Outcome::Failed(Failure::Hold(reason)) => {
-                let pending = self.lanes.get(ticket).filter(|it| it.deadline > now.instant);
+                let pending = self.write_order.get(ticket).filter(|it| it.deadline > now.instant);
                 if let Some(pending) = pending {
                     count_hold(*reason, pending.attempts);
-                    if let Some(attempts) = self.lanes.hold(ticket).map(|it| it.attempts) {
+                    if let Some(attempts) = self.write_order.hold(ticket).map(|it| it.attempts) {
                         self.attempt(ticket, attempts, effects);
                     }
                     return;
@@ -270,7 +279,7 @@ impl Core {
             _ => End::Answered,
         };
         let mut release = Vec::new();
-        let Some(done) = self.lanes.finish(ticket, end, &mut release) else { return };
+        let Some(done) = self.write_order.finish(ticket, end, &mut release) else { return };
         self.end(done, outcome, now, effects);
         for ticket in release {
             self.attempt(ticket, 0, effects);
@@ -292,7 +301,7 @@ impl Core {
         let (next, mut answered) = (self.ticket(), Vec::new());
         let flight = self.marks.finish(ticket, end, next, &mut answered);
         for done in answered {
-            let reply = Asked::Mark(done.mark.conversation).reply(outcome.clone());
+            let reply = ReplyContext::Mark(done.mark.conversation).reply(outcome.clone());
             let after = now.instant.saturating_duration_since(done.received);
             if done.no_reply && matches!(reply, Reply::Marked(_)) {
                 self.shared.meter.answered(done.kind, &reply, after);
@@ -309,7 +318,7 @@ impl Core {
     fn answered(&mut self, ticket: Ticket, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         let Some(at) = self.queries.iter().position(|it| it.ticket == ticket) else { return };
         let done = self.queries.remove(at);
-        let was_answered = matches!(done.asked, Asked::Texts(_));
+        let was_answered = matches!(done.asked, ReplyContext::Texts(_));
         let reply = done.asked.reply(outcome);
         if let (Reply::Profile(profile), Phase::Active { shares_presence, .. }) = (&reply, &mut self.phase) {
             *shares_presence = profile.shares_presence.unwrap_or(*shares_presence);
@@ -348,26 +357,26 @@ enum Weight {
 }
 
 impl Weight {
-    const fn of(asked: &Asked) -> Self {
+    const fn of(asked: &ReplyContext) -> Self {
         match asked {
-            Asked::Sync
-            | Asked::History(_)
-            | Asked::HistoryBatch
-            | Asked::Members(_)
-            | Asked::Thread(_)
-            | Asked::Threads(_)
-            | Asked::Streams
-            | Asked::Schedule(_)
-            | Asked::Texts(_)
-            | Asked::Relayed => Self::Large,
-            Asked::Presence(_) | Asked::NoPresence | Asked::ScheduleChange => Self::InTurn,
-            Asked::Live => Self::Live,
-            Asked::Mark(_)
-            | Asked::Conversation { .. }
-            | Asked::Profiles { .. }
-            | Asked::OwnProfile
-            | Asked::SignOut
-            | Asked::Blocks => Self::Small,
+            ReplyContext::Sync
+            | ReplyContext::History(_)
+            | ReplyContext::HistoryBatch
+            | ReplyContext::Members(_)
+            | ReplyContext::Thread(_)
+            | ReplyContext::Threads(_)
+            | ReplyContext::Streams
+            | ReplyContext::Schedule(_)
+            | ReplyContext::Texts(_)
+            | ReplyContext::Relayed => Self::Large,
+            ReplyContext::Presence(_) | ReplyContext::NoPresence | ReplyContext::ScheduleChange => Self::InTurn,
+            ReplyContext::Live => Self::Live,
+            ReplyContext::Mark(_)
+            | ReplyContext::Conversation { .. }
+            | ReplyContext::Profiles { .. }
+            | ReplyContext::OwnProfile
+            | ReplyContext::SignOut
+            | ReplyContext::Blocks => Self::Small,
         }
     }
 

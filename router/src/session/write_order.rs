@@ -43,7 +43,7 @@ pub struct Pending {
 }
 
 impl Pending {
-    fn lane(&self) -> ConversationId {
+    fn conversation(&self) -> ConversationId {
         self.ordered.conversation()
     }
 }
@@ -51,7 +51,7 @@ impl Pending {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
     /// On its way, as were all before it.
-    Flying,
+    InFlight,
     /// The oldest of its lane, being tried again.
     Retrying,
     /// Behind one that is being tried again, or until one with several steps has had the lane.
@@ -68,11 +68,11 @@ pub enum End {
 
 /// All ordered commands of a session that have no answer yet, in the order of their receipt.
 #[derive(Default)]
-pub struct Lanes {
+pub struct WriteOrder {
     pending: Vec<Pending>,
 }
 
-impl Lanes {
+impl WriteOrder {
     pub fn len(&self) -> usize {
         self.pending.len()
     }
@@ -86,12 +86,12 @@ impl Lanes {
         self.pending.shrink_to_fit();
     }
 
-    /// Adds a command. If this returns `Flying`, the caller must start it now.
+    /// Adds a command. If this returns `InFlight`, the caller must start it now.
     pub fn accept(&mut self, mut new: Pending) -> State {
-        let lane = new.lane();
-        let holds_up = |it: &Pending| it.state != State::Flying || it.has_steps || new.has_steps;
-        let closed = self.pending.iter().any(|it| it.lane() == lane && holds_up(it));
-        new.state = if closed { State::Waiting } else { State::Flying };
+        let conversation = new.conversation();
+        let holds_up = |it: &Pending| it.state != State::InFlight || it.has_steps || new.has_steps;
+        let closed = self.pending.iter().any(|it| it.conversation() == conversation && holds_up(it));
+        new.state = if closed { State::Waiting } else { State::InFlight };
         let state = new.state;
         self.pending.push(new);
         state
@@ -100,8 +100,8 @@ impl Lanes {
     /// An attempt failed in a way that may pass. The command to be tried again, unless it has to wait for an older one.
     pub fn hold(&mut self, ticket: Ticket) -> Option<&Pending> {
         let at = self.position(ticket)?;
-        let lane = self.pending[at].lane();
-        let behind = self.pending[..at].iter().any(|it| it.lane() == lane);
+        let conversation = self.pending[at].conversation();
+        let behind = self.pending[..at].iter().any(|it| it.conversation() == conversation);
         let held = &mut self.pending[at];
         held.attempts = held.attempts.saturating_add(1);
         held.state = if behind { State::Waiting } else { State::Retrying };
@@ -122,8 +122,8 @@ impl Lanes {
     /// Takes out a command that is over, and names those that may start now, in their order.
     pub fn finish(&mut self, ticket: Ticket, end: End, release: &mut Vec<Ticket>) -> Option<Pending> {
         let done = self.pending.remove(self.position(ticket)?);
-        let lane = done.lane();
-        let mut rest = self.pending.iter_mut().filter(|it| it.lane() == lane).peekable();
+        let conversation = done.conversation();
+        let mut rest = self.pending.iter_mut().filter(|it| it.conversation() == conversation).peekable();
         if rest.peek().is_some_and(|oldest| oldest.state == State::Waiting) {
             match end {
                 End::Answered => {
@@ -133,7 +133,7 @@ impl Lanes {
                         if has_steps && place > 0 {
                             break;
                         }
-                        it.state = State::Flying;
+                        it.state = State::InFlight;
                         release.push(it.ticket);
                     }
                 }
@@ -153,7 +153,7 @@ impl Lanes {
         self.pending.extract_if(.., move |it| it.state == State::Waiting && it.deadline <= now)
     }
 
-    /// When [`Lanes::expire`] is due next.
+    /// When [`WriteOrder::expire`] is due next.
     pub fn next_expiry(&self) -> Option<Instant> {
         self.pending.iter().filter(|it| it.state == State::Waiting).map(|it| it.deadline).min()
     }
@@ -178,13 +178,13 @@ mod tests {
     const B: u128 = 2;
 
     struct Fixture {
-        lanes: Lanes,
+        write_order: WriteOrder,
         start: Instant,
     }
 
     impl Fixture {
         fn new() -> Self {
-            Self { lanes: Lanes::default(), start: Instant::now() }
+            Self { write_order: WriteOrder::default(), start: Instant::now() }
         }
 
         fn send(&mut self, ticket: u32, conversation: u128) -> State {
@@ -203,7 +203,7 @@ mod tests {
                 terms: Default::default(),
             };
             let ordered = Ordered::Event { append, body: None };
-            self.lanes.accept(Pending {
+            self.write_order.accept(Pending {
                 finding: None,
                 has_steps: ordered.has_steps(),
                 ticket: Ticket(ticket),
@@ -213,19 +213,19 @@ mod tests {
                 received: self.start,
                 deadline: self.start + Duration::from_secs(ticket.into()),
                 attempts: 0,
-                state: State::Flying,
+                state: State::InFlight,
                 trace: None,
                 held: HeldBytes::new(1000).try_hold(1).unwrap(),
             })
         }
 
         fn hold(&mut self, ticket: u32) -> bool {
-            self.lanes.hold(Ticket(ticket)).is_some()
+            self.write_order.hold(Ticket(ticket)).is_some()
         }
 
         fn finish(&mut self, ticket: u32, end: End) -> Vec<u32> {
             let mut release = Vec::new();
-            self.lanes.finish(Ticket(ticket), end, &mut release).unwrap();
+            self.write_order.finish(Ticket(ticket), end, &mut release).unwrap();
             release.into_iter().map(|ticket| ticket.0).collect()
         }
     }
@@ -233,9 +233,9 @@ mod tests {
     #[test]
     fn sends_are_pipelined_while_all_is_well() {
         let mut it = Fixture::new();
-        assert_eq!([1, 2, 3].map(|ticket| it.send(ticket, A)), [State::Flying; 3]);
+        assert_eq!([1, 2, 3].map(|ticket| it.send(ticket, A)), [State::InFlight; 3]);
         assert!([1, 2, 3].into_iter().all(|ticket| it.finish(ticket, End::Answered).is_empty()));
-        assert_eq!(it.lanes.len(), 0);
+        assert_eq!(it.write_order.len(), 0);
     }
 
     #[test]
@@ -245,10 +245,10 @@ mod tests {
         assert!(it.hold(1), "the oldest is retried");
         assert_eq!(it.send(2, A), State::Waiting);
         assert_eq!(it.send(3, A), State::Waiting);
-        assert_eq!(it.send(4, B), State::Flying, "other conversations are not concerned");
+        assert_eq!(it.send(4, B), State::InFlight, "other conversations are not concerned");
         assert!(it.hold(1), "again");
         assert_eq!(it.finish(1, End::Answered), [2, 3], "in order");
-        assert_eq!(it.send(5, A), State::Flying);
+        assert_eq!(it.send(5, A), State::InFlight);
     }
 
     #[test]
@@ -291,8 +291,9 @@ mod tests {
         it.hold(5);
         it.send(6, A);
         it.send(7, A);
-        assert_eq!(it.lanes.next_expiry(), Some(it.start + Duration::from_secs(6)));
-        let expired: Vec<u32> = it.lanes.expire(it.start + Duration::from_secs(6)).map(|send| send.ticket.0).collect();
+        assert_eq!(it.write_order.next_expiry(), Some(it.start + Duration::from_secs(6)));
+        let expired: Vec<u32> =
+            it.write_order.expire(it.start + Duration::from_secs(6)).map(|send| send.ticket.0).collect();
         assert_eq!(expired, [6], "the one being retried is not touched: its attempt ends by itself");
         assert_eq!(it.finish(5, End::Answered), [7]);
     }
@@ -301,7 +302,7 @@ mod tests {
     fn a_command_of_several_steps_neither_passes_nor_is_passed() {
         let mut it = Fixture::new();
         let add = || Action::Add { users: vec![UserId::from_u128(3)] };
-        assert_eq!([it.accept(1, A, add()), it.send(2, B)], [State::Flying; 2]);
+        assert_eq!([it.accept(1, A, add()), it.send(2, B)], [State::InFlight; 2]);
         assert_eq!([it.send(3, A), it.send(4, A), it.accept(5, A, add()), it.send(6, A)], [State::Waiting; 4]);
         let released = [1, 3, 4, 5].map(|ticket| it.finish(ticket, End::Answered));
         assert_eq!(released, [vec![3, 4], vec![], vec![5], vec![6]]);
