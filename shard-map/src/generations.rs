@@ -25,7 +25,7 @@ struct Weighed<V> {
     weight: usize,
 }
 
-impl<K: Eq + Hash + Copy, V> Generations<K, V> {
+impl<K: Eq + Hash, V> Generations<K, V> {
     pub fn new(turn: usize) -> Self {
         Self { young: HashMap::new(), old: HashMap::new(), young_weight: 0, turn, turns: Turns::Automatic }
     }
@@ -44,8 +44,8 @@ impl<K: Eq + Hash + Copy, V> Generations<K, V> {
 
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         if !self.young.contains_key(key) {
-            let Weighed { value, weight } = self.old.remove(key)?;
-            self.insert_weighed(*key, value, weight);
+            let (key, Weighed { value, weight }) = self.old.remove_entry(key)?;
+            self.insert_weighed(key, value, weight);
         }
         self.young.get_mut(key).map(|weighed| &mut weighed.value)
     }

@@ -1,52 +1,34 @@
 //! Remembers this worker's recent work, so that it is not repeated if Redis loses its record.
 
 use std::{
-    collections::HashSet,
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
-/// Longer than whoever offers a job takes to hear that it is final.
-const KEPT: Duration = Duration::from_secs(600);
-/// Beyond, the oldest are forgotten early.
+use tertulia_shard_map::Generations;
+
+/// Longer than the node that offers a job takes to learn that the job is final.
+const TTL: Duration = Duration::from_secs(1200);
+/// Above this number, the oldest parts are evicted before they expire.
 const PARTS_MAX: usize = 100_000;
 
-/// Recently finished parts of jobs, in two generations that each cover half the retention time.
-#[derive(Default)]
-pub struct Recent(Mutex<Generations>);
+/// Recently finished parts of jobs, each with the time when it expires.
+pub struct Recent(Mutex<Generations<String, Instant>>);
 
-struct Generations {
-    young: HashSet<String>,
-    old: HashSet<String>,
-    since: Instant,
-}
-
-impl Default for Generations {
+impl Default for Recent {
     fn default() -> Self {
-        Self { young: HashSet::new(), old: HashSet::new(), since: Instant::now() }
+        Self(Mutex::new(Generations::new(PARTS_MAX / 2)))
     }
 }
 
 impl Recent {
-    pub fn add(&self, job: &str, part: &str) {
-        let mut generations = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        generations.turn(Instant::now());
-        generations.young.insert(key(job, part));
+    pub fn add(&self, job: &str, part: &str, now: Instant) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(key(job, part), now + TTL);
     }
 
-    pub fn has(&self, job: &str, part: &str) -> bool {
-        let key = key(job, part);
-        let generations = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        generations.young.contains(&key) || generations.old.contains(&key)
-    }
-}
-
-impl Generations {
-    fn turn(&mut self, now: Instant) {
-        if now.duration_since(self.since) >= KEPT || self.young.len() >= PARTS_MAX / 2 {
-            self.old = std::mem::take(&mut self.young);
-            self.since = now;
-        }
+    pub fn has(&self, job: &str, part: &str, now: Instant) -> bool {
+        let parts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        parts.peek(&key(job, part)).is_some_and(|expires_at| now < *expires_at)
     }
 }
 
@@ -59,27 +41,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_done_is_known_for_a_while_and_never_takes_more_than_its_room() {
-        let recent = Recent::default();
-        recent.add("job", "phone");
-        assert!(recent.has("job", "phone") && !recent.has("job", "tablet") && !recent.has("other", "phone"));
-        for number in 0..PARTS_MAX {
-            recent.add("other", &number.to_string());
-        }
-        let generations = recent.0.lock().expect("nobody panicked");
-        assert!(generations.young.len() + generations.old.len() <= PARTS_MAX);
-        drop(generations);
-        assert!(!recent.has("job", "phone"));
+    fn a_finished_part_is_remembered_until_it_expires() {
+        let (recent, now) = (Recent::default(), Instant::now());
+        recent.add("job", "phone", now);
+        assert!(recent.has("job", "phone", now + TTL / 2));
+        assert!(!recent.has("job", "tablet", now) && !recent.has("other", "phone", now));
+        assert!(!recent.has("job", "phone", now + TTL));
     }
 
     #[test]
-    fn time_turns_it_too() {
-        let mut generations = Generations::default();
-        let start = generations.since;
-        generations.young.insert(key("a", "b"));
-        generations.turn(start + KEPT);
-        assert!(generations.young.is_empty() && generations.old.contains("a b"));
-        generations.turn(start + 2 * KEPT);
-        assert!(generations.old.is_empty());
+    fn the_oldest_parts_are_evicted_at_the_limit() {
+        let (recent, now) = (Recent::default(), Instant::now());
+        for number in 0..=PARTS_MAX {
+            recent.add("job", &number.to_string(), now);
+        }
+        assert!(!recent.has("job", "0", now));
+        assert!(recent.has("job", &(PARTS_MAX / 2).to_string(), now));
     }
 }

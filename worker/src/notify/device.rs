@@ -1,5 +1,7 @@
 //! Sends one push to one device, and acts on what its service answers, at once or in a later receipt.
 
+use std::time::Instant;
+
 use futures_util::future::try_join_all;
 use tertulia_cluster_client::{Key, Unanswered};
 use tertulia_queue::Taken;
@@ -32,7 +34,7 @@ impl Notifier {
             self.consumer.parts_done(taken).await.map_err(|error| EarlyExit(JobOutcome::again(error.to_string())))?;
         devices.retain(|device| {
             let part = device.device.to_string();
-            !sent.contains(&part) && !self.recent.has(&taken.id, &part)
+            !sent.contains(&part) && !self.recent.has(&taken.id, &part, Instant::now())
         });
         Ok(devices)
     }
@@ -82,7 +84,7 @@ impl Notifier {
                 return Err(EarlyExit(JobOutcome::Again { why, not_before: after.unwrap_or_default() }));
             }
         };
-        self.recent.add(&taken.id, &part);
+        self.recent.add(&taken.id, &part, Instant::now());
         if let Err(error) = self.consumer.part_is_done(taken, &part).await {
             tracing::debug!(job = taken.id, %error, "failed to record a sent notification in Redis");
         }
