@@ -1,4 +1,4 @@
-//! What only a router can check for `tertuliactl doctor`, and what it says of itself for `status`.
+//! What only a router can check for `tertuliactl doctor`, and what it reports for `status`.
 
 use std::time::Duration;
 

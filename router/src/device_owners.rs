@@ -12,7 +12,7 @@ use tertulia_shard_map::{DeviceId, UserId};
 use tertulia_wire::device_owners::{SHARED, key};
 
 const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
-/// Longer than an app is not started that is notified still.
+/// Longer than an app is expected to receive notifications without being opened.
 const OWNERS_TTL: Duration = Duration::from_secs(180 * 24 * 60 * 60);
 
 pub struct DeviceOwners(RedisLink);

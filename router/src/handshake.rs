@@ -32,7 +32,7 @@ const WRITE_BUFFER_BYTES: usize = 2048;
 /// One frame is written at a time, so this is never reached.
 const WRITE_BUFFER_BYTES_MAX: usize = 2 * limits::SERVER_FRAME_BYTES;
 
-/// Who finds this router stopping, and no other, is to come again at a random time up to this: one may have started.
+/// A stopping router asks clients to retry after a random delay up to this, by when another router may have started.
 const RETRY_AFTER_SECONDS_MAX: u16 = 5;
 
 /// Why a handshake is refused: an HTTP status, and a text for the developer.
@@ -47,14 +47,14 @@ const fn refused(status: StatusCode, reason: &'static str, text: &'static str) -
     HandshakeRefusal { status, reason, text }
 }
 
-/// What the headers of an acceptable handshake say.
+/// The parsed headers of a valid handshake.
 struct Accepted {
     accept_key: String,
     bearer: Option<Box<str>>,
     trace: Option<Trace>,
 }
 
-/// A handshake that was accepted, of whichever transport. The connection is there once `response` was sent.
+/// An accepted handshake of any transport. `connection` resolves once `response` is sent.
 pub(crate) struct Upgrade {
     pub(crate) connection: OnUpgrade,
     /// To be held for as long as the connection is open.
@@ -67,9 +67,9 @@ pub(crate) struct Upgrade {
 /// An acceptable handshake of the native transport.
 pub struct Handshake {
     pub client: Client,
-    /// What to answer,
+    /// The response that accepts the handshake.
     pub response: Response,
-    /// and what comes of it then.
+    /// The connection, which is upgraded once the response is sent.
     pub upgrading: Upgrading,
 }
 
@@ -79,7 +79,7 @@ pub struct Upgrading {
     permit: Option<ConnectionPermit>,
 }
 
-/// Checks a handshake of the native transport; an `Err` is to be the answer to a bad one.
+/// Validates a handshake of the native transport. The caller sends an `Err` as the response.
 pub fn handshake(mut request: Request) -> Result<Handshake, HandshakeRefusal> {
     let format = tokens(request.headers(), header::SEC_WEBSOCKET_PROTOCOL).find_map(Format::from_subprotocol);
     let Upgrade { connection, permit, bearer, trace, mut response } = accept(&mut request)?;
@@ -91,13 +91,12 @@ pub fn handshake(mut request: Request) -> Result<Handshake, HandshakeRefusal> {
     Ok(Handshake { client, response, upgrading: Upgrading { connection, permit } })
 }
 
-/// Accepts a handshake of another transport, or says why not.
+/// Validates a WebSocket handshake for a transport other than the native one.
 pub(crate) fn upgrade(request: &mut Request, draining: &CancellationToken) -> Result<Upgrade, HandshakeRefusal> {
     refuse_if_draining(draining)?;
     accept(request)
 }
 
-/// Refuses where the router is stopping.
 pub(crate) fn refuse_if_draining(draining: &CancellationToken) -> Result<(), HandshakeRefusal> {
     if draining.is_cancelled() {
         return Err(refused(
@@ -128,7 +127,7 @@ fn accept(request: &mut Request) -> Result<Upgrade, HandshakeRefusal> {
 impl Upgrading {
     /// Runs `session` on the WebSocket, whose messages have at most `message_bytes_max`.
     ///
-    /// A task keeps room for all that it has ever held, and sessions live long: so each stage of this is in a box of its own.
+    /// Each stage is boxed separately, because a future is as large as its largest stage and sessions live long.
     pub fn run<S: Future<Output = ()>>(
         self,
         message_bytes_max: usize,
@@ -140,7 +139,7 @@ impl Upgrading {
             Some(Box::pin(session(socket)))
         });
         async move {
-            // Counts until the session has ended.
+            // The connection counts against the limits until the session ends.
             let _permit = permit;
             if let Some(session) = begin.await {
                 session.await;
@@ -215,7 +214,7 @@ const NO_SUBPROTOCOL: HandshakeRefusal = refused(
     "offer the WebSocket subprotocol tertulia.v1.json or tertulia.v1.msgpack",
 );
 
-/// The token of `Authorization: Bearer`, if there is one. Whether it is any good is seen at `hello`.
+/// The token of `Authorization: Bearer`, if there is one. It is verified at `hello`.
 pub(crate) fn bearer(headers: &HeaderMap) -> Result<Option<Box<str>>, HandshakeRefusal> {
     const BAD: HandshakeRefusal =
         refused(StatusCode::BAD_REQUEST, "authorization", "expected `Authorization: Bearer TOKEN` or no such header");

@@ -15,8 +15,8 @@
 //! - [`attachments`]: files in a bucket
 //! - [`auth`]: tokens and API keys
 //!
-//! Invariants: a message is acked only when its owner has said that it is durable; a socket never closes because a node
-//! died; everything held for a client is bounded; nothing of a message's content is logged.
+//! Invariants: a message is acked only when its owner has confirmed that it is durable; a socket never closes because a
+//! node died; everything held for a client is bounded; nothing of a message's content is logged.
 //!
 //! Deliberately absent: state that outlives the process. A router can be killed at any time and loses nothing.
 

@@ -1,15 +1,14 @@
-//! Every metric of the router, by name. Names without the `tertulia_` prefix are those of the team's first plan: its
-//! dashboards keep working.
+//! Every metric of the router, by name. Names without the `tertulia_` prefix are kept for existing dashboards.
 
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram};
 use tertulia_wire::client::{ErrorCode, Reply};
 
-/// The type of the command that is counted there.
+/// The command type that [`MESSAGES_SENT`] counts.
 pub const SEND: &str = "dm:send";
-/// An alert looks at who is refused.
+/// An alert watches the refusals of this command type.
 const HELLO: &str = "hello";
 pub const MESSAGES_SENT: &str = "messages_sent_total";
-/// From the owner's commit to the hand-over to the recipient's session. Two clocks: never below 0.
+/// Measured across two machines' clocks, and therefore clamped at 0.
 pub const DELIVERY_LATENCY: &str = "message_delivery_latency_seconds";
 pub const ACTIVE_CONNECTIONS: &str = "active_websocket_connections";
 
@@ -146,7 +145,7 @@ pub fn describe() {
         "Files of expired messages, by {outcome}: deleted, kept (used by another message) or failed"
     );
     describe_counter!(UPLOADS_SWEPT, "Abandoned uploads deleted after one day");
-    // What alerts look at is there from the start, so that the first error is a step from 0.
+    // Initialise the counters that alerts use, so that the first error is an increase from 0.
     counter!(ACCEPT_ERRORS).increment(0);
     counter!(PUSHES_DROPPED).increment(0);
     counter!(COMMANDS, "type" => HELLO, "status" => ErrorCode::Unauthorized.as_str()).increment(0);
@@ -164,7 +163,7 @@ pub fn count_command(kind: &'static str, reply: &Reply) {
     }
 }
 
-/// As the label says it.
+/// The value of the `status` label.
 const fn status(reply: &Reply) -> &'static str {
     match reply {
         Reply::Error(error) => error.code.as_str(),

@@ -5,11 +5,11 @@ use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr},
 };
 
-/// What counts as one place: an IPv4 address, or an IPv6 /64, of which one customer has all addresses.
+/// The unit of per-address limits: an IPv4 address, or an IPv6 /64, which belongs to one customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Origin {
     V4(Ipv4Addr),
-    /// The upper half.
+    /// The upper 64 bits of the address.
     V6(u64),
 }
 

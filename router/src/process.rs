@@ -43,15 +43,15 @@ use crate::{
     session::{self, DelayPolicy, Detacher, Drain, HeldBytes, Meter, Policy, Registry, RouterInbox, Sessions, Shared},
 };
 
-/// Bytes of sends without an answer that one router holds, of all its sessions.
+/// The limit on the bytes of unanswered commands, across all sessions of a router.
 const HELD_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Connections beside the sessions: the page, health, metrics.
 const OTHER_CONNECTIONS_MAX: usize = 256;
 const BACKLOG: u32 = 1024;
-/// What the kernel may hold for a client that does not read, and of one that is not read from. Without a bound it would
-/// be megabytes each; the kernel takes twice this, for its own bookkeeping.
+/// The size of each socket's kernel send and receive buffer, which would otherwise grow to megabytes. Linux doubles it
+/// for bookkeeping.
 const SOCKET_BYTES: u32 = 128 * 1024;
-/// What the process gets beyond the sessions' drain time.
+/// The time that shutdown may take beyond the sessions' drain time.
 const DRAIN_MARGIN: Duration = Duration::from_secs(5);
 /// After the last session: how long polling clients get to fetch what was left for them.
 const LAST_POLL: Duration = Duration::from_secs(1);
@@ -172,7 +172,7 @@ pub async fn start(
     );
     let follower =
         Follower::new(routes.clone(), endpoint.clone(), inbox, offers, setup.nodes.clone(), supervisor.clone());
-    // These go on while sessions say goodbye.
+    // These tasks keep running while sessions drain.
     let never = CancellationToken::new();
     spawn(supervisor, "shard map follower", follower.run(never.clone()));
     let reattach = session::reattach(routes.clone(), registry.clone(), detacher, never.clone());
@@ -208,7 +208,7 @@ pub async fn start(
         Some(admin) => {
             let listener =
                 TcpListener::bind(admin.as_str()).await.with_context(|| format!("cannot listen on {admin}"))?;
-            // Probes are answered for as long as sessions say goodbye.
+            // Health checks are answered while sessions drain.
             let port = tertulia_http::serve(listener, health.merge(scraping), CancellationToken::new());
             spawn(supervisor, "admin port", port);
         }
@@ -225,8 +225,8 @@ pub async fn start(
     Ok(Listening { address, endpoint, sessions, drain })
 }
 
-/// Once the router is asked to stop. It is unready from that moment, and takes no new sessions; but until the last one
-/// has gone it answers, so that a balancer hears that it is unready, and a client that it is to go elsewhere.
+/// Drains the router once shutdown is requested. It is unready and refuses new sessions at once, but keeps the port
+/// open until the last session ends, so that balancers see that and clients are sent elsewhere.
 async fn stop(
     closing: Closing,
     (registry, polling): (Registry, Polling),
@@ -243,7 +243,7 @@ async fn stop(
             "sessions are draining faster than other routers can accept them; increase router.drain_ms"
         );
     }
-    // A balancer asks for the health only now and then, and sends clients here until it has heard.
+    // Stay open even without sessions: a balancer keeps sending clients until its next health check.
     tokio::join!(session::drain_sessions(&registry, drain), sleep(drain.notice()));
     let _in_time = timeout(LAST_POLL, polling.emptied()).await;
     closing.closed.cancel();

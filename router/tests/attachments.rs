@@ -58,7 +58,7 @@ impl RestClient {
         self.post(&path, json!({ "filename": filename, "ticket": announced["ticket"] })).await
     }
 
-    /// All three steps.
+    /// Announces, uploads and completes a file.
     async fn file(&self, filename: &str, content_type: &str, bytes: &[u8]) -> Value {
         let announced = self.announce(filename, content_type, bytes.len()).await.success();
         assert!(self.upload(&announced, bytes, &[]).await.is_success());
@@ -79,7 +79,7 @@ async fn put(url: &str, announced: &Value, bytes: &[u8], others: &[(&str, &str)]
     let mut request = Client::new().put(url).body(bytes.to_vec());
     for (name, value) in announced["headers"].as_object().unwrap() {
         let other = others.iter().find(|(it, _)| it == name).map(|(_, value)| *value);
-        // The client's own, of the bytes there are.
+        // The HTTP client sets `content-length` from the actual body.
         if name != "content-length" {
             request = request.header(name, other.unwrap_or(value.as_str().unwrap()));
         }
@@ -153,7 +153,7 @@ async fn a_file_goes_from_its_sender_to_those_who_read_the_message() {
     assert_eq!(response.headers()["content-disposition"], saved_as);
     assert_eq!(response.bytes().await.unwrap(), "bytes");
 
-    // It stays in an edit, as the message has it.
+    // An edit keeps the file by repeating the attachment from the message.
     let path = format!("/v1/conversations/{GROUP}/messages/{}", ack["message"]["id"].as_str().unwrap());
     let edit = json!({ "temp_id": "e", "content": "a cat", "attachments": ack["message"]["attachments"] });
     assert_eq!(ana.ask("PUT", &path, Some(edit)).await.success()["message"]["attachments"], json!([file]));
@@ -188,7 +188,7 @@ async fn an_upload_url_takes_only_what_was_announced() {
     assert_eq!(ana.complete(&announced, "b.png").await.problem(422), "bad_request", "the ticket is for a.png");
     ana.complete(&announced, "a.png").await.success();
 
-    // The same, signed for a second.
+    // An upload URL like the router's, but valid for only a second.
     let endpoint = bucket.endpoint().parse().unwrap();
     let files = rusty_s3::Bucket::new(endpoint, UrlStyle::Path, bucket::NAME, "us-east-1").unwrap();
     let credentials = Credentials::new(bucket::KEY_ID, bucket::SECRET);
@@ -274,7 +274,7 @@ async fn a_message_names_only_what_its_sender_has_uploaded() {
     let body = json!({ "temp_id": "a", "attachments": [file] });
     assert_eq!(app.post(&path, body.clone()).await.problem(422), "bad_request", "the app is not ana");
 
-    // A session is told the same.
+    // The same checks apply over a WebSocket.
     let shown: FileAttachment = serde_json::from_value(file.clone()).unwrap();
     for format in [Format::Json, Format::MessagePack] {
         let (mut session, _) = TestClient::sign_in(cluster.router.address, "bea", format).await;
@@ -395,7 +395,7 @@ async fn a_file_is_read_as_long_as_its_message_may_be() {
     assert_eq!(bea.link(1, 0).await.problem(404), "not_found", "no member");
     ana.link(1, 0).await.success();
 
-    // A message of somebody else, from a time when nobody looked at what it names.
+    // Simulate another user's message that was sent while attachments were unchecked.
     node.memory().history[0].sender = bea.user;
     assert_eq!(ana.link(1, 0).await.problem(404), "not_found", "bea cannot lead to what is ana's");
     {
@@ -440,7 +440,7 @@ async fn uploads_of_more_than_a_day_are_swept_and_nothing_else() {
     old.iter().chain(&kept).for_each(|key| bucket.put(key, b"bytes"));
     let cluster = cluster(&bucket.endpoint(), &["attachments.sweep_interval_ms=1000"]).await;
     eventually("them to be swept", async || old.iter().all(|key| !bucket.has(key)).then_some(())).await;
-    // One more time, from the beginning to the end.
+    // Wait for one more complete sweep before checking what was kept.
     let last = key("uploads", day + 60_000, u128::from(u64::MAX));
     bucket.put(&last, b"bytes");
     eventually("it to be swept", async || (!bucket.has(&last)).then_some(())).await;

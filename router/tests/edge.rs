@@ -1,4 +1,4 @@
-//! The client port of a real router: whom it lets in, how it lets go, and what it holds for who does not read.
+//! Tests of a real router's client port: admission, draining, and buffering for clients that do not read.
 
 use std::{
     net::SocketAddr,
@@ -22,7 +22,7 @@ use crate::fake::{
     node::Act,
 };
 
-/// A handshake's answer, with `headers` added to it: the connection is closed by whoever wants to.
+/// Sends a handshake with extra `headers`. Returns the open connection and the response.
 async fn handshake(address: SocketAddr, headers: &str) -> (TcpStream, String) {
     let mut stream = TcpStream::connect(address).await.unwrap();
     let request = format!(
@@ -90,7 +90,7 @@ async fn connections_beyond_all_are_turned_away_with_an_answer() {
         loop {
             let mut stream = TcpStream::connect(address).await.unwrap();
             let mut answer = [0; 12];
-            // Those that are let in have to ask first.
+            // An admitted connection gets no response before it sends a request, so its read times out.
             match timeout(Duration::from_millis(5), stream.read_exact(&mut answer)).await {
                 Ok(read) => break read.map(|_| String::from_utf8_lossy(&answer).into_owned()),
                 Err(_) => kept.push(stream),
@@ -113,7 +113,7 @@ async fn live(address: SocketAddr) -> bool {
         && answer.starts_with("HTTP/1.1 200")
 }
 
-/// When a client was told to go, and when it was closed.
+/// When a client got `goaway`, and when it was closed.
 struct Left {
     notified: Duration,
     closed: Duration,
@@ -123,7 +123,7 @@ struct Left {
 async fn a_stopping_router_lets_its_sessions_go_a_few_at_a_time() {
     const SESSIONS: usize = 60;
     const DRAIN: Duration = Duration::from_secs(4);
-    // Ten sessions in a tenth of a second: all within 0.6 s of the 2 that there are for it.
+    // At ten sessions per 100 ms, all are notified within 0.6 s of the 2 s available.
     let cluster = Cluster::start(&["router.drain_ms=4000", "router.handshakes_per_second=200"]).await;
     let _node = cluster.node(1).await;
     let address = cluster.router.address;
@@ -182,13 +182,13 @@ async fn a_stopping_router_finishes_what_is_in_flight_and_ends_in_time() {
     let supervisor = cluster.supervisor.clone();
     let stopped = tokio::spawn(async move { supervisor.drain(WITHIN).await });
     assert!(matches!(alice.push().await, Push::GoAway(_)));
-    // Later than an idle session is closed.
+    // Wait past the time at which an idle session would be closed.
     tokio::time::sleep_until((began + DRAIN / 4 + Duration::from_millis(500)).into()).await;
     node.memory().script.clear();
     assert!(matches!(alice.reply(id).await, Reply::Ack(_)));
     assert_eq!(u16::from(alice.closed().await.code), 1001);
     assert!(began.elapsed() < DRAIN);
-    // A command that nobody answers does not keep the router.
+    // An unanswered command does not keep the router from stopping.
     assert_eq!(u16::from(stuck.closed().await.code), 1001);
     drop((alice, stuck));
     timeout(WITHIN, stopped).await.unwrap().unwrap();
@@ -214,8 +214,8 @@ async fn a_stopping_router_is_open_for_a_while_also_without_sessions() {
 #[tokio::test]
 async fn what_is_held_for_a_client_that_never_reads_is_bounded_and_others_are_not_delayed() {
     const QUEUE_BYTES: usize = 64 * 1024;
-    // The router's part of the connection: what the kernel takes is twice what was asked for, payload being less than half
-    // of it at worst and all of it at best. The client's part is its own, small, buffer.
+    // The kernel doubles the router's requested buffer size, and at most all of it is payload. The client's own receive
+    // buffer is small.
     const KERNEL_BYTES: usize = 2 * 128 * 1024;
     const CLIENT_BYTES: usize = 4 * 16 * 1024;
     const TEXT_BYTES: usize = 8_000;
@@ -231,7 +231,7 @@ async fn what_is_held_for_a_client_that_never_reads_is_bounded_and_others_are_no
         let Push::New(new) = alice.push().await else { panic!("no message") };
         assert_eq!(new.message.seq.get(), seq, "nothing of it is lost");
     }
-    // What it finds now is what was held: up to the word that the rest was dropped.
+    // Everything that the client reads before the `resync` was buffered for it.
     let mut held = 0;
     loop {
         match deaf.next().await {
@@ -240,7 +240,7 @@ async fn what_is_held_for_a_client_that_never_reads_is_bounded_and_others_are_no
             other => panic!("unexpected: {other:?}"),
         }
     }
-    // Twice the queue: in the mailslot, and encoded for the socket.
+    // The queue's limit applies twice: to the push queue, and to the driver's output buffer.
     let most = 2 * QUEUE_BYTES + KERNEL_BYTES + CLIENT_BYTES;
     assert!(held < most, "{held} bytes were held, at most {most} may be");
     cluster.stop().await;
@@ -258,7 +258,7 @@ async fn a_client_that_never_reads_is_closed_as_too_slow() {
     }
     node.until("the session is closed", |memory| memory.detached.contains(&welcome.session_id)).await;
     let took = began.elapsed();
-    // One ping interval without a byte taken; a client that is silent, which it is too, has two.
+    // A blocked write closes the session after one ping interval, whereas silence alone would take two.
     assert!(took >= Duration::from_millis(3900) && took < Duration::from_millis(7900), "{took:?}");
     drop(deaf);
     cluster.stop().await;
@@ -270,7 +270,7 @@ async fn a_client_that_reads_no_answers_is_cut_off() {
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(16 * 1024).unwrap();
     let mut deaf = socket.connect(cluster.router.address).await.unwrap();
-    // It asks on and on, until the router no longer reads what it asks; and is told so, some time, by its kernel.
+    // Send requests without reading responses, until the router drops the connection and a write fails.
     let request = b"GET /v1/openapi.json HTTP/1.1\r\nhost: test\r\n\r\n";
     let asking = async { while deaf.write_all(request).await.is_ok() {} };
     timeout(WITHIN, asking).await.expect("it is still connected");

@@ -22,7 +22,7 @@ fn device(number: u128) -> Value {
     json!({ "user_id": user(number), "device_id": KeyDeviceId::from_u128(1).to_string() })
 }
 
-/// The slots that were asked for what `of` finds in a call.
+/// Counts the calls that `of` matches. The router makes one for each slot.
 fn slots<T>(calls: &[Call], of: impl Fn(&Call) -> Option<T>) -> usize {
     calls.iter().filter_map(of).count()
 }

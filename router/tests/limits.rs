@@ -19,10 +19,10 @@ const WINDOW: Duration = Duration::from_millis(400);
 const COUNT: u32 = 7;
 const ROUTERS: usize = 6;
 
-/// More than Redis usually takes on a machine that does much else.
+/// Long enough for Redis to answer on a busy machine.
 const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// As one router has them.
+/// Creates one router's rate limiter.
 fn router(cluster: &Cluster, stop: &CancellationToken, timeout: Duration) -> Limits {
     let client = redis::Client::open(format!("redis://{}/0", cluster.address(Member::Redis))).unwrap();
     let (window_ms, redis_patience_ms) = (WINDOW.as_millis() as u64, timeout.as_millis() as u64);
@@ -43,7 +43,7 @@ fn limit_key(user: u128) -> LimitKey {
     LimitKey::of_user(UserId::from_u128(user), Action::Send)
 }
 
-/// Waits until the routers count together: what each of them admits alone would be as much.
+/// Waits until the routers share their counts in Redis, so that together they admit the limit only once.
 async fn together(routers: &[Limits]) {
     let mut user = 1_000;
     becomes("what all of them admit", COUNT, async || {
@@ -78,7 +78,7 @@ async fn never_more_than_the_limit_in_any_window_at_all_routers_together() {
     }
     assert_eq!(uploads, COUNT, "the first request after a restart of Redis is counted too");
 
-    // Long enough for the limit to be used up several times: whoever asks all the time gets about all of it.
+    // Enough admissions to use up the limit in several windows.
     const WANTED: usize = 6 * COUNT as usize;
     let (user, count) = (1, Arc::new(AtomicUsize::new(0)));
     let start = Instant::now();
@@ -159,7 +159,7 @@ async fn whoever_waits_as_long_as_told_is_admitted() {
         match redis {
             "here" => {
                 eventually("Redis to count", async || {
-                    // As long as it is away a router does not ask it each time.
+                    // Wait until Redis is up, because a router does not try it for each action while it is down.
                     cluster.is_ready(Member::Redis).await.then_some(())
                 })
                 .await

@@ -1,6 +1,6 @@
 //! The router alone, over real sockets, against scripted nodes.
 //!
-//! One program for all of this crate's tests: each would link everything for itself.
+//! All of this crate's integration tests are one program, which saves linking time.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 

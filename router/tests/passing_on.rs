@@ -72,7 +72,7 @@ async fn ask_as(identity: &Identity, address: SocketAddr, path: &str) -> String 
     let connector = TlsConnector::from(Arc::new(identity.connecting().unwrap()));
     let mut stream = connector.connect(name, TcpStream::connect(address).await.unwrap()).await.unwrap();
     let mut answer = String::new();
-    // Either fails for one who is turned away.
+    // The write or the read fails if the certificate is rejected.
     let _ = stream.write_all(format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n").as_bytes()).await;
     let _ = stream.read_to_string(&mut answer).await;
     answer

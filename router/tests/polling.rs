@@ -152,7 +152,7 @@ async fn a_client_that_stops_polling_loses_its_session_and_one_that_polls_keeps_
     let token = token(address, "alice").await;
     polling.hello(&token).await;
     let gone = [session(&silent), session(&silent_native.hello(&token).await["data"])];
-    // Each of them waits for a ping interval.
+    // Each empty poll takes one ping interval.
     for _ in 0..4 {
         assert_eq!(polling.get(1).await.good(200), json!({"ack": 1, "frames": []}));
     }
@@ -167,7 +167,7 @@ async fn a_client_that_polls_too_slowly_loses_pushes_and_is_told() {
     let node = cluster.node(1).await;
     let (alice, welcome) = Poller::sign_in(cluster.router.address, "alice").await;
     (1..=100).for_each(|seq| node.push(session(&welcome), seq, &"x".repeat(16_000)));
-    // Its answer comes behind the pushes.
+    // The node's answer to this sign-in follows the pushes, so the router has handled them by then.
     Poller::sign_in(cluster.router.address, "bob").await;
     assert!(alice.until("resync").await.len() < 60);
     cluster.stop().await;

@@ -27,7 +27,7 @@ use crate::fake::{
 
 const CONVERSATION: ConversationId = ConversationId::from_u128(1);
 
-/// What comes before the pong is all that was pushed.
+/// Sends a ping, and returns the pushes received before the pong.
 async fn pushed(client: &mut TestClient) -> Vec<Push> {
     let id = client.send(&Command::Ping).await;
     let mut pushes = Vec::new();
@@ -236,7 +236,7 @@ async fn watches_follow_the_map_and_what_changed_is_told() {
     let watched = |memory: &fake::node::Memory| memory.watches.iter().flat_map(|watch| &watch.users).count();
     two.until("both are watched there", |memory| watched(memory) == 2).await;
     assert!(two.memory().watches.iter().all(|it| it.session == welcome.session_id && it.watcher == user("alice")));
-    // Beside the word that the session's own mailbox moved.
+    // Ignore the `resync` for the move of the session's own mailbox.
     let mut received = Vec::new();
     while received.is_empty() {
         received.extend(pushed(&mut alice).await.into_iter().filter(|push| matches!(push, Push::Presence(_))));
@@ -281,7 +281,7 @@ async fn a_command_without_a_session_is_held_and_retried_too() {
             .0
     };
     let profiles = Command::Profiles(ProfileQuery { user_ids: (1..50).map(UserId::from_u128).collect() });
-    // Before there is a node, and so a map.
+    // The command starts before any node is up, so the router has no map yet.
     let (reply, node) = tokio::join!(execute(profiles), cluster.node(1));
     assert!(matches!(reply, Reply::Profiles(list) if list.users.len() == 49));
     node.script([Act::Refuse(Refusal::NotServing), Act::Refuse(Refusal::StoreUnavailable)]);

@@ -353,7 +353,7 @@ async fn a_body_that_does_not_come_is_given_up() {
     let answer = http(ana.address, &head, "{").await;
     assert!(answer.starts_with("HTTP/1.1 408"), "{answer}");
     assert!(answer.contains(r#""retryable":true"#), "{answer}");
-    // Nor does one that is cut off do any harm.
+    // A connection that is dropped early does no harm either.
     drop(TcpStream::connect(ana.address).await.unwrap());
     ana.get("/v1/sync").await.good(200);
     cluster.stop().await;
@@ -390,7 +390,7 @@ async fn who_does_not_read_the_answers_has_no_more_than_some_of_them() {
     let node = cluster.node(1).await;
     let ana = RestClient::user(&cluster, "ana").await;
     let bea = RestClient::user(&cluster, "bea").await;
-    // As JSON six times as long: some 3 MB in all.
+    // JSON escapes each of these characters as six bytes, which makes about 3 MB in all.
     let body = encode_message(&MessageBody { content: Some("\u{1}".repeat(16_000)), ..MessageBody::default() });
     node.memory().history = (1..=32).map(|seq| event(seq, EventKind::Message, body.clone())).collect();
     let path = format!("/v1/conversations/{GROUP}/messages");

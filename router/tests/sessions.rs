@@ -80,7 +80,7 @@ async fn refused_sends_are_retried_in_their_order_with_the_same_temp_id() {
     for n in 0..20 {
         ids.push(alice.send(&message(user("bob"), &format!("t{n}"), "hello")).await);
     }
-    // All that were on their way when the first was refused have come back.
+    // Wait until all sends that were in flight at the first refusal have been refused too.
     let settled = |memory: &Memory| memory.appends.iter().rev().take(4).filter(|it| it.temp_id == "t0").count() == 4;
     node.until("only the first is tried again", settled).await;
     node.memory().script.clear();
@@ -102,7 +102,7 @@ async fn a_send_survives_the_death_of_its_node_and_the_session_is_told_to_sync()
     node.until("the append arrived", |memory| memory.appends.len() == 1).await;
     node.die().await;
     let node = cluster.node(1).await;
-    // Its two consequences may come in either order.
+    // The ack and the `resync` may arrive in either order.
     let (mut acked, mut resynced) = (false, false);
     while !(acked && resynced) {
         match alice.next().await {
@@ -128,7 +128,7 @@ async fn sends_and_sessions_follow_the_map_to_a_new_owner() {
     let (one, two) = (cluster.node(1).await, cluster.node(2).await);
     let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
     let map = cluster.give_all_to(2);
-    // Only one of the two is watched; which, is the router's choice.
+    // Publish on both nodes, because the router may watch the map on either.
     one.publish(map.clone());
     two.publish(map);
     two.until("the session is attached there", |memory| memory.attached.contains_key(&welcome.session_id)).await;
@@ -139,7 +139,7 @@ async fn sends_and_sessions_follow_the_map_to_a_new_owner() {
     cluster.stop().await;
 }
 
-/// Hands everything to node 2, and has both say so.
+/// Reassigns all slots to node 2, and publishes the new map on both nodes.
 fn hand_over(cluster: &mut Cluster, one: &FakeNode, two: &FakeNode) {
     let map = cluster.give_all_to(2);
     one.publish(map.clone());
@@ -183,7 +183,7 @@ async fn what_the_new_owner_says_of_the_user_counts() {
     let typing = SetTyping { conversation_id: ConversationId::from_u128(1), typing: true };
     let id = alice.send(&Command::Typing(typing)).await;
     assert_eq!(alice.reply(id).await, Reply::Ok);
-    // It would have come before this, on the same stream.
+    // A typing call would have reached the node before this message, on the same stream.
     let id = alice.send(&message(user("bob"), "t", "hello")).await;
     ack(alice.reply(id).await);
     assert!(two.memory().typing.is_empty(), "the user shares no presence any more");
@@ -205,7 +205,7 @@ async fn a_busy_router_writes_what_can_wait_with_the_next_envelope_or_after_the_
         let id = alice.send(&Command::Ping).await;
         while alice.next().await != (Outbound::Reply { id: Some(id), reply: Reply::Pong }) {}
     };
-    // A machine that stalls for a second finds the router quiet again, or the delay over.
+    // Retry, because after a stall of the machine the router is no longer busy, or the delay is over.
     eventually("a reply and a later message to share a frame", async || {
         make_busy(&mut alice).await;
         let id = alice.send(&typing).await;
@@ -277,13 +277,13 @@ async fn a_slow_client_gets_a_large_page_as_long_as_it_reads() {
     let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
     let conversation_id = ConversationId::from_u128(1);
     let history = HistoryQuery { conversation_id, after_seq: None, before_seq: None, limit: Some(200) };
-    // The kernel's buffers take most of the first.
+    // Two pages, because most of the first fits into the kernel's buffers.
     const PAGES: usize = 2;
     for _ in 0..PAGES {
         alice.send(&Command::History(history.clone())).await;
     }
-    // 1.6 MB in a second: two ping intervals for a page, of which each part comes in time. The kernel says that it has room
-    // again when a third of its buffer is free, which takes half an interval.
+    // Read at 1.6 MB/s, so that a page takes two ping intervals but writes never stall for one. The socket becomes
+    // writable when a third of its buffer is free, which takes half an interval.
     let (mut received, mut part) = (0, vec![0; 16 * 1024]);
     let mut pace = tokio::time::interval(Duration::from_millis(10));
     while received < PAGES * 200 * 16_000 {
@@ -305,7 +305,7 @@ async fn a_client_that_does_not_read_is_closed_where_its_user_is_disabled() {
     let text = "x".repeat(16_000);
     for seq in (1..=400).step_by(2) {
         (seq..seq + 2).for_each(|seq| node.push(welcome.session_id, seq, &text));
-        // Both have been handled when this is answered, for it is on the same stream.
+        // The answer follows both pushes on the node's stream, so the router has handled them by then.
         let id = bob.send(&Command::Profiles(ProfileQuery { user_ids: vec![user("bob")] })).await;
         bob.reply(id).await;
     }
@@ -336,13 +336,14 @@ async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
     let cluster = Cluster::start(&["router.session_queue_bytes=65536"]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
-    // More than the client's and the kernel's buffers take, in portions that the connection to the router takes.
+    // Push more than the socket buffers hold, in batches that fit the node's connection to the router.
     let text = "x".repeat(16_000);
     const PUSHES: u64 = 400;
     for seq in 1..=PUSHES {
         node.push(welcome.session_id, seq, &text);
         if seq % 50 == 0 {
-            // Every notice before it has been handled when this is answered, for both are on the same stream.
+            // The answer to this sign-in follows the pushes on the node's stream, so the router has handled them by
+            // then.
             let (other, _) = TestClient::sign_in(cluster.router.address, "bob", Format::Json).await;
             drop(other);
         }
@@ -362,7 +363,7 @@ async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
         }
     }
     assert!(last < PUSHES);
-    // What was pushed while the client read may have overflowed again: each time it is told, and then live again.
+    // The queue may overflow again while the client catches up, so repeat the push after each `resync`.
     node.push(welcome.session_id, PUSHES + 1, "live again");
     loop {
         match alice.push().await {

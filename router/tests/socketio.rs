@@ -32,7 +32,8 @@ async fn fill(cluster: &Cluster, node: &FakeNode, session: SessionId) {
     for seq in 1..=PUSHES {
         node.push(session, seq, &text);
         if seq % 50 == 0 {
-            // Every notice before it has been handled when this is answered, for both are on the same stream.
+            // The answer to this sign-in follows the pushes on the node's stream, so the router has handled them by
+            // then.
             drop(SocketIoClient::sign_in(cluster.router.address, "bob").await);
         }
     }
@@ -261,7 +262,7 @@ async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
         }
     }
     assert!(last < PUSHES);
-    // What was pushed while the client read may have overflowed again: each time it is told, and then live again.
+    // The queue may overflow again while the client catches up, so repeat the push after each `resync`.
     node.push(session(&welcome), PUSHES + 1, "live again");
     loop {
         match alice.event().await {
@@ -285,7 +286,7 @@ async fn a_client_that_never_reads_is_closed() {
     }
     node.until("the session is closed", |memory| memory.detached.contains(&session(&welcome))).await;
     assert_eq!(closes.reason().await, "too_slow", "the ping timeout would close it too, but later");
-    // The connection too, although the library is still writing to it.
+    // The connection is closed too, although the library is still writing to it.
     alice.closed().await;
     cluster.stop().await;
 }

@@ -1,4 +1,4 @@
-//! How the binary starts where it cannot.
+//! How the binary reports that it cannot start.
 
 use std::{path::Path, process::Command};
 
@@ -6,7 +6,7 @@ use tertulia_runtime::{PeerName, pki::DevPki};
 use tertulia_shard_map::RouterId;
 use tertulia_test_support::PortBlock;
 
-/// Exit code, and what was said on stderr.
+/// Runs the router, and returns its exit code and stderr.
 fn start(folder: &Path, settings: &[&str]) -> (Option<i32>, String) {
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster.toml");
     let mut command = Command::new(env!("CARGO_BIN_EXE_tertulia-router"));

@@ -1,4 +1,4 @@
-//! Tokens of other issuers on every way in: key sets at a URL, rotation, and secrets in files.
+//! Tokens of other issuers on every transport: key sets at a URL, rotation, and secrets in files.
 
 mod issuer;
 
@@ -68,7 +68,7 @@ async fn tokens_sign_in_with_published_keys_which_are_fetched_once() {
         let Reply::Welcome(welcome) = client.reply(id).await else { panic!("{kid} is refused") };
         assert_eq!(welcome.user.user_id, UserId::of_text(FIREBASE_USER).unwrap());
     }
-    // The first token may have come during the first fetch, and asked for another.
+    // The first token may have come during the first fetch, and triggered another.
     assert!(issuer.served().fetches.len() <= 2 && issuer.served().mistakes.is_empty());
     cluster.stop().await;
 }
@@ -79,7 +79,7 @@ async fn the_first_token_of_a_new_key_is_never_refused_and_a_withdrawn_key_is() 
     let (cluster, _node) = trusting(&issuer).await;
     let address = cluster.router.address;
     ask(&cluster, token("rsa")).await.good(200);
-    // The issuer is slow to publish, so that each way in meets the key while it is unknown.
+    // The issuer is slow to publish, so that each transport meets the key while it is unknown.
     issuer.respond("503 Service Unavailable", "");
     let mut native = TestClient::connect(address, Format::Json).await;
     native.send(&hello(Some(token("rsa-next")))).await;

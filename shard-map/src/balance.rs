@@ -46,7 +46,7 @@ pub(crate) struct Seated {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
     Stays,
-    /// The slot had none of the members.
+    /// The slot was not assigned to any current member.
     Unassigned,
     /// Its member was above its bounds.
     AboveBound,
@@ -85,7 +85,7 @@ impl Balance<'_> {
         let in_bounds = |(load, bounds): (&usize, &Bounds)| (bounds.low..=bounds.high).contains(load);
         let all_seated = seats.iter().all(|seat| seat.member.is_some());
         if all_seated && loads.iter().zip(&bounds).all(in_bounds) {
-            // By far the usual case, and the ring is dear: it is not even made.
+            // Nothing has to move. This is the usual case, so skip building the ring, which is expensive.
             let stays = |seat: &Seat| Some(Seated { slot: seat.slot, member: seat.member?, cause: Cause::Stays });
             return seats.iter().filter_map(stays).collect();
         }
@@ -201,7 +201,8 @@ impl Table {
             candidates.extend(lacking.iter().map(|&to| (-walk.gain(from, to), place, to)));
         }
         candidates.sort_unstable();
-        // One pass is enough: who cannot give or does not lack when its turn comes, never will again.
+        // One pass is enough: a member that has reached its lower bound stays there, so skipped candidates never
+        // qualify later.
         for (_, place, to) in candidates {
             let (Some(from), Cause::Stays) = self.now[place] else { continue };
             if self.lacks(to) && self.loads[from] > self.bounds[from].low {

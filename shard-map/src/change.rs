@@ -129,7 +129,7 @@ pub enum Change {
         to: Level,
     },
     /// A store lost its newest commits, for example because a lagging standby was promoted. Owners take their slots
-    /// over again, and clients are told to sync from the start. Since level 1.
+    /// over again, and clients must sync from the start. Since level 1.
     GoBack {
         /// The value that the proposer saw, because several nodes may report the same loss.
         known: Rev,

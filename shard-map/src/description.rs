@@ -70,7 +70,7 @@ impl Change {
             | Self::SealMove { .. }
             | Self::FlipMove { .. }
             | Self::EndMove { .. } => None,
-            // Nobody else says who takes part, and with how much.
+            // Only an operator changes members and their weights.
             _ => Some("requested by an operator".to_owned()),
         };
         ChangeDescription { what, why }
@@ -120,7 +120,7 @@ fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> ChangeDescrip
     let mut what = format!("{} {verb}: ", count(slots.len(), "slot"));
     for (place, ((from, to), slots)) in ways.iter().take(WAYS_MAX).enumerate() {
         let from = from.map_or_else(|| "nobody".to_owned(), |from| format!("node-{from}"));
-        // A String takes whatever is written.
+        // Writing to a `String` cannot fail.
         let _ = write!(what, "{}{from} → node-{to} ({slots})", if place > 0 { ", " } else { "" });
     }
     if ways.len() > WAYS_MAX {
@@ -161,7 +161,7 @@ mod tests {
         (what, why)
     }
 
-    /// So many slots of one node go to another.
+    /// Reassigns `count` slots from one node to another.
     fn hand_over(map: &ShardMap, from: u32, to: u32, count: usize) -> Change {
         let owned = map.owned_by(NodeId::new(from)).take(count);
         let slots = owned.map(|(slot, entry)| OwnerChange { slot, expected_epoch: entry.epoch, to: NodeId::new(to) });

@@ -47,7 +47,7 @@ impl FromStr for DevName {
 mod tests {
     use super::*;
 
-    /// (a name, its id), of Python's `hashlib`.
+    /// Names and their ids, computed with Python's `hashlib`.
     const GOLDEN: [(&str, &str); 5] = [
         ("ana", "0AERF7Y7V8R09YGJEB2ZHFBWWQ"),
         ("alice", "2WSNG1JF0RZ757447VH7RGRGP6"),

@@ -25,7 +25,7 @@ mod tests {
 
     #[test]
     fn the_same_token_is_the_same_device_on_the_same_platform_only() {
-        // Of Python's `hashlib`.
+        // Computed with Python's `hashlib`.
         assert_eq!(device_id("ios", "t1").to_string(), "3ENCR1SPHYVB7X73CKGS111Z6N");
         assert_ne!(device_id("ios", "t1"), device_id("android", "t1"));
     }

@@ -97,7 +97,7 @@ impl From<DirectPair> for (UserId, UserId) {
 mod tests {
     use super::*;
 
-    /// (a user, another, the id), of Python's `hashlib`.
+    /// Pairs of users and their conversation ids, computed with Python's `hashlib`.
     const GOLDEN: [(&str, &str, &str); 4] = [
         ("00000000000000000000000000", "00000000000000000000000000", "567AHS1SGFEGZTP2XXETRZPX38"),
         ("01ARZ3NDEKTSV4RRFFQ69G5FAV", "01BX5ZZKBKACTAV9WEVGEMMVRZ", "6MNRABV4JAQK84KD7DKFJANS4C"),
@@ -114,7 +114,7 @@ mod tests {
         }
     }
 
-    /// Of Python's `hashlib` and the xxHash library in C.
+    /// The expected ids were computed with Python's `hashlib` and the xxHash library in C.
     #[test]
     fn a_keyed_id_is_in_the_slot_of_its_pair_and_belongs_to_no_other() {
         let pair = DirectPair::new(GOLDEN[1].0.parse().unwrap(), GOLDEN[1].1.parse().unwrap());

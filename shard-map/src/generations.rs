@@ -3,7 +3,8 @@
 use std::{collections::HashMap, hash::Hash, mem};
 
 /// A cache of two generations. When the young one is full it becomes the old one, and the previous old one is dropped.
-/// A hit costs one look-up. It holds at most twice `turn` of weight, plus what was added since the last chance to turn.
+/// A hit costs one look-up. `turn` is the weight at which a generation is full, so the cache holds at most twice that,
+/// plus what was added since it last checked.
 pub struct Generations<K, V> {
     young: HashMap<K, Weighed<V>>,
     old: HashMap<K, Weighed<V>>,
@@ -14,9 +15,9 @@ pub struct Generations<K, V> {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Turns {
-    /// With whatever comes in while it is full.
+    /// An insert rotates the generations if the young one is full.
     Automatic,
-    /// Only when it is told to.
+    /// Only `make_room` rotates the generations.
     Manual,
 }
 
@@ -30,7 +31,7 @@ impl<K: Eq + Hash, V> Generations<K, V> {
         Self { young: HashMap::new(), old: HashMap::new(), young_weight: 0, turn, turns: Turns::Automatic }
     }
 
-    /// Forgets only in [`make_room`](Self::make_room): what was brought in or used since stays.
+    /// A cache that evicts only in [`make_room`](Self::make_room), so entries stay available between two calls of it.
     pub fn in_rounds(turn: usize) -> Self {
         Self { turns: Turns::Manual, ..Self::new(turn) }
     }
@@ -72,7 +73,7 @@ impl<K: Eq + Hash, V> Generations<K, V> {
         self.young.insert(key, Weighed { value, weight });
     }
 
-    /// The entry has grown, or shrunk.
+    /// Updates the weight of an entry that has grown or shrunk.
     pub fn reweigh(&mut self, key: &K, weigh: impl FnOnce(&V) -> usize) {
         if let Some(weighed) = self.young.get_mut(key) {
             let weight = weigh(&weighed.value);

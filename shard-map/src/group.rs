@@ -20,7 +20,7 @@ pub fn derived_group_id(creator: UserId, temp_id: &str) -> ConversationId {
 mod tests {
     use super::*;
 
-    /// (the creator, `temp_id`, the id), of Python's `hashlib`.
+    /// Creators, `temp_id`s and the derived ids, computed with Python's `hashlib`.
     const GOLDEN: [(&str, &str, &str); 4] = [
         ("00000000000000000000000000", "x", "0495ZQ6H7Q2HHH0WCS832RGMT6"),
         ("01ARZ3NDEKTSV4RRFFQ69G5FAV", "t1", "2J8MTEBM4SVJ5ZN7HWZVMQYH0F"),

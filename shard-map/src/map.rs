@@ -150,7 +150,7 @@ impl Serialize for ShardMap {
 
 impl<'de> Deserialize<'de> for ShardMap {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // The derived one, which checks nothing.
+        // This calls the derived inherent function, which does not validate.
         let map = Self::deserialize(deserializer)?;
         map.check().map_err(de::Error::custom)?;
         Ok(map)

@@ -141,7 +141,7 @@ impl MoveStep {
     }
 }
 
-/// Readers.
+/// Queries about moves.
 impl ShardMap {
     /// The moves in progress, in id order.
     pub fn moves(&self) -> impl ExactSizeIterator<Item = (MoveId, &MoveEntry)> + DoubleEndedIterator {
@@ -168,7 +168,7 @@ impl ShardMap {
     }
 }
 
-/// The rules. Each works on a copy that `apply` discards on an error.
+/// The changes of moves. Each works on a copy that `apply` discards on an error.
 impl ShardMap {
     /// The move's id is the version of the map that it begins with.
     pub(crate) fn begin_move(&mut self, new: &NewMove) -> Result<(), ChangeRefused> {
@@ -243,7 +243,7 @@ impl ShardMap {
     }
 }
 
-/// The invariants.
+/// Checks of the invariants of moves.
 impl ShardMap {
     pub(crate) fn check_moves(&self) -> Result<(), UnsoundMap> {
         if self.moves.len() > MAX_MOVES {
@@ -258,7 +258,7 @@ impl ShardMap {
                 }
             }
         }
-        // What is in no move has no seal; the others were compared with their moves.
+        // A slot outside any move must not be sealed. The others were checked against their moves above.
         match self.slots().find(|(slot, entry)| entry.sealed_by.is_some() && !by_slot.contains_key(slot)) {
             Some((slot, _)) => Err(UnsoundMap::SlotSeal(slot)),
             None => Ok(()),

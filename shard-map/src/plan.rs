@@ -247,7 +247,7 @@ fn seat_with_nodes(
     let homes: BTreeSet<StoreId> = at_home.map(|(_, entry)| entry.home_store).collect();
     let apart: BTreeSet<StoreId> =
         homes.iter().copied().chain(outages.cut_off.iter().map(|(_, store)| *store)).collect();
-    // Slots by store; `None` for those of all stores that are nobody's home, and that everybody reaches.
+    // Group the slots by store. Stores that are no node's home and that all nodes reach share the group `None`.
     let mut groups: BTreeMap<Option<StoreId>, Vec<(Slot, Option<NodeId>)>> = BTreeMap::new();
     for (slot, store, owner) in slots {
         groups.entry(Some(store).filter(|store| apart.contains(store))).or_default().push((slot, owner));

@@ -11,7 +11,7 @@ use crate::{
     AbortReason, Change, ChangeRefused, MapVersion, MoveId, MoveStep, ShardMap, TopologyChange, change::set, plan,
 };
 
-/// A plan ends after so many moves in a row have stalled. After each, the next move has half as many slots.
+/// A plan ends after this many moves in a row have stalled. After each, the next move has half as many slots.
 pub const STALLS_MAX: u32 = 5;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,7 +22,7 @@ pub struct Pace {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rebalance {
-    /// Every move that begins later counts as one of the plan.
+    /// The map version when the plan started. Every later move counts as part of it.
     pub began: MapVersion,
     pub pace: Pace,
     pub slots_moved: u32,
@@ -83,14 +83,14 @@ impl ShardMap {
         Ok(())
     }
 
-    /// A store was added, drained or weighted.
+    /// Starts an automatic rebalance, if enabled, after a store was added, drained or reweighted.
     pub(crate) fn stores_changed(&mut self) {
         if let Some(pace) = self.topology.auto_rebalance.filter(|_| self.running_rebalance().is_none()) {
             self.start_rebalance(pace);
         }
     }
 
-    /// A move of so many slots has reached this step.
+    /// Updates the running plan's progress when a move of `slots` slots reaches this step.
     pub(crate) fn count_move(&mut self, id: MoveId, step: MoveStep, slots: usize) {
         let Some(plan) = self.running_rebalance_mut().filter(|plan| id > MoveId::from(plan.began)) else { return };
         match step {

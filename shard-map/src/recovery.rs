@@ -20,7 +20,7 @@ const TOKEN_CLOCK_START_S: u64 = 1_767_225_600;
 pub struct TopologyCopy {
     format: u32,
     pub cluster: ClusterId,
-    /// Of the map that it was made from.
+    /// The version of the map that this copy was made from.
     pub version: MapVersion,
     pub slots: SlotCount,
     pub stores: Vec<NewStore>,
@@ -61,7 +61,8 @@ impl TopologyCopy {
         *self == Self { version: self.version, ..other.clone() }
     }
 
-    /// A cluster that adopts stores has the next id, and counts its versions from 1 again.
+    /// The newest copy. Cluster ids are compared first, because a cluster that adopts stores takes the next id and
+    /// restarts its versions at 1.
     pub fn newest<'a>(copies: impl IntoIterator<Item = &'a Self>) -> Option<&'a Self> {
         copies.into_iter().max_by_key(|copy| (copy.cluster.to_bytes(), copy.version))
     }

@@ -39,7 +39,7 @@ mod tests {
 
     #[test]
     fn an_id_never_changes() {
-        // Of Python's `hashlib`.
+        // Computed with Python's `hashlib`.
         assert_eq!(ReportId::derived(UserId::from_u128(1), b"key").to_u128() >> 16, 0x17ccf94b24e9b72c4574eb1a4d31);
     }
 }

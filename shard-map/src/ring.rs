@@ -164,7 +164,7 @@ mod tests {
         assert_eq!(points.map(|point| point.0), GOLDEN_POINTS);
     }
 
-    /// Of another implementation of xxh3 (Python's `xxhash`), over the bytes written out by hand.
+    /// Computed with another implementation of xxh3 (Python's `xxhash`).
     const GOLDEN_POINTS: [u64; 5] =
         [0x3325230e1f285505, 0x253b3e2de8f2037f, 0x6275168ca288baf9, 0x7609921bcd0c46b7, 0x4549436b8f236918];
 

@@ -101,7 +101,7 @@ impl From<SlotCount> for u32 {
 mod tests {
     use super::*;
 
-    /// (ULID, slot of 256, slot of 16384), of another implementation of xxh3 (Python's `xxhash`).
+    /// (ULID, slot of 256, slot of 16384), computed with another implementation of xxh3 (Python's `xxhash`).
     const GOLDEN: [(&str, u16, u16); 8] = [
         ("00000000000000000000000000", 104, 2408),
         ("7ZZZZZZZZZZZZZZZZZZZZZZZZZ", 19, 13075),

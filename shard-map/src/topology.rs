@@ -1,4 +1,5 @@
-//! What the map says in place of a configuration file: where stores are, which nodes have joined by address, and who may join.
+//! The part of the map that replaces a configuration file: where stores are, which nodes have joined by address, and
+//! who may join.
 //!
 //! Nothing here is secret, because every process gets the map. Secrets appear as hashes, or as names of files.
 
@@ -25,7 +26,7 @@ pub const MAX_DSN_BYTES: usize = 2_048;
 /// Empty in a cluster that only its configuration describes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topology {
-    /// A store without one is found by each node's configuration.
+    /// How to connect to each store. For a store that is not listed, each node uses its configuration.
     pub locations: BTreeMap<StoreId, StoreLocation>,
     pub joined: BTreeMap<NodeId, JoinedNode>,
     pub zones: BTreeMap<NodeId, String>,
@@ -42,7 +43,7 @@ pub struct Topology {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreLocation {
-    /// Without a password, as `replication_dsn`.
+    /// The connection string. Like `replication_dsn`, it has no password.
     pub dsn: String,
     pub replication_dsn: Option<String>,
     /// The name of a file in each node's folder of secrets.
@@ -53,9 +54,9 @@ pub struct StoreLocation {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinedNode {
-    /// Of the secret on the node's disk, for which it gets its certificates.
+    /// The hash of the secret on the node's disk, which it presents to get certificates.
     pub secret: SecretHash,
-    /// `None` if it showed a certificate instead.
+    /// The token that the node joined with. `None` if it presented a certificate instead.
     pub token: Option<JoinTokenId>,
 }
 
@@ -63,7 +64,7 @@ pub struct JoinedNode {
 pub struct JoinToken {
     pub role: ProcessRole,
     pub secret: SecretHash,
-    /// Unix time. From then on nobody joins with it; those who have joined go on.
+    /// The Unix time after which no process can join with the token. Those that have joined are unaffected.
     pub expires_at_ms: Option<i64>,
 }
 
@@ -227,7 +228,7 @@ impl ShardMap {
         self.stores().min_by_key(need).map(|(id, _)| id)
     }
 
-    /// The rules. They work on a copy that `apply` discards on an error.
+    /// Applies a change of the topology. It works on a copy that `apply` discards on an error.
     pub(crate) fn change_topology(&mut self, change: &TopologyChange) -> Result<(), ChangeRefused> {
         match change {
             TopologyChange::JoinNode { address, home_store, weight, joined } => {

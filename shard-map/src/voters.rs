@@ -20,7 +20,7 @@ pub struct RaftMembers {
     pub learners: BTreeSet<NodeId>,
     /// Members that are alive and have the log.
     pub ready: BTreeSet<NodeId>,
-    /// Members that have been away for so long that another should vote instead.
+    /// Members that have been unreachable long enough to be replaced as voters.
     pub lost: BTreeSet<NodeId>,
 }
 

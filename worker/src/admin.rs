@@ -25,7 +25,7 @@ pub async fn run(admin: Admin, listener: TcpListener, stop: CancellationToken) -
 }
 
 impl Admin {
-    /// Why this worker does not carry out what is left for it.
+    /// Readiness: the reasons why this worker cannot run jobs, if any.
     fn findings(&self) -> Findings {
         let health = self.routes.health();
         let mut reasons = Vec::new();

@@ -12,7 +12,6 @@ use tokio::time::Instant;
 
 use crate::jobs::JobOutcome;
 
-/// For each question.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn ask<R: Request>(
@@ -28,7 +27,7 @@ pub async fn profile(routes: &Routes, trace: Option<Trace>, user: UserId) -> Res
     routes.profile(user, Instant::now() + CALL_TIMEOUT, trace).await
 }
 
-/// Has the job retried, with the reason why a call had no answer.
+/// Turns a failed call into a retry of the job.
 pub fn retry(unanswered: Unanswered) -> JobOutcome {
     JobOutcome::again(match unanswered {
         Unanswered::Hold(reason) => format!("the slot owner is unavailable: {}", reason.as_str()),

@@ -18,7 +18,7 @@ impl DeviceOwners {
         Self(RedisLink::required(client))
     }
 
-    /// The users who hold the device instead of this one, or `None` if Redis does not say.
+    /// The users who hold the device instead of this one, or `None` if Redis does not answer.
     pub async fn other_owners(&self, user: UserId, device: DeviceId) -> Option<Vec<UserId>> {
         let members: Vec<String> = self.0.command(redis::cmd("SMEMBERS").arg(key(device)), REDIS_TIMEOUT).await.ok()?;
         Some(other_owners(user, &members))

@@ -23,11 +23,11 @@ use tokio_util::sync::CancellationToken;
 
 use crate::metrics as names;
 
-/// After finding no job while others run. An idle worker waits in Redis instead.
+/// The pause after finding the queue empty while jobs are running. An idle worker blocks in Redis instead.
 const IDLE_PAUSE: Duration = Duration::from_millis(50);
-/// After Redis did not answer.
+/// The pause after Redis failed to answer.
 const AWAY_PAUSE: Duration = Duration::from_secs(1);
-/// What became of a job is told Redis for so long; then it is another's to do again.
+/// How long to retry recording a job's outcome in Redis. After that, another worker will repeat the job.
 const QUEUE_UPDATE_TIMEOUT: Duration = Duration::from_secs(20);
 const DEPTH_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -36,9 +36,9 @@ const DEPTH_INTERVAL: Duration = Duration::from_secs(5);
 pub enum JobOutcome {
     /// The job is done or unneeded. The text says which, for metrics.
     Finished(&'static str),
-    /// Again, not before so long from now.
+    /// The attempt failed. Retry after at least `not_before`.
     Again { why: String, not_before: Duration },
-    /// There is no room for it now, which is why: again after a while, as if nobody had tried.
+    /// There is no capacity now, for the given reason. The job is postponed, and this does not count as an attempt.
     Busy(&'static str),
     /// It can never succeed.
     Never { why: String },
@@ -131,7 +131,7 @@ where
             Some(_) = under_way.join_next() => continue,
             () = idle_pause, if room > 0 => {}
         }
-        // To the end, also at the stop: what Redis has given must be known here.
+        // Never cancel this call, even at shutdown: jobs that Redis has already handed out would be stranded.
         match source.consumer.take(room).await {
             Ok(taken) => {
                 if !health.0.swap(true, Ordering::Relaxed) {
@@ -156,7 +156,7 @@ where
     if timeout(settings.drain, all).await.is_err() {
         cut.cancel();
         let given_back = async { while under_way.join_next().await.is_some() {} };
-        // Those that cannot be given back are claimed by others later.
+        // Jobs that cannot be returned in time are claimed by other workers later.
         let _late = timeout(AWAY_PAUSE, given_back).await;
     }
     Ok(())
@@ -182,7 +182,7 @@ impl Attempt {
         let done = if self.source.consumer.is_spent(&self.job) {
             JobOutcome::Never { why: "no attempts left: the worker stopped before finishing the job".to_owned() }
         } else {
-            // What a panic has left half done is this job's alone.
+            // Unwind safety: a panic can leave only this job's own state inconsistent.
             let attempt = AssertUnwindSafe(timeout(limit, work(self.job.clone(), step.trace()))).catch_unwind();
             tokio::select! {
                 () = cut.cancelled() => {
@@ -244,7 +244,7 @@ impl Attempt {
         }
     }
 
-    /// What came of the attempt, for logs and traces.
+    /// Records the attempt's outcome in the log and the trace.
     fn end(&self, mut step: Step, done: &JobOutcome) {
         let Taken { id, attempts, .. } = &*self.job;
         let (queue, outcome) = (self.source.queue, done.as_str());
@@ -269,7 +269,7 @@ impl Attempt {
         }
     }
 
-    /// Until Redis has heard, as long as the job is surely this worker's.
+    /// Retries a queue operation until it succeeds, but only while no other worker can have claimed the job.
     async fn update_queue<T, F: Future<Output = Result<T, QueueError>>>(&self, step: impl Fn() -> F) -> Option<T> {
         let until = Instant::now() + QUEUE_UPDATE_TIMEOUT;
         loop {
@@ -312,7 +312,8 @@ pub async fn measure(operator: Operator, queue: QueueName, stop: CancellationTok
     }
 }
 
-/// `None` where Redis does not say. What it said before would look like a queue at rest.
+/// Sets the queue's gauges. Without an answer from Redis they are NaN, because stale values would look like an idle
+/// queue.
 fn show(queue: QueueName, depth: Option<&Depth>) {
     let queue = queue.as_str();
     let shown = |value: fn(&Depth) -> f64| depth.map_or(f64::NAN, value);
@@ -333,8 +334,9 @@ mod tests {
     use tertulia_queue::backoff;
     use tertulia_runtime::config::QueueConfig;
 
-    /// Waits are random, down to none at all: what counts is how rarely all of them together are short. The sum of n waits, each anywhere
-    /// from 0 to its longest, is below t in at most tⁿ / (n! · the product of the longest) of all cases.
+    /// Retry delays have full jitter, so this bounds the probability that all retries fall within the outage. The sum
+    /// of n delays, each uniform from 0 to its maximum, is below t with a probability of at most tⁿ / (n! · the product
+    /// of the maxima).
     #[test]
     fn two_minutes_without_a_push_service_cost_hardly_any_notification() {
         const OUTAGE_S: f64 = 120.0;

@@ -40,7 +40,7 @@ use crate::{
     recent::Recent,
 };
 
-/// A test that has waited longer for a worker would only puzzle the user.
+/// A test notification that has waited longer for a worker would only puzzle the user.
 const TEST_EXPIRES_MS: i64 = 5 * 60_000;
 
 /// The trace of the notification's message.
@@ -85,7 +85,7 @@ impl Notifier {
             let sending = Sending { taken, user: job.user, subject: PushSubject::Message(job.conversation, job.seq) };
             return self.conclude(sending, self.notify(sending, PushJob { trace, ..job }).await).await;
         }
-        // These two leave no dead letter: by the time that an operator retries one, it is out of date.
+        // Withdrawals and tests leave no dead letter: by the time that an operator retries one, it is out of date.
         match decode_job(&taken.payload) {
             Ok(DeviceJob::Withdraw(job)) => {
                 let subject = PushSubject::Withdrawal(job.conversation, job.seq);
@@ -126,7 +126,7 @@ impl Notifier {
             let Wording { title, body } = self.texts.of_test(&device.options.value());
             let notification = push::Notification {
                 conversation: ConversationId::from_u128(0),
-                // Services collapse notifications with the same event.
+                // Give each test its own id, because push services collapse notifications with the same event.
                 event: EventId::from_u128(at_ms.unsigned_abs().into()),
                 seq: Seq::ZERO,
                 title,
@@ -157,7 +157,7 @@ impl Notifier {
 
     async fn ask<R: Request>(&self, trace: Option<Trace>, key: Key, request: R) -> Result<R::Answer, EarlyExit> {
         ask(&self.routes, trace, key, request).await.map_err(|unanswered| match unanswered {
-            // Not a member any more.
+            // The user is no longer a member.
             Unanswered::Refused(Refusal::NotFound) => finished("not_visible"),
             other => other.into(),
         })

@@ -29,7 +29,7 @@ use crate::{
     webhook::{self, WebhookSettings, Webhooks},
 };
 
-/// What the process gets beyond the jobs' drain time.
+/// The time that shutdown may take beyond the jobs' drain time.
 const DRAIN_MARGIN: Duration = Duration::from_secs(5);
 
 /// The worker's role, for a program to run.
@@ -78,7 +78,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         setup.nodes.clone(),
         supervisor.clone(),
     );
-    // Goes on while jobs end.
+    // Keeps running while jobs drain.
     supervisor.spawn(TaskSpec::fatal("shard map follower").abort_last(), async move {
         follower.run(CancellationToken::new()).await;
         Ok(())
@@ -159,7 +159,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
                 step: "webhook",
                 trace: webhook::trace_of,
             };
-            // The same Redis: one of them says for all whether it is there.
+            // All queues use the same Redis, so only the push queue reports its health.
             let running = jobs::run(source, settings, Health::default(), work, token.clone());
             supervisor.spawn(TaskSpec::fatal(format!("jobs of the queue {queue}")), running);
             measure(queue);

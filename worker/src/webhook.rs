@@ -45,12 +45,12 @@ use crate::{
 const ID: HeaderName = HeaderName::from_static("webhook-id");
 const TIMESTAMP: HeaderName = HeaderName::from_static("webhook-timestamp");
 const SIGNATURE: HeaderName = HeaderName::from_static("webhook-signature");
-/// W3C's: what the receiver does is part of the message's trace too.
+/// The W3C header with which the receiver can continue the message's trace.
 const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
 
-/// As much of an answer is read, so that its connection can be used again; nobody looks at it.
+/// Up to this much of a response is read and discarded, so that the connection can be reused.
 const ANSWER_BYTES_MAX: usize = 64 * 1024;
-/// What a receiver that answers 429 without `Retry-After` is left alone for.
+/// The retry delay after a 429 without `Retry-After`.
 const TOO_MANY_WAIT: Duration = Duration::from_secs(60);
 
 pub struct WebhookSettings {
@@ -76,7 +76,7 @@ pub struct Webhooks {
     secret: Live<WebhookSecret>,
 }
 
-/// What a request says.
+/// The JSON body of a webhook request.
 #[derive(Serialize)]
 struct Body<'a> {
     #[serde(rename = "type")]
@@ -149,7 +149,7 @@ impl Webhooks {
     pub fn new(settings: WebhookSettings, routes: Arc<Routes>) -> Result<Self, WebhookError> {
         let WebhookSettings { url, secret, timeout } = settings;
         let url = http_url(&url).ok_or(WebhookError::Url)?;
-        // A redirect would take what is said to whoever it names.
+        // Do not follow redirects, which could send the content to any host.
         let http = Client::builder()
             .redirect(redirect::Policy::none())
             .timeout(timeout)
@@ -159,7 +159,7 @@ impl Webhooks {
         Ok(Self { routes, url, http, secret: Live::new(secret) })
     }
 
-    /// Signs with this secret from now on, and returns whether it is another than before.
+    /// Signs with this secret from now on, and returns whether it changed.
     pub fn renew(&self, secret: WebhookSecret) -> bool {
         self.secret.update(secret)
     }
@@ -271,7 +271,7 @@ fn judge(status: StatusCode, retry_after: Option<Duration>) -> JobOutcome {
     let description = format!("the webhook receiver returned HTTP {}", status.as_u16());
     match status {
         status if status.is_success() => JobOutcome::Finished("sent"),
-        // It wants no more of them, now or later.
+        // With 410 the receiver asks not to be retried.
         StatusCode::GONE => JobOutcome::Never { why: description },
         StatusCode::TOO_MANY_REQUESTS => {
             JobOutcome::Again { why: description, not_before: retry_after.unwrap_or(TOO_MANY_WAIT) }
@@ -313,7 +313,7 @@ pub fn delivery_failed(taken: &Taken, why: &str) -> Option<WebhookJob> {
 mod tests {
     use super::*;
 
-    /// From the documentation of the libraries that verify.
+    /// The test vector is from the documentation of the Standard Webhooks libraries.
     #[test]
     fn it_is_signed_as_the_specification_has_it() {
         let secret = WebhookSecret::try_from("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw".to_owned()).unwrap();

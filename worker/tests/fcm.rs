@@ -1,4 +1,4 @@
-//! The client of FCM against a fake of it: what arrives, and what the client makes of each kind of trouble.
+//! Tests of the FCM client against a fake: the requests that it sends, and how it handles each kind of failure.
 
 use std::time::{Duration, Instant};
 
@@ -14,9 +14,9 @@ use tertulia_worker::push::{
     fcm::{Fcm, FcmSettings},
 };
 
-/// What a send may take where nothing is slow on purpose: long, for a loaded machine.
+/// The timeout for sends that should succeed. It is long, to allow for a busy machine.
 const LONG_TIMEOUT: Duration = DEADLINE;
-/// Where a test waits for it to pass.
+/// The timeout for tests that wait for it to expire.
 const SHORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 fn settings(fcm: &FakeFcm, timeout: Duration) -> FcmSettings {
@@ -146,7 +146,7 @@ async fn many_at_once_share_one_access_token() {
 async fn access_tokens_that_are_refused_at_once_are_not_asked_for_without_end() {
     let (fcm, client) = fake_and_client().await;
     fcm.set_access_life(Duration::ZERO);
-    // Each is expired when it comes.
+    // Every access token is already expired when it is issued.
     let (_, why) = later(client.send(&phone("token"), &notification()).await);
     assert_eq!((why.as_str(), fcm.grants()), ("FCM rejected a new access token", 2));
     fcm.set_access_life(Duration::from_secs(3600));
@@ -223,7 +223,7 @@ async fn trouble_at_fcm_is_for_later() {
     assert_eq!((fcm.attempts("token"), fcm.grants()), (6, 1));
 }
 
-/// An impatient client may be late by itself, on a loaded machine.
+/// Retries until a send succeeds, because on a busy machine a short timeout can expire by chance.
 async fn sends_again(client: &Fcm) {
     eventually("for FCM to take it", async || {
         (client.send(&phone("token"), &notification()).await == PushOutcome::Sent).then_some(())

@@ -1,6 +1,6 @@
-//! What is sent to push services, held against strict ones.
+//! Tests of the push clients against strict fake services.
 //!
-//! One program for all of this crate's tests: each would link everything for itself.
+//! All of this crate's integration tests are one program, which saves linking time.
 
 mod fcm;
 mod services;

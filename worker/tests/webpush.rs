@@ -137,7 +137,7 @@ async fn a_push_service_learns_who_sends_and_not_what() {
     assert_eq!(claims["sub"], "mailto:ops@tertulia.test");
 }
 
-/// Of an uncompressed point: 0x04, x, y.
+/// Parses an uncompressed point: 0x04, x, y.
 fn key_of(base64: &str) -> DecodingKey {
     use base64::{Engine, prelude::BASE64_URL_SAFE_NO_PAD as BASE64};
     let point = BASE64.decode(base64).expect("base64url");
@@ -172,7 +172,7 @@ async fn answers_decide_what_becomes_of_the_subscription() {
 async fn a_picture_whose_address_leaves_no_room_is_left_out() {
     let (address, mut requests) = service(StatusCode::CREATED, None).await;
     let browser = browser(&format!("http://{address}/send/1"));
-    // Each takes two bytes in JSON.
+    // Each quote takes two bytes in JSON.
     let image = Some(format!("https://{}", "\"".repeat(1_992)));
     let outcome = client(PrivateHosts::Allow).send(&browser, &Notification { image, ..notification() }).await;
     assert_eq!(outcome, PushOutcome::Sent);

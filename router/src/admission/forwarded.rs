@@ -11,7 +11,7 @@ use tertulia_runtime::config::Network;
 
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
-/// The client's address. `None` where a trusted proxy has named nobody: then it speaks for itself, as in a health check.
+/// The client's address. `None` if a trusted proxy names no client, as in its own health checks.
 pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &[Network]) -> Option<IpAddr> {
     let is_trusted = |address: IpAddr| trusted.iter().any(|network| network.contains(address));
     if !is_trusted(peer) {
@@ -21,7 +21,7 @@ pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &[Network]) -> 
     let entries: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
     let mut nearest = None;
     for entry in entries.into_iter().rev() {
-        // Something that is no address, as `unknown`: the one that wrote it is the last that is known.
+        // Stop at an entry that is no address, such as `unknown`. The proxy that wrote it is the last known hop.
         let Some(address) = address(entry) else { break };
         nearest = Some(address);
         if !is_trusted(address) {
@@ -31,7 +31,7 @@ pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &[Network]) -> 
     nearest
 }
 
-/// An address, some proxies add the port.
+/// Parses an address. Some proxies append the port.
 fn address(entry: &str) -> Option<IpAddr> {
     let bare = entry.strip_prefix('[').and_then(|entry| entry.strip_suffix(']')).unwrap_or(entry);
     bare.parse().ok().or_else(|| entry.parse::<SocketAddr>().ok().map(|address| address.ip()))

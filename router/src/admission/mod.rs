@@ -30,14 +30,15 @@ use crate::{
     origin::Origin,
 };
 
-/// After a refusal for want of room a client comes again between this and twice this: when others leave is not known.
+/// A client refused for lack of capacity is asked to retry after one to two times this delay.
 const ROOM_WAIT: Duration = Duration::from_secs(5);
 
 /// What an [`Admission`] admits.
 #[derive(Debug, Clone)]
 pub struct AdmissionLimits {
     pub connections: usize,
-    /// Beyond so many connections no handshake is taken: those above are for requests, for probes and scrapes above all.
+    /// Above this many connections, handshakes are refused. The rest are reserved for HTTP requests such as health
+    /// checks.
     pub sessions: usize,
     pub connections_per_address: usize,
     pub handshakes_per_second: u32,
@@ -64,7 +65,7 @@ struct State {
     pace: HandshakePacer,
 }
 
-/// A time to wait, a throw of dice to spread those who wait.
+/// The time and randomness for an admission decision. The randomness adds jitter to retry delays.
 #[derive(Debug, Clone, Copy)]
 pub struct Moment {
     pub now: Instant,
@@ -110,7 +111,7 @@ pub(crate) struct Arrival {
 }
 
 impl Arrival {
-    /// Admits a polling session. It outlives its connections, so it takes a place of its own.
+    /// Admits a polling session. It outlives its connections, so it takes a permit of its own.
     pub(crate) fn polling_session(&self, headers: &HeaderMap, moment: Moment) -> Result<Permit, AdmissionRefusal> {
         let Self { admission, peer } = self;
         let client = admission.origin(*peer, headers);
@@ -124,11 +125,11 @@ impl Arrival {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum HandshakeKind {
     NewSession,
-    /// Of a polling session, which has been paced already.
+    /// The upgrade of a polling session, which has already passed the handshake rate limit.
     Upgrade,
 }
 
-/// Alerts look at refusals, and the first one has to be a step from 0.
+/// Initialises the refusal counters, so that alerts see the first refusal as an increase from 0.
 pub(crate) fn count_from_zero() {
     for reason in [Reason::Full, Reason::Address] {
         metrics::counter!(CONNECTIONS_REFUSED, "reason" => reason.as_str()).increment(0);
@@ -138,14 +139,14 @@ pub(crate) fn count_from_zero() {
     }
 }
 
-/// Why somebody may not come in.
+/// Why a connection or handshake is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reason {
-    /// The router has all the connections that it takes.
+    /// The router is at its connection limit.
     Full,
-    /// It has all that it takes from this address.
+    /// The client's address is at its connection limit.
     Address,
-    /// There are more handshakes in this second than it takes.
+    /// The handshake rate limit is exceeded.
     Pace,
 }
 
@@ -194,7 +195,7 @@ impl IntoResponse for AdmissionRefusal {
     }
 }
 
-/// A place among those that are counted, given back when dropped.
+/// Counts against the connection limits until it is dropped.
 pub struct Permit {
     inner: Arc<Inner>,
     place: PermitKind,
@@ -203,7 +204,7 @@ pub struct Permit {
 enum PermitKind {
     /// One connection, and where it comes from if that is known and counted.
     Connection(Option<Origin>),
-    /// What a proxy's connection has become: one of a client's.
+    /// Counts only against a client's address, as for a WebSocket that comes through a proxy.
     Client(Origin),
 }
 
@@ -222,7 +223,7 @@ impl Permit {
         self
     }
 
-    /// Gives the connection's place back, and goes on counting its address.
+    /// Releases the share of the total connection limit, but keeps counting against the address.
     pub(crate) fn into_address(mut self) -> Option<Self> {
         let PermitKind::Connection(origin) = &mut self.place else { return Some(self) };
         let origin = origin.take()?;
@@ -241,9 +242,9 @@ impl Admission {
         Self { inner: Arc::new(Inner { connections_max, sessions_max, trusted_proxies, state: Mutex::new(state) }) }
     }
 
-    /// A connection was accepted.
+    /// Admits or refuses a new TCP connection.
     pub fn connection(&self, peer: IpAddr, moment: Moment) -> Result<Permit, AdmissionRefusal> {
-        // A proxy's connections are counted for whom they are made, once that is known.
+        // A proxy's connection counts against its client's address instead, once a handshake names that.
         let origin = if self.is_proxy(peer) { None } else { Origin::of(peer) };
         let mut state = self.state();
         if state.connections >= self.inner.connections_max {
@@ -256,8 +257,8 @@ impl Admission {
         Ok(Permit { inner: self.inner.clone(), place: PermitKind::Connection(origin) })
     }
 
-    /// A WebSocket is asked for, on an accepted connection. The permit, where there is one, is the client's that a proxy
-    /// connects for, and is to be kept as long as the connection's own.
+    /// Admits or refuses a WebSocket handshake. Behind a proxy, returns a permit for the client's address, which must
+    /// be kept as long as the connection's own.
     pub fn handshake(
         &self,
         peer: IpAddr,
@@ -267,7 +268,7 @@ impl Admission {
         self.socket(peer, headers, HandshakeKind::NewSession, moment)
     }
 
-    /// The same for the WebSocket that a polling session moves to.
+    /// Like [`Self::handshake`], for a polling session that upgrades to a WebSocket.
     pub fn upgrade(
         &self,
         peer: IpAddr,
@@ -277,7 +278,7 @@ impl Admission {
         self.socket(peer, headers, HandshakeKind::Upgrade, moment)
     }
 
-    /// A connection to another router is needed.
+    /// Admits or refuses an outgoing connection to another router.
     pub fn outgoing(&self, moment: Moment) -> Result<Permit, AdmissionRefusal> {
         self.connection(Ipv4Addr::LOCALHOST.into(), moment)
     }
@@ -289,7 +290,7 @@ impl Admission {
         kind: HandshakeKind,
         moment: Moment,
     ) -> Result<Option<Permit>, AdmissionRefusal> {
-        // Of any other peer the connection is counted already.
+        // Without a proxy, the address was already counted when the connection was accepted.
         let client = if self.is_proxy(peer) { self.origin(peer, headers) } else { None };
         self.enter(client, kind, moment)?;
         Ok(client.map(|client| Permit { inner: self.inner.clone(), place: PermitKind::Client(client) }))
@@ -298,7 +299,7 @@ impl Admission {
     /// Counts `client` once more, if there is room.
     fn enter(&self, client: Option<Origin>, kind: HandshakeKind, moment: Moment) -> Result<(), AdmissionRefusal> {
         let mut state = self.state();
-        // The connection that asks is among them.
+        // The count includes this connection.
         if state.connections > self.inner.sessions_max {
             return Err(AdmissionRefusal::no_room(Reason::Full, moment));
         }

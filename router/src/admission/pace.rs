@@ -1,27 +1,28 @@
 //! Limits handshakes per second, and tells refused clients when to retry.
 //!
 //! This is a token bucket stored as one timestamp (GCRA). A refused client gets a place in a virtual queue that moves
-//! at the same rate, and is told its waiting time. So a storm returns as a steady stream.
+//! at the same rate, and is sent its waiting time. So a storm returns as a steady stream.
 
 use std::time::{Duration, Instant};
 
-/// Nobody is told to wait longer: what happens until then is anybody's guess.
+/// The longest retry delay. The load further ahead cannot be predicted.
 const WAIT_MAX: Duration = Duration::from_secs(60);
-/// Added at random to each wait, for waits are told in whole seconds.
+/// The most random jitter added to a delay. `Retry-After` has whole seconds, so clients would otherwise return in
+/// bursts.
 const JITTER: Duration = Duration::from_secs(2);
 
 pub(super) struct HandshakePacer {
-    /// Between two handshakes, in the long run.
+    /// The average time between two handshakes at the limit.
     interval: Duration,
-    /// How far ahead of its time the bucket may be emptied.
+    /// The burst size: how far `emptied_until` may be ahead of the current time.
     tolerance: Duration,
-    /// When the bucket would be full again, less its tolerance.
+    /// GCRA's theoretical arrival time. Each handshake advances it by `interval`.
     emptied_until: Instant,
-    /// The last place of the imaginary queue.
+    /// The retry time of the last client in the virtual queue.
     queue_end: Instant,
 }
 
-/// The pace is reached: come again after this.
+/// The rate limit is exceeded, and the client should retry after this delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct RetryAfter(pub Duration);
 

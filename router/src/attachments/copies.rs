@@ -14,7 +14,7 @@ use super::storage::Copied;
 const RUNNING_MAX: usize = 4_096;
 
 pub struct Copies {
-    /// By the target's key. A copy that fails sends nothing.
+    /// The results of running copies, by target key. A failed copy closes its channel without a value.
     running: Arc<Mutex<HashMap<String, watch::Receiver<Option<Copied>>>>>,
     supervisor: Supervisor,
 }

@@ -27,7 +27,7 @@ const RETRY: Backoff = Backoff::from_millis(250, 15_000);
 const RENEW_AFTER_MIN: Duration = Duration::from_secs(1);
 const RENEW_AFTER_MAX: Duration = Duration::from_secs(600);
 
-/// Cheap to clone; all clones are one.
+/// The bucket's current credentials. Clones share them.
 #[derive(Clone, Default)]
 pub struct BucketKeys(Live<Option<CurrentCredentials>>);
 
@@ -53,7 +53,7 @@ impl BucketKeys {
         });
     }
 
-    /// Keeps the credentials of the role that `variables` name. Never returns.
+    /// Keeps renewing the credentials of the role that `variables` name. Never returns.
     pub async fn follow_role(self, source: BucketCredentials, region: String, variables: impl Env) {
         let context = Context::new().with_env(variables).with_file_read(HostIo).with_http_send(HostIo);
         let (mut retry, trouble) = (RETRY, Recurring::default());
@@ -107,7 +107,7 @@ async fn fetch(source: BucketCredentials, region: &str, context: &Context) -> an
     found.context(missing)
 }
 
-/// This machine's files and network.
+/// Gives the credential providers access to files and HTTP.
 #[derive(Debug)]
 struct HostIo;
 
@@ -122,7 +122,7 @@ impl HttpSend for HostIo {
         let send = async {
             let client =
                 reqwest::Client::builder().timeout(REQUEST_TIMEOUT).redirect(reqwest::redirect::Policy::none());
-            // Only STS is reached by HTTPS. The others are on this machine's link, where no proxy helps.
+            // Only STS uses HTTPS. The other credential endpoints are link-local, so they must bypass any proxy.
             let client = if request.uri().scheme_str() == Some("https") { client } else { client.no_proxy() };
             let answer = client.build()?.execute(request.try_into()?).await?;
             let status = answer.status();

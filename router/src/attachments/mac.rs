@@ -3,7 +3,7 @@
 use aws_lc_rs::{constant_time::verify_slices_are_equal, hmac};
 use tertulia_runtime::{config::Secret, reload::Live};
 
-/// HMAC-SHA256 with the configured key. `purpose` keeps what is signed for one thing from being shown for another.
+/// HMAC-SHA256 with the configured key. Each signature includes a `purpose`, so that it is not valid for any other.
 #[derive(Clone)]
 pub struct Signer {
     key: Live<hmac::Key>,
@@ -22,7 +22,7 @@ impl Signer {
     /// 64 hexadecimal digits.
     pub fn sign(&self, purpose: &str, fields: &[&[u8]]) -> String {
         let mut context = hmac::Context::with_key(&self.key.get());
-        // With their lengths, so that no byte can move from one to the next.
+        // Prefix each field with its length, so that field boundaries are signed too.
         for field in [purpose.as_bytes()].iter().chain(fields) {
             context.update(&(field.len() as u64).to_be_bytes());
             context.update(field);
@@ -35,7 +35,7 @@ fn key(secret: &Secret) -> hmac::Key {
     hmac::Key::new(hmac::HMAC_SHA256, secret.expose().as_bytes())
 }
 
-/// Takes the same time wherever the two differ.
+/// Compares two signatures in constant time.
 pub fn is_same(signature: &str, shown: &str) -> bool {
     verify_slices_are_equal(signature.as_bytes(), shown.as_bytes()).is_ok()
 }

@@ -46,7 +46,7 @@ pub use self::{
 };
 use crate::background::spawn;
 
-/// How long a URL of the bucket's is good for.
+/// The lifetime of a presigned URL.
 pub const URL_VALID: Duration = Duration::from_secs(5 * 60);
 /// How long an upload waits to be completed.
 const UPLOAD_TTL: Duration = Duration::from_secs(24 * 60 * 60);
@@ -69,7 +69,7 @@ struct Inner {
 }
 
 impl Attachments {
-    /// `None` where there are none.
+    /// Returns `None` if attachments are disabled.
     pub fn new(config: &AttachmentsConfig, supervisor: &Supervisor) -> Result<Option<Self>, Unusable> {
         if !config.enabled {
             return Ok(None);
@@ -128,7 +128,7 @@ impl Attachments {
         UploadRules::new(*max_bytes, types.iter().map(|range| range.as_str().to_owned()).collect())
     }
 
-    /// What messages have to show.
+    /// Issues and verifies the receipts that a message needs to attach files.
     pub fn receipts(&self) -> &Receipts {
         &self.inner.receipts
     }

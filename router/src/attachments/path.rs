@@ -20,7 +20,7 @@ const _: () = assert!(
     "a message must be able to name every file"
 );
 
-/// What a file is called, and what its key makes of that.
+/// A file's display name, and its sanitised form for object keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileName {
     display: String,
@@ -55,7 +55,7 @@ impl FileName {
     }
 }
 
-/// Keeps the ending where the rest is too long.
+/// Sanitises a name for an object key. Truncation keeps the extension.
 fn safe(name: &str) -> String {
     let plain: String = name
         .chars()
@@ -64,7 +64,7 @@ fn safe(name: &str) -> String {
     let plain = plain.trim_start_matches('.');
     let cut = match plain.rsplit_once('.') {
         Some((stem, ending)) if plain.len() > KEY_NAME_BYTES && ending.len() < KEY_NAME_BYTES / 2 => {
-            // One byte a character by now.
+            // The name is ASCII by now, so slicing by bytes is safe.
             format!("{}.{ending}", &stem[..KEY_NAME_BYTES - 1 - ending.len()])
         }
         _ => plain[..plain.len().min(KEY_NAME_BYTES)].to_owned(),
@@ -76,7 +76,7 @@ const fn is_deceptive(it: char) -> bool {
     matches!(it, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// A file's place.
+/// The parts of a file's object key.
 #[derive(Debug, Clone)]
 pub struct FilePath<'a> {
     pub user: UserId,
@@ -89,7 +89,7 @@ impl FilePath<'_> {
         self.below(UPLOADS)
     }
 
-    /// What messages name.
+    /// The key of the completed file, by which messages refer to it.
     pub fn key(&self) -> String {
         self.below(ATTACHMENTS)
     }
@@ -99,7 +99,7 @@ impl FilePath<'_> {
     }
 }
 
-/// Whether a key is that of a completed file of this user's: such a one was written by a router, or there is none.
+/// Whether the key has the form of this user's completed files. Only routers can write objects with such keys.
 fn is_of(user: UserId, key: &str) -> bool {
     let rest = key.strip_prefix(ATTACHMENTS).and_then(|rest| rest.strip_prefix(&user.to_string()));
     let Some((id, name)) = rest.and_then(|rest| rest.strip_prefix('/')).and_then(|rest| rest.split_once('/')) else {
@@ -108,7 +108,7 @@ fn is_of(user: UserId, key: &str) -> bool {
     id.parse::<AttachmentId>().is_ok_and(|parsed| parsed.to_string() == id) && safe(name) == name
 }
 
-/// Whose completed file a key is.
+/// The uploader named in a completed file's key.
 pub fn uploader(key: &str) -> Option<UserId> {
     let (user, _) = key.strip_prefix(ATTACHMENTS)?.split_once('/')?;
     user.parse().ok().filter(|user| is_of(*user, key))
@@ -119,7 +119,8 @@ pub fn proven_uploader(sender: UserId, file: &FileAttachment) -> Option<UserId> 
     uploader(&file.key).filter(|user| *user == sender || file.receipt.is_some())
 }
 
-/// When the file of an upload's key was announced, in milliseconds since 1970. `None` of a key that no router has made.
+/// When the file of an upload's key was announced, in milliseconds since 1970. `None` for a key that no router has
+/// made.
 pub fn announced_at_ms(key: &str) -> Option<i64> {
     let mut parts = key.strip_prefix(UPLOADS)?.splitn(3, '/');
     let (user, id, name) = (parts.next()?, parts.next()?, parts.next()?);
@@ -128,7 +129,7 @@ pub fn announced_at_ms(key: &str) -> Option<i64> {
     (safe(name) == name).then(|| (id.to_u128() >> RANDOM_BITS) as i64)
 }
 
-/// A ULID is 48 bits of time, and these.
+/// The random bits of a ULID, which follow its 48 bits of time.
 const RANDOM_BITS: u32 = 80;
 
 /// The id of a file that is announced now.

@@ -34,7 +34,7 @@ pub enum Folder {
 
 pub enum FileContent {
     Bytes(Vec<u8>),
-    /// It is not read.
+    /// The file exceeds the size limit, and was not downloaded.
     TooLarge {
         size_bytes: u64,
     },
@@ -128,7 +128,7 @@ impl Attachments {
         Ok(key)
     }
 
-    /// An object as a download of an export that is kept for `valid`.
+    /// Describes an object as a part of an export, with a download URL that lasts for `valid`.
     pub fn export_part(
         &self,
         name: String,
@@ -149,7 +149,7 @@ impl Attachments {
         self.inner.storage.put(&key, "application/octet-stream", Vec::new()).await
     }
 
-    /// A page of the list, and where the next page begins.
+    /// A page of the bucket's list of erasures, and where the next page begins.
     pub async fn listed_erasures(
         &self,
         from: Option<String>,

@@ -20,20 +20,20 @@ const RECEIPT: &str = "tertulia/attachment-receipt/v1";
 const TICKET_BYTES: usize = 20 + 20 + 64 + 3 + CONTENT_TYPE_BYTES;
 const _: () = assert!(TICKET_BYTES <= ATTACHMENT_RECEIPT_BYTES, "every ticket can be shown");
 
-/// Gives them out, and believes them again. Cheap to clone.
+/// Issues and verifies tickets and receipts. Cheap to clone.
 #[derive(Clone)]
 pub struct Receipts {
     signer: Signer,
 }
 
-/// What was announced of a file.
+/// The type and size that the client declared before uploading a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Announced {
     pub content_type: MediaType,
     pub size_bytes: u64,
 }
 
-/// What is in the bucket.
+/// The key, type and size of a completed file in the bucket.
 #[derive(Debug, Clone, Copy)]
 pub struct Stored<'a> {
     pub key: &'a str,
@@ -59,13 +59,14 @@ impl Receipts {
         format!("{expires_at_ms}.{size_bytes}.{signature}.{content_type}")
     }
 
-    /// What a ticket was given for, unless it is for another file, was made elsewhere, or is too old.
+    /// Verifies a ticket and returns its content. Fails if it is for another file, has a wrong signature or has
+    /// expired.
     pub(super) fn announced(&self, path: &FilePath<'_>, ticket: &str, now_ms: i64) -> Result<Announced, ErrorReply> {
         let wrong = || refused("`ticket`: invalid for this file; use the ticket returned with the upload URL");
         let mut parts = ticket.splitn(4, '.');
         let mut next = || parts.next().ok_or_else(wrong);
         let (expires_at_ms, size_bytes, signature, content_type) = (next()?, next()?, next()?, next()?);
-        // As they are written: a number has other forms too, which nobody signed.
+        // Verify the numbers as text, so that another spelling of the same number is not accepted.
         let right = self.sign_ticket(&path.key(), content_type, [expires_at_ms, size_bytes]);
         if !is_same(&right, signature) {
             return Err(wrong());
@@ -89,7 +90,8 @@ impl Receipts {
         self.signer.sign(RECEIPT, &[&user.to_bytes(), key.as_bytes(), content_type.as_bytes(), &size_bytes])
     }
 
-    /// Events leave with receipts: their sender repeats them in an edit, and a reader to forward them.
+    /// Adds receipts to an outgoing event's files. The sender needs them to edit the message, and readers to forward
+    /// it.
     pub fn add_to(&self, event: &mut Event) {
         self.add_to_files(event.sender_id, &mut event.attachments);
     }
@@ -132,7 +134,7 @@ impl Receipts {
 
     /// Whether a message of this user's may name these files.
     pub fn check(&self, user: UserId, attachments: &[FileAttachment]) -> Result<(), ErrorReply> {
-        // What is beyond is refused for its number.
+        // Further attachments need no check, because validation refuses a message with too many.
         attachments.iter().take(ATTACHMENTS_MAX).try_for_each(|it| {
             let Some(receipt) = &it.receipt else {
                 return Err(refused("`data.attachments.receipt`: missing: upload the file and complete it first"));

@@ -15,9 +15,9 @@ use tokio_util::sync::CancellationToken;
 use super::{Attachments, path::uploader};
 use crate::metrics::RELEASED_FILES;
 
-/// Or the interval of the sweep of uploads, if that is shorter.
+/// The time between rounds, unless the interval of the upload sweep is shorter.
 const INTERVAL: Duration = Duration::from_secs(5 * 60);
-/// While a node has more.
+/// The time between rounds while a node has more files to delete.
 const PAUSE: Duration = Duration::from_secs(1);
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);
 const DELETIONS_AT_ONCE: usize = 8;
@@ -39,7 +39,8 @@ impl Attachments {
         stop.run_until_cancelled(deleting).await;
     }
 
-    /// Returns whether the slot's owner has more. What fails stays released, for the next time.
+    /// Deletes one batch of files, and returns whether the slot's owner has more. Failed deletions are retried in a
+    /// later round.
     async fn delete_some(&self, routes: &Routes, slot: Slot) -> bool {
         let files = match ask(routes, slot, call::retention::ReleasedFiles).await {
             Some(RetentionAnswer::ReleasedFiles(files)) => files,
@@ -53,7 +54,7 @@ impl Attachments {
             && count == RELEASED_FILES_MAX
     }
 
-    /// Gives the file back if nothing more is to be done about it.
+    /// Deletes a file unless it is in use. Returns it if it needs no retry.
     async fn delete(&self, file: ReleasedFile) -> Option<ReleasedFile> {
         let (outcome, settled) = if file.is_in_use || uploader(&file.key).is_none() {
             ("kept", Some(file))

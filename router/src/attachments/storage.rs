@@ -12,10 +12,10 @@ use crate::metrics::{STORAGE_LATENCY, STORAGE_REQUESTS};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
-/// A copy gets this, and the time that its bytes take at the slowest rate: nine minutes for 5 GiB.
+/// The base timeout of a copy. The transfer time at the slowest rate is added, which makes nine minutes for 5 GiB.
 const COPY_TIMEOUT: Duration = Duration::from_secs(6);
 const COPY_BYTES_PER_SECOND_MIN: u64 = 10 * 1024 * 1024;
-/// For the bytes of a file, or of an export's part.
+/// The timeout for transferring a file or a part of an export.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(120);
 /// The lifetime of the router's own URLs, which covers the slowest request and clock skew.
 const OWN_URL_VALID: Duration = Duration::from_secs(60);
@@ -35,7 +35,7 @@ pub struct Storage {
     http: Client,
 }
 
-/// Why the store did not do as it was asked. Whether it did is unknown, and all that is asked may be asked again.
+/// A failed request to the bucket. It may still have taken effect, but all requests are safe to retry.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
     #[error("the attachment store is unreachable or timed out")]
@@ -53,11 +53,11 @@ pub enum StorageError {
 pub struct Object {
     pub size_bytes: u64,
     pub content_type: String,
-    /// Names this content of the key.
+    /// Identifies this version of the object.
     pub etag: String,
 }
 
-/// What an object is to be a copy of.
+/// A request to copy an object within the bucket.
 pub struct Copy {
     pub from: String,
     /// The entity tag when the object was checked. Different content is not copied.
@@ -65,18 +65,18 @@ pub struct Copy {
     pub size_bytes: u64,
     pub to: String,
     pub content_type: String,
-    /// `content-disposition`, for all who read it.
+    /// The `content-disposition` header for downloads of the copy.
     pub disposition: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Copied {
     Done,
-    /// The source is gone, or another than it was; or the target is there already.
+    /// The source was deleted or changed, or the target already exists.
     Changed,
 }
 
-/// Some keys, in order.
+/// One page of a listing, with sorted keys.
 pub struct Page {
     pub keys: Vec<String>,
     /// Where the next page begins, if there is one.
@@ -93,7 +93,7 @@ impl Storage {
         };
         let bucket = Bucket::new(endpoint, style, config.bucket.clone(), config.region.clone())
             .map_err(|error| Unusable::value(ENDPOINT, error))?;
-        // A redirection would lead to where the signature is not good.
+        // Do not follow redirects: the signature would not be valid at the new URL.
         let http = Client::builder().connect_timeout(CONNECT_TIMEOUT).redirect(Policy::none());
         Ok(Self {
             bucket,
@@ -106,7 +106,7 @@ impl Storage {
         })
     }
 
-    /// Of all URLs.
+    /// The origin of the bucket's URLs.
     pub fn origin(&self) -> String {
         self.bucket.base_url().origin().ascii_serialization()
     }
@@ -115,7 +115,7 @@ impl Storage {
         self.keys.get().ok_or(StorageError::NoCredentials)
     }
 
-    /// A URL that takes this one file, and the headers to send along: they are signed, and without them it takes nothing.
+    /// A presigned URL to upload this one file, and the signed headers that the upload must have.
     pub fn upload_url(
         &self,
         key: &str,
@@ -133,7 +133,7 @@ impl Storage {
         Ok((put.sign(URL_VALID).into(), headers))
     }
 
-    /// A URL to read an object by, for up to a week. It ends with temporary credentials.
+    /// A presigned download URL, valid for up to a week. It expires early if temporary credentials do.
     pub fn download_url(&self, key: &str, valid: Duration) -> Result<String, StorageError> {
         Ok(self.bucket.get_object(Some(&*self.credentials()?), key).sign(valid).into())
     }
@@ -193,7 +193,7 @@ impl Storage {
             ("content-type", copy.content_type.clone()),
             ("x-amz-copy-source", format!("/{}/{}", self.bucket.name(), copy.from)),
             ("x-amz-copy-source-if-match", copy.etag.clone()),
-            // Nothing of what the client said of the file beside its type.
+            // Drop any metadata that the client set on the upload.
             ("x-amz-metadata-directive", "REPLACE".to_owned()),
         ];
         headers.extend(condition);
@@ -211,12 +211,12 @@ impl Storage {
             }
             Err(error) => return Err(error),
         };
-        // A copy that fails after a while has said 200 before.
+        // S3 can report a failed copy in the body of a 200 response.
         let answer = read(response).await?;
         if answer.contains("<CopyObjectResult") { Ok(Copied::Done) } else { Err(StorageError::Unreadable) }
     }
 
-    /// Also of what is not there.
+    /// Deletes an object. Succeeds if it does not exist.
     pub async fn delete(&self, key: &str) -> Result<(), StorageError> {
         let credentials = self.credentials()?;
         let delete = self.bucket.delete_object(Some(&credentials), key);
@@ -261,7 +261,7 @@ impl Storage {
     ) -> Result<Response, StorageError> {
         let (started, request) = (Instant::now(), request.timeout(timeout));
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, value));
-        // The URL is as good as a password for a minute.
+        // Keep the presigned URL out of errors and logs, because it grants access.
         let answer = request.send().await.map_err(|error| StorageError::Unreachable(error.without_url()));
         let outcome = match &answer {
             Ok(response) if response.status().is_success() => "ok",

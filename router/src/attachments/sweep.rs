@@ -46,7 +46,7 @@ impl Attachments {
         }
     }
 
-    /// A page at a time, however many there are. One that cannot be deleted keeps no other: the answer is how many are left.
+    /// Deletes old uploads page by page, continuing after failed deletions. Returns how many failed.
     async fn sweep_once(&self, now_ms: i64) -> Result<usize, StorageError> {
         let storage = &self.inner.storage;
         let mut from: Option<String> = None;
@@ -75,7 +75,7 @@ impl Attachments {
     }
 }
 
-/// By the time in its name, which is this cluster's: what no router has made is none of ours.
+/// Whether an upload has expired, by the time in its key. A key that no router made never expires.
 fn is_old(key: &str, now_ms: i64) -> bool {
     announced_at_ms(key).is_some_and(|at_ms| now_ms - at_ms > UPLOAD_TTL.as_millis() as i64)
 }
@@ -109,7 +109,7 @@ mod tests {
         assert!(!is_old("uploads/notes.txt", now), "not ours");
     }
 
-    /// The endpoint of a store that has these uploads, and fails to delete the first that it is asked to. It counts what it is asked to.
+    /// Starts a fake bucket with these uploads, which counts deletions and fails the first. Returns its endpoint.
     async fn undeletable_store(keys: &[String], deletions: Arc<AtomicUsize>) -> String {
         let contents: String = keys.iter().map(|key| format!("<Contents><Key>{key}</Key></Contents>")).collect();
         let list = format!(

@@ -15,12 +15,13 @@ use super::{
     storage::{Copied, Copy, Object, StorageError},
 };
 
-/// For one request to complete: below what the client port gives a request. A longer copy goes on.
+/// The timeout of a request to complete an upload, below the client port's own. A longer copy continues in the
+/// background.
 const COMPLETION_TIMEOUT: Duration = Duration::from_secs(9);
-/// For what the sweep does later otherwise.
+/// The timeout for deleting a completed upload. It is short, because the sweep deletes leftovers.
 const DELETION_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What somebody wants to upload.
+/// The file that a client wants to upload.
 #[derive(Debug, Clone)]
 pub struct UploadRequest {
     pub filename: String,
@@ -28,7 +29,7 @@ pub struct UploadRequest {
     pub size_bytes: u64,
 }
 
-/// How they do.
+/// The client's instructions for uploading a file.
 #[derive(Debug, Clone)]
 pub struct Upload {
     pub id: AttachmentId,
@@ -44,7 +45,7 @@ pub struct Upload {
 #[derive(Debug, Clone)]
 pub struct Link {
     pub url: String,
-    /// `None` of one that is good for ever.
+    /// `None` if the link never expires.
     pub expires_at_ms: Option<i64>,
 }
 
@@ -98,7 +99,7 @@ impl Attachments {
     async fn keep(&self, path: &FilePath<'_>, ticket: Option<&str>, now_ms: i64) -> Result<Object, ErrorReply> {
         let (storage, upload) = (&self.inner.storage, path.upload_key());
         let kept = async || storage.head(&path.key()).await.map_err(failed);
-        // First: an upload that came after the completion must not replace what was completed.
+        // Check this first, so that a later upload cannot replace a completed file.
         if let Some(object) = kept().await? {
             return Ok(object);
         }
@@ -106,7 +107,7 @@ impl Attachments {
         let Some(ticket) = ticket else { return Err(nothing()) };
         let announced = self.inner.receipts.announced(path, ticket, now_ms)?;
         let Some(object) = storage.head(&upload).await.map_err(failed)? else {
-            // Another completion may have taken it meanwhile: a client that did not wait for the first.
+            // A concurrent request, such as the client's retry, may have just completed and deleted the upload.
             return kept().await?.ok_or_else(nothing);
         };
         check(&object, &announced)?;
@@ -121,7 +122,7 @@ impl Attachments {
             disposition: disposition(&stored_as, path.name),
         };
         match self.inner.copies.run(path.key(), self.clone().move_upload(copy)).await.ok_or_else(unavailable)? {
-            // As a later completion would read it.
+            // Return the stored type, as a repeated request would.
             Copied::Done => Ok(Object { content_type, ..object }),
             Copied::Changed => kept().await?.ok_or_else(unavailable),
         }
@@ -165,7 +166,7 @@ fn check(object: &Object, announced: &Announced) -> Result<(), ErrorReply> {
     Ok(())
 }
 
-/// What needs no escape in a header's `filename*` (RFC 8187, `attr-char`).
+/// The characters to escape in a header's `filename*`: all but `attr-char` of RFC 8187.
 const NAME: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'!')
     .remove(b'#')
@@ -180,7 +181,7 @@ const NAME: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'|')
     .remove(b'~');
 
-/// A browser saves the file under its own name, and one that does not read that under a plain one.
+/// Builds `content-disposition`, with the original name in `filename*` and an ASCII fallback in `filename`.
 fn disposition(content_type: &MediaType, name: &FileName) -> String {
     let how = if content_type.is_shown() { "inline" } else { "attachment" };
     let plain = format!("{how}; filename=\"{}\"", name.safe());

@@ -8,7 +8,7 @@ use reqwest::{Client, Response, Url, redirect::Policy};
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const RESPONSE_BYTES_MAX: usize = 256 * 1024;
 
-/// Whoever could change a provider's response could sign in as anybody.
+/// Requires HTTPS, because an attacker who can change a provider's response can sign in as any user.
 pub(super) fn require_secure(url: &Url) -> anyhow::Result<()> {
     let is_secure = url.scheme() == "https" || url.scheme() == "http" && is_loopback(url);
     ensure!(is_secure, "expected https://, or http:// on loopback");

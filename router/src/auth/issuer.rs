@@ -1,4 +1,4 @@
-//! A source of tokens: which tokens are its, its keys, and where its tokens name their user.
+//! A token issuer: how its tokens are recognised, its keys, and the claims that name the user.
 
 use serde_json::Value;
 use tertulia_runtime::config::IssuerConfig;
@@ -8,9 +8,10 @@ use tertulia_wire::{client::is_blank, limits::NAME_BYTES};
 use super::{AUDIENCE, Identity, LEEWAY_MS, TokenError, jwks::Jwks, sign_in, token::Token, token_key::TokenKey};
 
 pub(super) struct Issuer {
-    /// `None`: any `iss`, or none.
+    /// The required `iss`. With `None`, it is not checked.
     pub issuer: Option<String>,
-    /// `None`: [`AUDIENCE`], or no `aud`. A token with another is meant for somebody else (RFC 7519, 4.1.3).
+    /// The required audience. With `None`, a token must have [`AUDIENCE`] or no `aud`, because any other value means
+    /// that it is for another service (RFC 7519, 4.1.3).
     pub audience: Option<String>,
     pub audience_claim: String,
     pub user_claim: String,
@@ -21,13 +22,13 @@ pub(super) struct Issuer {
 }
 
 impl Issuer {
-    /// Without keys.
+    /// Creates an issuer that has no keys yet.
     pub fn new(config: IssuerConfig) -> Self {
         let IssuerConfig { issuer, audience, audience_claim, user_claim, name_claim, session_claim, .. } = config;
         Self { issuer, audience, audience_claim, user_claim, name_claim, session_claim, keys: Vec::new(), jwks: None }
     }
 
-    /// With the standard claims, and without keys.
+    /// Creates an issuer that uses the standard claims and has no keys yet.
     pub fn standard(issuer: &str, audience: &str) -> Self {
         let (issuer, audience) = (Some(issuer.to_owned()), Some(audience.to_owned()));
         Self::new(IssuerConfig { issuer, audience, ..IssuerConfig::default() })
@@ -72,16 +73,17 @@ impl Issuer {
     fn user(&self, token: &Token<'_>) -> Result<UserId, TokenError> {
         let user = match token.claim(&self.user_claim) {
             Some(Value::String(text)) => UserId::of_text(text),
-            // Not a float, nor a number beyond 64 bits, which is read as one: two users could round to the same.
+            // Reject floats, including integers beyond 64 bits: two users' ids could round to the same value.
             Some(Value::Number(number)) if !number.is_f64() => UserId::of_text(&number.to_string()),
             _ => return Err(TokenError::Claim(self.user_claim.clone())),
         };
         let user = user.map_err(|reason| TokenError::NoUser(self.user_claim.clone(), reason))?;
-        // Where people choose their own ids, somebody could choose the app's.
+        // Id 0 is the app's. Reject it, because some issuers let users choose their ids.
         if user.to_u128() == 0 { Err(TokenError::App) } else { Ok(user) }
     }
 
-    /// Cut to fit, and without NUL, which no store takes: people choose their names where these limits are unknown.
+    /// The user's name, truncated and without NUL, which Postgres rejects. The issuer does not know these limits, so
+    /// exceeding them is no error.
     fn name(&self, token: &Token<'_>) -> Result<Option<String>, TokenError> {
         let Some(claim) = token.claim(&self.name_claim) else { return Ok(None) };
         let mut name = claim.as_str().ok_or_else(|| TokenError::Claim(self.name_claim.clone()))?.replace('\0', "");

@@ -12,10 +12,10 @@ use tertulia_runtime::{
     reload::Live,
 };
 
-/// Longer ones are nobody's.
+/// Longer keys are rejected without being hashed.
 const KEY_BYTES_MAX: usize = 256;
 
-/// The keys that may be shown. Cheap to clone; all clones are one.
+/// The configured API keys. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct ApiKeys {
     keys: Live<Vec<Arc<ApiKey>>>,
@@ -44,7 +44,7 @@ impl ApiKeys {
         self.keys.set(keys.map(Arc::new).collect());
     }
 
-    /// Looks at every hash whole, whichever it is: time tells nothing.
+    /// Finds a key. Every hash is compared in constant time, so that timing reveals nothing.
     pub fn find(&self, key: &str) -> Option<Arc<ApiKey>> {
         if key.len() > KEY_BYTES_MAX {
             return None;
@@ -71,7 +71,7 @@ impl ApiKey {
 
     pub fn permits(&self, scope: Scope, address: IpAddr, now_ms: i64) -> Result<(), KeyRefusal> {
         let ApiKeyConfig { hash: _, scopes, expires_at, networks } = &self.config;
-        // First, so that a key that has leaked tells nothing more about itself.
+        // Check the address first, so that the holder of a leaked key learns nothing about its expiry or scopes.
         if networks.as_ref().is_some_and(|networks| !networks.iter().any(|network| network.contains(address))) {
             return Err(KeyRefusal::Address(address));
         }
@@ -110,7 +110,7 @@ mod tests {
         for key in ["", "three", "onf", "One", "one ", &"x".repeat(KEY_BYTES_MAX + 1)] {
             assert_eq!(name_of(key), None, "{key}");
         }
-        // What the configuration shows is no key.
+        // The hash from the configuration must not work as a key.
         assert_eq!(name_of(&Sha256Hash::new(Sha256::digest("one").into()).to_string()), None);
         assert!(ApiKeys::default().find("").is_none());
     }

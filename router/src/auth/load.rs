@@ -23,7 +23,7 @@ pub struct Loader {
     supervisor: Supervisor,
     /// The section in use, and the texts of its public keys.
     loaded: Option<(AuthConfig, Vec<String>)>,
-    /// By URL. They outlive a reload, which may come while their issuer is away.
+    /// Cached key sets by URL. They survive a reload, because their issuer may be unreachable then.
     key_sets: HashMap<String, Jwks>,
 }
 
@@ -88,7 +88,7 @@ struct KeyFiles {
 }
 
 impl KeyFiles {
-    /// Without its JWKS.
+    /// Builds an issuer with its configured keys. The caller adds its JWKS.
     fn issuer(&mut self, section: &str, config: &IssuerConfig) -> Result<Issuer, Unusable> {
         let mut keys = self.keys(section, config.secret.as_ref(), config.public_key_file.as_deref())?;
         for (kid, key) in &config.keys {

@@ -120,7 +120,7 @@ impl From<TokenError> for ErrorReply {
     }
 }
 
-/// Verifies tokens against the issuers that a [`Loader`] last gave it. Cheap to clone; all clones are one.
+/// Verifies tokens against the issuers that a [`Loader`] last gave it. Clones share their state.
 #[derive(Clone, Default)]
 pub struct Verifier {
     issuers: Live<Vec<Issuer>>,
@@ -149,7 +149,7 @@ impl Verifier {
         let _known_or_not = timeout(KEYS_TIMEOUT, waiting).await;
     }
 
-    /// Fetches every issuer's keys anew, and waits a few seconds for the outcome.
+    /// Fetches every issuer's keys again, and waits a few seconds for the outcome.
     pub async fn fetch_keys(&self) {
         let (issuers, mut fetched) = (self.issuers.get(), self.fetched.subscribe());
         let asked: Vec<_> =
@@ -167,7 +167,7 @@ impl Verifier {
 /// The issuer that has signed the token.
 fn signer<'a>(issuers: &'a [Issuer], token: &Token<'_>) -> Result<&'a Issuer, TokenError> {
     let named = || issuers.iter().filter(|issuer| issuer.is_named_by(token));
-    // Configured keys first: a token of theirs is no reason to fetch anything.
+    // Try configured keys first, so that their tokens never trigger a JWKS fetch.
     if let Some(issuer) = named().find(|issuer| issuer.keys.iter().any(|key| key.signed(token))) {
         return Ok(issuer);
     }

@@ -8,7 +8,8 @@ use tertulia_wire::{Renewal, SignIn};
 use super::token::Token;
 
 const DOMAIN: &[u8] = b"tertulia/sign-in/v1";
-/// A claim further ahead is in the wrong unit. It would pass every cutoff, so it counts as missing.
+/// A time further in the future than this is probably in the wrong unit. It would escape every sign-out, so it is
+/// ignored.
 const AHEAD_MAX_MS: i64 = 24 * 3600 * 1000;
 
 /// The sign-in of a token that has been verified.
@@ -30,11 +31,11 @@ pub(super) fn of_token(
     };
     let (authenticated, one_token) = (time("auth_time"), Renewal::KeepsNothing { expires_at_ms });
     let (key, renewal) = match (authenticated, name(session_claim), name("jti")) {
-        // With the time, so that signing in again under the same `sid` is a new sign-in.
+        // Include the time, so that signing in again under the same `sid` is a new sign-in.
         (Some(ms), sid, _) => (format!("auth_time:{ms}:{}", sid.unwrap_or_default()), Renewal::KeepsTime),
         (None, Some(sid), _) => (format!("sid:{sid}"), Renewal::KeepsId),
         (None, None, Some(jti)) => (format!("jti:{jti}"), one_token),
-        // Without the signature: anyone can turn a valid ECDSA signature into another valid one.
+        // Leave out the signature: anyone can turn a valid ECDSA signature into another valid one.
         (None, None, None) => (format!("token:{}", token.signed), one_token),
     };
     let digest = Sha256::new().chain_update(DOMAIN).chain_update(user.to_bytes()).chain_update(key).finalize();

@@ -59,7 +59,7 @@ struct StaffClaims {
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Source {
-    /// With only those groups that gave a role, which keeps the token small.
+    /// Signed in by the provider. Only groups that grant a role are listed, which keeps the token small.
     Provider {
         issuer: String,
         groups: Vec<String>,
@@ -67,7 +67,7 @@ enum Source {
     Development(StaffRole),
 }
 
-/// The current [`Roster`], if there is a desk. Cheap to clone; all clones are one.
+/// The current [`Roster`], if there is a desk. Clones share it.
 #[derive(Clone, Default)]
 pub struct StaffAuth(Live<Option<Arc<Roster>>>);
 
@@ -85,7 +85,8 @@ impl StaffAuth {
         if config.desk.is_on() {
             config.require_secrets("desk")?;
             desk.load(config, supervisor)?;
-            // Only a router's start checks that the development sign-in is allowed at its address.
+            // Keep the initial `[auth]`, because only start-up checks that the development sign-in is allowed at this
+            // address.
             let (following, tasks, auth) = (desk.clone(), supervisor.clone(), config.auth.clone());
             reload::follow(config, "desk", supervisor, move |changed| {
                 let mut changed = changed.clone();
@@ -183,7 +184,7 @@ impl Roster {
         }
     }
 
-    /// The highest first.
+    /// The roles and their holders, the highest role first.
     fn roles(&self) -> impl Iterator<Item = (StaffRole, &RoleHolders)> {
         let DeskConfig { support, moderator, admin, .. } = &self.config;
         [(StaffRole::Admin, admin), (StaffRole::Moderator, moderator), (StaffRole::Support, support)].into_iter()

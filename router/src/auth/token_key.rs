@@ -32,7 +32,7 @@ pub enum InvalidKey {
 }
 
 pub(super) struct TokenKey {
-    /// `None`: for tokens with any `kid`.
+    /// With `None`, the key is tried for tokens with any `kid`.
     pub kid: Option<String>,
     algorithm: Algorithm,
     key: DecodingKey,
@@ -95,7 +95,7 @@ impl TokenKey {
         }
     }
 
-    /// Never a secret: a key set is public.
+    /// Parses a JWK. Symmetric keys are rejected, because a key set is public.
     pub fn of_jwk(jwk: &Jwk) -> Result<Self, InvalidKey> {
         let bytes = |text: &str| URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).map_err(|_| InvalidKey::Unknown);
         let key = match (jwk.kty.as_str(), jwk.crv.as_str()) {

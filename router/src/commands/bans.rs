@@ -51,17 +51,17 @@ impl Steps<'_> {
         let read = MembersRead { conversation, reader: Reader::App, after, limit: 1 };
         match self.ask(Key::Conversation(conversation), call::list::Bans { read }).await {
             Ok(page) => Ok(page.bans.first().map(|it| it.user_id)),
-            // The command itself gets the refusal that fits its sender.
+            // Ignore the refusal here: the command that follows gets the right one for its sender.
             Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(None),
             Err(failure) => Err(failure),
         }
     }
 
-    /// In the order of the users.
+    /// Looks up each user's present and former ids, in the order of `users`.
     async fn people(&self, users: &[UserId]) -> Result<Vec<Person>, Failure> {
         let mut people: Vec<Person> = users.iter().map(|&id| Person { id, former_ids: Vec::new() }).collect();
         let mut unread = users.to_vec();
-        // An heir can have been merged too.
+        // Follow chains of merges: the target of a merge may itself have been merged.
         for _ in 0..=FORMER_IDS_MAX {
             for profile in self.profiles(&std::mem::take(&mut unread)).await? {
                 let fields = profile.fields.value();

@@ -29,7 +29,7 @@ use crate::attachments::Receipts;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "the largest is the most frequent: a box would only cost an allocation")]
 pub enum Ordered {
-    /// `body` is what the ack of a message repeats; `append` has it encoded. `None` for any other event.
+    /// `body` is the decoded form of a message in `append`, kept to build its ack. `None` for any other event.
     Event {
         append: Append,
         body: Option<MessageBody>,
@@ -57,10 +57,10 @@ impl Ordered {
         Routed { key: Key::Conversation(self.conversation()), call }
     }
 
-    /// What it takes while it has no answer, beside a constant; in bytes.
+    /// The bytes that the command holds while it is pending, apart from a fixed overhead.
     pub fn bytes(&self) -> usize {
         match self {
-            // As received, and encoded.
+            // The payload is held twice: as received, and encoded.
             Self::Event { append, .. } => 2 * append.action.payload_bytes(),
             Self::Keep(keep) => 2 * keep.change.len(),
             Self::Block(_) => 0,
@@ -78,7 +78,7 @@ impl Ordered {
         }
     }
 
-    /// The users that it names by ids that are no ULIDs.
+    /// The users in the command whose ids are mapped from external ids.
     pub fn mapped_users(&self) -> Vec<UserId> {
         match self {
             Self::Event { append, body } => append.mapped_users(body.as_ref()),
@@ -128,7 +128,7 @@ fn ack(append: Append, body: Option<MessageBody>, appended: Appended) -> Reply {
     Reply::Ack(Ack { temp_id, message })
 }
 
-/// The same as [`Event::from_record`] makes of the stored event, without decoding the body that was just encoded.
+/// Builds the same event as [`Event::from_record`] would, without decoding the body that was just encoded.
 fn message_event(append: Append, body: MessageBody, appended: &Appended) -> Event {
     let mut event = Event::new(EventHead {
         id: appended.id,
@@ -178,7 +178,7 @@ pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMe
     let EditMessage { conversation_id, message_id: message, .. } = command;
     allow_app_data(caller, command.app_data.as_ref())?;
     let ValidSend { body, temp_id, .. } = match (caller.authority, receipts) {
-        // The message may be another sender's, so its files need their proof.
+        // The app may edit any sender's message, so check each file against its uploader's receipt.
         (Authority::App, Some(receipts)) => validate_seen(receipts, command.into_message())?,
         _ => validate(caller, receipts, command.into_message())?,
     };
@@ -194,7 +194,8 @@ fn allow_app_data(caller: &Caller, app_data: Option<&Custom>) -> Result<(), Erro
     Ok(())
 }
 
-/// A message names files that its sender has uploaded. A forwarded one names any that its sender has seen, and keeps the proof.
+/// Validates a message. It may attach only files that its sender uploaded, unless it is forwarded: then it may attach
+/// any file whose receipt the sender has, and the receipt is stored with it.
 fn validate(caller: &Caller, receipts: Option<&Receipts>, message: SendMessage) -> Result<ValidSend, ErrorReply> {
     let Some(receipts) = receipts else { return message.validate() };
     if message.forwarded_from.is_none() {
@@ -286,7 +287,7 @@ pub(super) fn leave(caller: &Caller, command: LeaveConversation) -> Result<Plann
 pub(super) fn update(caller: &Caller, command: UpdateConversation) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let action = match command.change {
-        // The event that every client knows.
+        // A change of only the name becomes a rename event, which older clients understand too.
         ConversationChange {
             name: Some(name),
             settings: None,

@@ -30,7 +30,7 @@ const HISTORY_SLOTS_AT_ONCE: usize = 4;
 /// What a command has to pass, beside validation and rate limits.
 #[derive(Clone, Copy, Default)]
 pub struct Checks<'a> {
-    /// As for [`plan`].
+    /// Verifies attached files; see [`plan`].
     pub receipts: Option<&'a Receipts>,
     /// `None` for the app's back end.
     pub screen: Option<Screen<'a>>,
@@ -39,7 +39,7 @@ pub struct Checks<'a> {
 /// Carries one command out, from validation to reply, holding and retrying until `deadline`. For transports without a
 /// session: nothing is ordered here.
 ///
-/// Beside the reply, what is left of the limit that the command counted against.
+/// Returns the reply, and the remaining allowance of the rate limit that the command counted against.
 pub async fn execute(
     routes: &Arc<Routes>,
     limits: &Limits,
@@ -90,7 +90,7 @@ async fn run(
         }
         Planned::Typing(typing) if screen.is_some_and(|it| !it.lets_type(typing.conversation)) => (Reply::Ok, None),
         Planned::Typing(typing) => {
-            // Once, and whatever becomes of it: it promises nothing.
+            // Typing is best effort: one attempt, whose outcome is ignored.
             let key = Key::Conversation(typing.conversation);
             let deadline = deadline.min(Instant::now() + TYPING_DEADLINE);
             routes.attempt(key, Call::Typing(typing), deadline, trace).await;
@@ -101,14 +101,14 @@ async fn run(
             let (outcome, left) = carry_out(routes, limits, &screened(work), deadline, trace).await;
             (asked.reply(outcome), left)
         }
-        // Planned for sessions only.
+        // Subscriptions need a session.
         Planned::Watch(_) | Planned::Unwatch(_) => {
             (Reply::Error(not_expected("subscriptions require a session")), None)
         }
     }
 }
 
-/// Holds and retries until `deadline`, unless the user did too much of this.
+/// Checks the rate limit, then runs the work, retrying until `deadline`.
 pub async fn carry_out(
     routes: &Routes,
     limits: &Limits,
@@ -182,7 +182,8 @@ async fn admit(limits: &Limits, limit_key: Option<LimitKey>) -> Result<Option<Al
     }
 }
 
-/// Whoever does not answer is left out, unless nobody does. So is what would make the reply too large.
+/// Reads the history of several conversations. Omits those whose owner does not answer or that would make the reply too
+/// large, and fails only if no owner answers.
 async fn history_batch(
     routes: &Routes,
     (reader, limit): (Reader, u32),

@@ -1,6 +1,7 @@
 //! Previews, the badge, who reacted, who is online, and bans (ADR 43).
 //!
-//! The first owner of a command must answer. The further ones get one call each, and are left out if they do not.
+//! The first owner that a command calls must answer. Further owners get one call each, and their data is omitted if
+//! they do not answer.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -37,7 +38,7 @@ const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ListWork {
-    /// With previews.
+    /// A `sync` that asks for previews.
     Sync(SyncRead),
     Badge(UserId),
     Reactions(ReactionsRead),
@@ -105,7 +106,7 @@ impl Steps<'_> {
         Ok(Reply::SyncPage(SyncPage { conversations, badge: badge.flatten(), ..sync_page(page) }))
     }
 
-    /// The rows, with the previews that can be had now.
+    /// Converts inbox rows for the client, and adds the previews whose owners answer in time.
     pub async fn previewed(&self, user: UserId, rows: Vec<InboxRow>) -> Vec<ConversationRow> {
         let spans: Vec<_> = rows.iter().filter(|row| row.left_seq.is_none()).map(UnreadSpan::of).collect();
         let mut found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
@@ -128,7 +129,8 @@ impl Steps<'_> {
         rows
     }
 
-    /// Those of the rows that are hidden until their first message, as far as that can be found out now.
+    /// The conversations among `rows` that are hidden until their first message. Those whose owner does not answer are
+    /// omitted.
     pub async fn hidden(&self, user: UserId, rows: &[InboxRow]) -> Vec<ConversationId> {
         let is_empty = |row: &&InboxRow| row.left_seq.is_none() && row.last_message_no.get() == 0;
         let spans: Vec<_> = rows.iter().filter(is_empty).map(UnreadSpan::of).collect();
@@ -140,7 +142,7 @@ impl Steps<'_> {
         found.into_values().filter(is_hidden).map(|it| it.conversation).collect()
     }
 
-    /// The badge, unless a page would have to wait for it.
+    /// The badge count for a page of conversations. `None` if it is not available in time.
     pub async fn badge_of_page(&self, user: UserId) -> Option<u64> {
         if self.routes.level() < APP_RULES {
             return None;

@@ -41,7 +41,7 @@ pub use self::{
     strangers::strangers,
 };
 
-/// Typing that has not reached its owner by then is not interesting any more.
+/// A typing indicator that takes longer than this to reach the owner is stale.
 const TYPING_DEADLINE: Duration = Duration::from_secs(1);
 
 /// The caller, and whose rights apply.
@@ -54,7 +54,7 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// Whose eyes a conversation is read with.
+    /// The reader whose access rights apply to the caller's reads.
     fn reader(&self) -> Reader {
         match self.authority {
             Authority::Member => Reader::Member(self.user),

@@ -16,11 +16,11 @@ pub enum Outcome {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Failure {
-    /// It could not be carried out now. For something ordered: this attempt; for everything else: within the hold.
+    /// A transient failure: of one attempt for an ordered write, and of all attempts up to the deadline for other work.
     Hold(HoldReason),
     Refused(Refusal),
     Limited(Limited),
-    /// By moderation.
+    /// Moderation stopped the write.
     Stopped(Box<ErrorReply>),
 }
 

@@ -10,20 +10,20 @@ use tertulia_wire::{
 use super::{Caller, Ordered, ReplyContext, Screened, event, lists::ListWork, live, query, schedule};
 use crate::attachments::Receipts;
 
-/// What a command asks for, by how it may be carried out.
+/// A validated command, classified by how it must be scheduled.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "the largest is the most frequent: a box would only cost an allocation")]
 pub enum Planned {
-    /// In order with the others of its conversation; idempotent, so that an unknown outcome is tried again.
+    /// Runs in order with its conversation's other writes. It is idempotent, so it is retried after an unknown outcome.
     Ordered(Ordered),
     /// Watermarks: in any order, and several may be merged. The answer is for [`ReplyContext::Mark`].
     Mark(Mark),
-    /// Promises nothing, and is answered `ok` whatever becomes of it.
+    /// Best effort: the reply is `ok` whatever the outcome.
     Typing(Typing),
-    /// Tells the session when these users come and go, from now on, and what they are now.
+    /// Subscribes the session to these users' presence, and returns their current state.
     Watch(Vec<UserId>),
     Unwatch(Vec<UserId>),
-    /// On its own, in any order.
+    /// Independent of other commands, so it may run in any order.
     Query(Query),
 }
 
@@ -33,7 +33,7 @@ pub struct Query {
     pub asked: ReplyContext,
 }
 
-/// A call, and whose owner is called.
+/// A call, and the key that selects the node to call.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Routed {
     pub key: Key,
@@ -44,11 +44,11 @@ pub struct Routed {
 #[derive(Debug, Clone, PartialEq)]
 pub enum Work {
     Call(Routed),
-    /// A write that moderation changes, stops, or has yet to ask about.
+    /// A write that moderation changes, stops, or must first send to the app's hook.
     Screened(Box<Screened>),
-    /// A signal or a delta that a sanction forbids. No owner is called.
+    /// A signal or a piece of a streamed message that a sanction forbids. No owner is called.
     Barred(Box<ErrorReply>),
-    /// Answered with the whole reply, as a relayed command is.
+    /// A list command. Its outcome holds the complete client reply.
     List {
         reader: Reader,
         work: Box<ListWork>,
@@ -57,7 +57,7 @@ pub enum Work {
     IdleDelivery(Mark),
     /// Profiles of users in any slots, answered as one `Answer::Profiles`.
     Profiles(Vec<UserId>),
-    /// The same, without those who are strangers to the reader.
+    /// Like `Profiles`, but omits users who are strangers to the reader.
     KnownProfiles {
         reader: UserId,
         users: Vec<UserId>,
@@ -72,9 +72,9 @@ pub enum Work {
     },
 }
 
-/// What a validated command asks of the cluster. Pure. `hello` and `ping` ask nothing of it: they are the session's.
+/// Validates a command and plans its work. Pure. `hello` and `ping` are handled by the session instead.
 ///
-/// With `receipts`, messages name only files that the caller has uploaded; without, whatever they like.
+/// With `receipts`, a message may attach only files that the caller uploaded. Without, attachments are not checked.
 pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> Result<Planned, ErrorReply> {
     match command {
         Command::Send(it) => event::send(caller, receipts, it),

@@ -21,7 +21,7 @@ pub(super) fn delivered(caller: &Caller, command: &client::Mark) -> Result<Plann
 }
 
 pub(super) fn read(caller: &Caller, command: &client::Mark) -> Result<Planned, ErrorReply> {
-    // It raises `delivered` too.
+    // The owner raises the delivered watermark along with the read one.
     mark(caller, command, Seq::ZERO, command.seq)
 }
 

@@ -51,7 +51,7 @@ pub fn internal() -> ErrorReply {
     ErrorReply::new(ErrorCode::Internal, "internal server error")
 }
 
-/// The reply where the outcome is not the answer that the work has. An answer of another kind is a fault.
+/// The error reply for a failure, or for an answer of the wrong type, which is an internal error.
 pub(super) fn unexpected(outcome: Outcome) -> Reply {
     Reply::Error(match outcome {
         Outcome::Failed(failure) => error_of(failure),

@@ -16,7 +16,7 @@ use tertulia_wire::{
 
 use super::{Outcome, refusal::unexpected, schedule};
 
-/// What was asked for, as the reply needs it.
+/// The details of a request that are needed to build its reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReplyContext {
     Mark(ConversationId),
@@ -43,7 +43,7 @@ pub enum ReplyContext {
     Live,
     Streams,
     Relayed,
-    /// The texts of the user ids in this reply.
+    /// A finished reply that waits for the texts of its user ids.
     Texts(Box<Reply>),
     /// A relayed command whose reply is sent even if it ends its own session.
     SignOut,
@@ -106,7 +106,7 @@ fn conversation_info(conversation_id: ConversationId, reader: UserId, record: Co
     let (kind, peer_id, name) = match record.view {
         ConversationView::Direct { pair, .. } => {
             let peer = if pair.lo() == reader { pair.hi() } else { pair.lo() };
-            // The app's back end may read what it is no member of.
+            // The app's back end may read a conversation without being a member, and then has no peer.
             let peer = pair.contains(reader).then_some(peer);
             (ConversationKind::Direct, peer.or_else(|| record.settings.get()?.continued_in?.peer_of(reader)), None)
         }
@@ -202,7 +202,7 @@ fn history(conversation_id: ConversationId, read: &HistoryEvents) -> HistoryPage
     HistoryPage { conversation_id, events, has_more: read.has_more, last_seq: read.last_seq }
 }
 
-/// A profile as `reader` sees it: what it lets others see and do is for the user alone.
+/// A profile as `reader` sees it. Privacy settings are shown only to their own user.
 pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
     let shares_presence = (record.user == reader).then_some(record.shares_presence);
     let ProfileFields { who_adds_me, custom, merged_into, former_ids, sign_outs: _, sanctions: _, first_seen_ms: _ } =

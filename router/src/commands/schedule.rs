@@ -43,7 +43,8 @@ pub fn listed(sender_id: UserId, all: Vec<ScheduledAppend>) -> Schedule {
     Schedule { sender_id, messages: all.into_iter().map(shown).collect() }
 }
 
-/// One whose content cannot be read is shown without it, so that it can be cancelled.
+/// Converts a scheduled message for the client. If its body cannot be decoded, it is listed without content, so that it
+/// can still be cancelled.
 fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> ScheduledMessage {
     let body = if let Action::Message { body } = &append.action { decode_message(body).ok() } else { None };
     let mut message = SendMessage {
@@ -52,7 +53,7 @@ fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> Sch
         thread: append.thread(),
         if_last_message_no: append.terms.get().and_then(|terms| terms.if_last_message_no),
         temp_id: append.temp_id,
-        // Released clients cannot decode a message that has them, `media` or `link`.
+        // Released clients cannot decode a message that has `placeholders`, `media` or `link`.
         placeholders: Vec::new(),
         ..body.map(SendMessage::from).unwrap_or_default()
     };

@@ -1,4 +1,4 @@
-//! Carries out a write about which [moderation](crate::moderation) has found something.
+//! Runs a write that [moderation](crate::moderation) has flagged.
 //!
 //! A write that is stopped still goes to the conversation's owner, as `Withheld`: it may be the retry of a committed one, which gets
 //! its first answer whatever the rules are now.
@@ -39,7 +39,7 @@ pub struct Screened {
 }
 
 impl Work {
-    /// The same work, past moderation if it writes.
+    /// Applies moderation to work that writes. Other work is returned unchanged.
     #[must_use]
     pub fn screened(mut self, screen: Screen<'_>) -> Self {
         if let Self::Call(Routed { call: Call::Live(live), .. }) = &mut self {
@@ -64,7 +64,7 @@ impl Work {
 }
 
 impl Screened {
-    /// The limits that it counts against, the strictest first.
+    /// The limits that the write counts against, the strictest first.
     pub(super) fn limit_keys(&self) -> impl Iterator<Item = LimitKey> + use<> {
         let is_limited = self.finding.is_new_user && matches!(self.append.action, Action::Message { .. });
         let of_new_user = is_limited.then_some(LimitKey::of_user(self.append.sender, limits::Action::NewUserSend));
@@ -95,7 +95,7 @@ impl Screened {
             prove_own_files(&mut append);
         }
         let stop = match stop {
-            // Releasing it would show it.
+            // Do not hold a shadow-banned user's message for review: releasing it would make it visible.
             Some(Stop::Hold { .. }) if self.finding.is_shadowed && self.send_at_ms.is_none() => None,
             stop => stop,
         };
@@ -105,7 +105,7 @@ impl Screened {
         }
     }
 
-    /// The finding, with the hook's word.
+    /// Decides whether to stop or mask the write, calling the app's hook if necessary.
     async fn verdict(&self, steps: &Steps<'_>) -> (Option<Stop>, Option<Masked>) {
         let Finding { stop, masked, is_new_user, asks_hook, .. } = &*self.finding;
         let (true, Action::Message { body } | Action::Edit { body, .. }) = (*asks_hook, &self.append.action) else {
@@ -118,7 +118,7 @@ impl Screened {
         let stop = match verdict {
             HookVerdict::Allow => None,
             HookVerdict::Mask { content } => {
-                // The hook cannot mask a card, which may repeat what it has removed from the text.
+                // Drop the link preview: the hook cannot mask it, and it may repeat what was removed from the text.
                 let body = MessageBody { content: Some(content), link: None, ..body };
                 return (None, Some(Masked { rule, body }));
             }
@@ -132,14 +132,14 @@ impl Screened {
     }
 
     async fn commit(&self, steps: &Steps<'_>, mut append: Append, masked: Option<Masked>) -> Outcome {
-        // For a scheduled message, the sanctions count that are in force when it is due.
+        // A scheduled message is subject to the sanctions in force when it is due, not to today's.
         let is_shadowed = self.finding.is_shadowed && self.send_at_ms.is_none();
         if is_shadowed {
             append.moderate(Treatment::Shadowed);
         }
         let outcome = self.send(steps, append).await;
         let event = match &outcome {
-            // The retry of what was committed unmasked has no record.
+            // There is no record if this is the retry of a message that was committed unmasked.
             Outcome::Answered(Answer::Append(appended)) => appended.record.as_ref().map(|it| Some(it.id)),
             Outcome::Answered(_) => Some(None),
             Outcome::Failed(_) => return outcome,
@@ -173,7 +173,7 @@ impl Screened {
                 Ok(kind) => Moderation::new(kind, reason).into(),
                 Err(failure) => return Outcome::Failed(failure),
             },
-            // Releasing it would send it before its time.
+            // A scheduled message is refused instead of held, because releasing it would send it early.
             Stop::Hold { rule, reason } => self.refuse(rule, Moderation::new(ModerationKind::Refused, reason)),
             Stop::Refuse { rule, for_sender } => self.refuse(rule, for_sender),
         };
@@ -213,7 +213,7 @@ impl Screened {
         }
     }
 
-    /// The same for every attempt to write this.
+    /// An idempotency key, which is the same for all retries of this write.
     fn key(&self) -> String {
         let Append { conversation, sender, temp_id, action, .. } = &self.append;
         let mut hash = Sha256::new().chain_update(conversation.to_bytes()).chain_update(sender.to_bytes());
@@ -224,7 +224,7 @@ impl Screened {
     }
 }
 
-/// Puts it into the moderators' queue, and returns what its sender is told.
+/// Queues the write for review by moderators. Returns the status to report to its sender.
 async fn hold(steps: &Steps<'_>, append: Append, rule: &str) -> Result<ModerationKind, Failure> {
     let summary = steps.ask(Key::User(append.sender), call::reports::Hold { append, rule: rule.to_owned() }).await?;
     // A retry may come after the review. A released message that has not failed is about to be committed.

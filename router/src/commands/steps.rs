@@ -24,7 +24,7 @@ use crate::clock::unix_ms;
 /// Owners that one command asks at the same time.
 const OWNERS_AT_ONCE: usize = 16;
 
-/// Those who have a say in whether this makes them members.
+/// The users whose `who_adds_me` setting must allow this command to add them.
 pub(super) fn newcomers(append: &Append) -> &[UserId] {
     match (&append.action, append.authority) {
         (Action::Create { users, .. } | Action::Add { users }, Authority::Member) => users,
@@ -36,7 +36,7 @@ pub(super) fn invitation_code(append: &Append) -> Option<&str> {
     if let Action::Join { code } = &append.action { code.as_deref() } else { None }
 }
 
-/// Each step is held and retried until the one `deadline`, and is harmless to repeat.
+/// Runs the calls of one command. Each is idempotent, and is retried until the shared `deadline`.
 pub struct Steps<'a> {
     pub routes: &'a Routes,
     pub deadline: Instant,
@@ -44,7 +44,7 @@ pub struct Steps<'a> {
 }
 
 impl Steps<'_> {
-    /// Any call, with whatever has to come before or after it.
+    /// Makes a call, along with any calls to other owners that must precede or follow it.
     pub async fn take(&self, key: Key, call: &Call) -> Outcome {
         // Boxed: the size of this future is paid for every read.
         let answer = match call {
@@ -92,7 +92,7 @@ impl Steps<'_> {
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
         let mut append = append.clone();
         self.routes.wait_for_map(self.deadline).await;
-        // A command that needs the level is held until the cluster has it.
+        // The action's own level counts too, because the command is held until the cluster reaches it.
         if !newcomers(&append).is_empty() && self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
             let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
             append.terms.change(|terms| terms.unwilling.extend(unwilling));
@@ -150,7 +150,8 @@ impl Steps<'_> {
         Ok(unwilling)
     }
 
-    /// A delivery cancels the notifications up to it, so this one stops before the first that is pending.
+    /// Marks messages as delivered to an idle session. A delivered mark cancels notifications up to its `seq`, so it is
+    /// lowered to just before the first pending one.
     pub async fn deliver_to_idle(&self, mark: Mark) -> Outcome {
         let Mark { user, conversation, .. } = mark;
         match self.ask(Key::User(user), call::notify::FirstPending { user, conversation }).await {
@@ -163,13 +164,15 @@ impl Steps<'_> {
         }
     }
 
-    /// The row of a conversation follows its first event: for a member it is waited for.
+    /// Changes a user's own state of a conversation. The inbox row appears only after the first event is fanned out, so
+    /// for a member this waits for the row.
     async fn keep(&self, keep: Keep) -> Result<Open<Kept>, Failure> {
         let Keep { user, conversation, .. } = keep;
         if keep.change.get().and_then(|it| it.draft.as_ref()).is_some_and(|draft| !draft.is_empty()) {
             self.allow_plain_text(user, conversation).await?;
         }
-        // The conversation's owner withholds what is cleared, and the row tells the devices. A former member has only the row.
+        // Clearing history has two steps: the conversation's owner hides the events, and the inbox row informs the
+        // user's devices. For a former member only the second applies.
         if let Some(cleared) = keep.change.get().and_then(|it| it.cleared_seq).filter(|seq| seq.get() > 0) {
             let mark = Mark { conversation, user, origin: None, delivered: cleared, read: cleared, cleared };
             match self.ask(Key::Conversation(conversation), mark).await {
@@ -200,7 +203,7 @@ impl Steps<'_> {
         self.ask(Key::Conversation(conversation), read).await
     }
 
-    /// Who is no member learns that now. All other rights count when the message is sent.
+    /// Changes a scheduled message. Only membership is checked now; other rights are checked when it is sent.
     async fn schedule(&self, change: &ScheduleChange) -> Result<(), Failure> {
         if let ScheduleChange::Set { append: Append { conversation, sender, direct_peer: None, .. }, .. } = *change {
             let membership = ConversationRead { conversation, reader: Reader::Member(sender) };
@@ -214,7 +217,8 @@ impl Steps<'_> {
         self.ask(Key::User(change.user()), change.clone()).await
     }
 
-    /// For text that is stored in the user's slot, whose owner does not know whether the conversation requires encryption.
+    /// Fails if the conversation requires encryption. The router checks this for text stored in the user's slot, whose
+    /// owner does not know the conversation's settings.
     async fn allow_plain_text(&self, user: UserId, conversation: ConversationId) -> Result<(), Failure> {
         self.routes.wait_for_map(self.deadline).await;
         if self.routes.level() < REQUIRED_ENCRYPTION {
@@ -230,7 +234,7 @@ impl Steps<'_> {
         }
     }
 
-    /// A mute is part of the kept state too. It holds without, for a conversation that the user does not have yet.
+    /// Changes notification settings, and copies a mute to the inbox row. The mute also applies if there is no row yet.
     async fn set_notifications(&self, change: &SetNotifications) -> Result<(), Failure> {
         self.ask(Key::User(change.user), change.clone()).await?;
         let Some(Mute { conversation, until_ms }) = change.mute.filter(|_| self.routes.level() >= OPEN_FIELDS) else {

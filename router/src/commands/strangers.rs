@@ -1,4 +1,4 @@
-//! Keeps strangers from a user where `conversations.users_open_direct` is off (ADR 41).
+//! Hides strangers from a user if `conversations.users_open_direct` is off (ADR 41).
 
 use tertulia_cluster_client::{Key, Routes};
 use tertulia_shard_map::UserId;
@@ -26,14 +26,14 @@ impl Work {
     }
 }
 
-/// Those of `read.others` whom the user may not approach.
+/// Those of `read.others` whom the user may not contact or look up.
 pub async fn strangers(
     routes: &Routes,
     mut read: StrangersRead,
     deadline: Instant,
     trace: Option<Trace>,
 ) -> Result<Vec<UserId>, Failure> {
-    // The app's own profile is for everybody.
+    // The app, whose id is 0, is a stranger to nobody.
     read.others.retain(|other| *other != read.user && other.to_u128() != 0);
     read.others.sort_unstable();
     read.others.dedup();

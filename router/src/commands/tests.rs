@@ -50,7 +50,7 @@ fn action(command: Command) -> Action {
     append.action
 }
 
-/// What a command asks on its own, and of whom.
+/// The routing key, call and reply context of a command that is planned as a query.
 fn query(command: Command) -> (Key, Call, ReplyContext) {
     match planned(command) {
         Planned::Query(Query { work: Work::Call(Routed { key, call }), asked }) => (key, call, asked),
@@ -108,7 +108,7 @@ fn commands_that_make_an_event_become_its_action() {
     assert_eq!(action(Command::Leave(LeaveConversation { conversation_id, temp_id })), Action::Leave);
 }
 
-/// As a client writes it, about `MESSAGE` of `GROUP`, with `temp_id` "t".
+/// Decodes a client's command about `MESSAGE` in `GROUP`, with `temp_id` "t".
 fn command(kind: &str, fields: &str) -> Command {
     let frame = format!(
         r#"{{"type":"{kind}","data":{{"conversation_id":"{GROUP}","message_id":"{MESSAGE}","temp_id":"t",{fields}}}}}"#
@@ -306,7 +306,7 @@ fn every_refusal_has_its_documented_error() {
         let error = error_of(Failure::Refused(refusal.clone()));
         assert_eq!((error.code, error.retryable), (code, code.retryable()), "{refusal:?}");
         assert_eq!(error.retry_after_ms, (code == ErrorCode::Overloaded).then_some(7));
-        // By whatever way it comes.
+        // Ordered writes and queries map a refusal to the same error.
         let failed = || Outcome::Failed(Failure::Refused(refusal.clone()));
         let Planned::Ordered(ordered) = planned(Command::Send(send())) else { panic!() };
         assert_eq!(ordered.reply(failed()), Reply::Error(error.clone()));

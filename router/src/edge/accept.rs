@@ -41,12 +41,12 @@ use crate::{
     rest::{self, Problem},
 };
 
-/// A request's body, its answer and everything between must be done by then. Upgraded connections are not counted.
+/// The timeout of a whole request, from its body to the response. It does not apply to upgraded connections.
 const REQUEST: Duration = Duration::from_secs(15);
 
-/// A connection must have sent its first byte by then.
+/// The timeout for a connection's first byte.
 const FIRST_BYTE: Duration = Duration::from_secs(10);
-/// And completed a TLS handshake within so much more.
+/// The timeout for the TLS handshake, from the first byte.
 const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection. No HTTP request begins with it.
 const TLS_HANDSHAKE: u8 = 0x16;
@@ -79,11 +79,11 @@ impl Port {
 pub struct Closing {
     /// Cancelled when the router drains. The handlers then refuse handshakes.
     pub draining: CancellationToken,
-    /// No new connections, and of those that are open each ends with the request that it is in.
+    /// Cancelled to stop accepting. Open connections close after their current request.
     pub closed: CancellationToken,
 }
 
-/// Accepts until it is closed.
+/// Accepts connections until `closing.closed` is cancelled.
 pub async fn serve(
     listener: TcpListener,
     port: Port,
@@ -111,8 +111,8 @@ pub async fn serve(
     }
 }
 
-/// Answers a request that was not read yet, if at all, and closes: no task, and nothing is waited for. Closing at once
-/// tells the client, and the balancer, more than a full backlog does.
+/// Writes a refusal without parsing the request and closes, without spawning or waiting. The client and the load
+/// balancer learn of the overload sooner than from a full backlog.
 fn reject_connection(stream: TcpStream, refused: &AdmissionRefusal) {
     let text = refused.reason.text();
     let answer = format!(
@@ -121,7 +121,7 @@ fn reject_connection(stream: TcpStream, refused: &AdmissionRefusal) {
         refused.retry_after_seconds(),
         text.len(),
     );
-    // A new socket takes this much at once; where it does not, the peer sees the end alone.
+    // The response fits into a new socket's buffer. If the write fails anyway, the peer just sees the close.
     let Ok(mut stream) = stream.into_std() else { return };
     if stream.write(answer.as_bytes()).is_ok() {
         // Bytes left unread would make the kernel reset the connection, which may overtake the answer.
@@ -139,7 +139,7 @@ struct Edge {
 }
 
 impl Edge {
-    /// Asks for admission where a WebSocket is asked for, whichever path it is on.
+    /// Applies admission control if the request is a WebSocket handshake, on any path.
     fn admit(&self, peer: IpAddr, request: &hyper::Request<Incoming>) -> Result<Option<Permit>, AdmissionRefusal> {
         let headers = request.headers();
         if !is_handshake(headers) || self.closing.draining.is_cancelled() {
@@ -242,7 +242,7 @@ impl Counts {
     }
 }
 
-/// On whichever path it is.
+/// Whether the request is a WebSocket handshake, on any path.
 fn is_handshake(headers: &HeaderMap) -> bool {
     has_token(headers, header::UPGRADE, "websocket")
 }
@@ -286,7 +286,7 @@ async fn connection(stream: TcpStream, peer: IpAddr, edge: Arc<Edge>, permit: Pe
 
 enum Secured<'a> {
     Client(ClientSocket),
-    /// With the routes that routers may call.
+    /// A connection from another router, with the routes that it may call.
     Router(ClientSocket, &'a Router),
 }
 

@@ -23,13 +23,13 @@ use crate::{metrics::ORIGINS_REFUSED, polling::is_session_path};
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST, PUT, PATCH, DELETE");
 const EXPOSED: HeaderValue =
     HeaderValue::from_static("allow, ratelimit, ratelimit-policy, retry-after, www-authenticate, x-trace-id");
-/// The most that Chromium takes.
+/// The longest that Chromium caches a preflight response.
 const MAX_AGE_SECONDS: HeaderValue = HeaderValue::from_static("7200");
 const REFUSAL: &str = "this origin is not in router.allowed_origins";
 /// React Native adds `Origin` to a WebSocket, so the client marks the handshake. A page cannot add a header to one.
 const NATIVE: &str = "tertulia-native";
 
-/// Cheap to clone.
+/// The origin policy of the client port. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Cors {
     listed: Arc<[OriginPattern]>,
@@ -41,7 +41,7 @@ pub struct Cors {
 pub(super) enum CorsDecision {
     /// The response is the same for every origin.
     Unconcerned,
-    /// It is answered, but a page of another origin cannot read that.
+    /// The request is answered without CORS headers, so a page of another origin cannot read the response.
     Unshared,
     Shared(Grant),
     Preflight(Grant, Option<HeaderValue>),
@@ -89,7 +89,7 @@ impl Cors {
         }
     }
 
-    /// Clients fall back to polling or retry without a word, so the log is where an operator learns of it.
+    /// Clients fall back to polling or retry silently, so the log is where an operator learns of it.
     fn log_refusal(&self, origin: &str) {
         if let Some(trouble) = self.refusals.failed(Instant::now()) {
             tracing::warn!(

@@ -19,7 +19,7 @@ use crate::metrics::CLIENT_CERTIFICATE_EXPIRY_SECONDS;
 const CERT_FILE: &str = "router.tls_cert_file";
 const KEY_FILE: &str = "router.tls_key_file";
 
-/// Cheap to clone; all clones are one.
+/// The client port's current certificate. Clones share it.
 #[derive(Clone)]
 pub struct ClientTls(Live<Served>);
 
@@ -53,7 +53,7 @@ impl ClientTls {
         self.0.get().config.clone()
     }
 
-    /// Since 1970.
+    /// When the certificate expires, as the time since the Unix epoch.
     pub fn expires_at(&self) -> Duration {
         expiry(&self.0.get().chain)
     }

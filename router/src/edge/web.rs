@@ -25,7 +25,7 @@ use crate::{
     session::Sessions,
 };
 
-/// Beside REST, no request but a sign-in has a body.
+/// The body limit outside the REST API, where only the development sign-in has a body.
 const BODY_BYTES: usize = 4 * 1024;
 
 /// What the routes need. Cheap to clone.
@@ -73,7 +73,7 @@ pub fn app(web: Web) -> Router {
         app = app.merge(page::desk(&file_origins));
     }
     let api = rest::Api::new(routes.clone(), shared.clone(), web.api_keys.clone(), web.auditor.clone());
-    // Their own limits stand: they are laid on below this one.
+    // The REST routes keep their own body limits, because inner layers override the one below.
     app = app.merge(rest::router(api.with_desk(web.desk.clone()))).fallback(rest::not_found);
     app.layer(DefaultBodyLimit::max(BODY_BYTES)).with_state(web)
 }
@@ -89,8 +89,8 @@ async fn websocket(State(web): State<Web>, request: Request) -> Response {
     response
 }
 
-/// Whether a new session belongs here: there is a map, a node is connected, and the router is not stopping. A node that
-/// is away is no reason: all routers miss it alike, and one dead node must not take them all out of a load balancer.
+/// Readiness: the router has a map, is connected to a node, and is not stopping. An unreachable node does not count,
+/// because it affects all routers alike and must not take them all out of the load balancer.
 fn findings(web: &Web) -> Findings {
     let health = web.sessions.routes.health();
     let mut reasons = Vec::new();
@@ -105,7 +105,7 @@ fn findings(web: &Web) -> Findings {
     Findings { has_started: health.has_map, reasons, warnings: warnings(&health) }
 }
 
-/// What is not served, by this router and any other.
+/// Outages that affect all routers alike, and so do not make this one unready.
 fn warnings(health: &tertulia_cluster_client::Health) -> Vec<String> {
     let mut warnings: Vec<String> =
         health.owners_away.iter().map(|node| format!("node {node} is not connected")).collect();

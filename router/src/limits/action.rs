@@ -10,7 +10,7 @@ use tertulia_wire::cluster::{
 
 use crate::origin::Origin;
 
-/// Whose deeds are counted together.
+/// The user, sign-in or address that a limit applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Subject {
     User(UserId),
@@ -18,7 +18,7 @@ pub enum Subject {
     Address(Origin),
 }
 
-/// As in Redis's keys.
+/// The form used in Redis keys.
 impl fmt::Display for Subject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -29,7 +29,7 @@ impl fmt::Display for Subject {
     }
 }
 
-/// An action that is about to be counted.
+/// Identifies one rate-limit window: an action and its subject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct LimitKey {
     pub subject: Subject,
@@ -41,7 +41,7 @@ impl LimitKey {
         Self { subject: Subject::User(user), action }
     }
 
-    /// `None` of the app's back end.
+    /// The key for a read. `None` for the app's back end, which is not limited.
     pub fn read(reader: Reader) -> Option<Self> {
         reader.user().map(|user| Self::of_user(user, Action::Read))
     }
@@ -51,7 +51,7 @@ impl LimitKey {
         Self { subject: Subject::Address(origin), action: Action::Request }
     }
 
-    /// `None` of what is not limited.
+    /// The key that a call counts against. `None` if it is not rate-limited.
     pub fn of(call: &Call) -> Option<Self> {
         Some(match call.rate()? {
             Rate::PerUser(user, action) => Self::of_user(user, action),

@@ -52,7 +52,7 @@ pub struct Limit {
     pub window: Duration,
 }
 
-/// What is left of a limit after a deed.
+/// What is left of a limit after an action was counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Allowance {
     pub action: Action,
@@ -62,7 +62,7 @@ pub struct Allowance {
     pub resets_in: Duration,
 }
 
-/// Too much in a while: come again.
+/// A rate limit is exceeded, and the client should retry later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limited {
     pub allowance: Allowance,
@@ -77,7 +77,7 @@ impl Limited {
             limit.count,
             limit.window.as_millis()
         );
-        // Whoever waits for so long is not refused again: never a part of a millisecond too short.
+        // Round up, so that a client that waits exactly this long is not refused again.
         let wait = resets_in.as_nanos().div_ceil(1_000_000).max(1);
         ErrorReply::new(ErrorCode::RateLimited, message).with_retry_after_ms(u64::try_from(wait).unwrap_or(u64::MAX))
     }
@@ -101,7 +101,7 @@ struct Inner {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Counting {
     Exact,
-    /// Redis may learn of it afterwards.
+    /// The action may be admitted locally, and reported to Redis later.
     Deferred,
 }
 
@@ -132,22 +132,22 @@ impl Limits {
         }
     }
 
-    /// What a call is, where it is limited.
+    /// The key that a call counts against, if a limit is configured for it.
     pub fn limit_key(&self, call: &Call) -> Option<LimitKey> {
         LimitKey::of(call).filter(|limit_key| self.counts(*limit_key))
     }
 
-    /// Whether it is limited.
+    /// Whether a limit is configured for this action.
     pub fn counts(&self, limit_key: LimitKey) -> bool {
         self.inner.as_deref().is_some_and(|inner| inner.limit(limit_key.action).count > 0)
     }
 
-    /// Counts what is about to be done, if that is limited at all.
+    /// Counts an action, if a limit is configured for it.
     pub async fn admit_where_limited(&self, limit_key: LimitKey) -> Result<(), Limited> {
         if self.counts(limit_key) { self.admit(limit_key).await.map(drop) } else { Ok(()) }
     }
 
-    /// Counts what is about to be done. `None` where nothing is limited.
+    /// Counts an action, and returns the remaining allowance. `None` if rate limits are off.
     pub async fn admit(&self, limit_key: LimitKey) -> Result<Option<Allowance>, Limited> {
         match &self.inner {
             Some(inner) => inner.admit(limit_key, Counting::Exact, Instant::now()).await.map(Some),
@@ -205,9 +205,10 @@ impl Inner {
 
     async fn admit(&self, limit_key: LimitKey, counting: Counting, now: Instant) -> Result<Allowance, Limited> {
         let limit = self.limit(limit_key.action);
-        // First alone: whoever does not cease is refused without Redis, and the windows are there should Redis go away.
+        // Count locally first: a flooding client is then refused without Redis, and the windows are ready if Redis
+        // fails.
         let own = match limit_key.action {
-            // In Redis alone: for a day it would take the room of others here.
+            // Counted only in Redis: day-long windows would crowd out the others in memory.
             Action::UploadOfDay => {
                 Counted::Admitted { remaining: limit.count.saturating_sub(1), resets_in: limit.window }
             }

@@ -9,12 +9,12 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Limit, LimitKey};
 
-/// One sorted set for each user and action: who did something, by the time at which Redis heard of it, in microseconds. In one step it
-/// forgets what has left the window, and adds one more if there is room. The answer: whether it was added, how many there are then,
-/// and how long until there is room for another.
+/// Counts an action in a sorted set per subject and action, scored by Redis's time in microseconds. Atomically drops
+/// the entries that left the window, and adds one if there is room. Returns whether it was added, the new count, and
+/// the time until there is room for another.
 ///
-/// Members are unique, so that two deeds in the same microsecond are two. The time is Redis's: routers' clocks do not matter.
-/// Further arguments are the ages and members of deeds that this router has already admitted.
+/// Members are unique, so that two actions in the same microsecond both count. The time is Redis's: routers' clocks do
+/// not matter. Further arguments are the ages and members of actions that this router has already admitted.
 const COUNT: &str = "
 local time = redis.call('TIME')
 local now = time[1] * 1000000 + time[2]
@@ -35,10 +35,10 @@ local oldest = redis.call('ZRANGE', KEYS[1], excess, excess, 'WITHSCORES')[2]
 return {added, there, tonumber(oldest) + window - now}
 ";
 
-/// No command waits for a report.
+/// The timeout for reporting sends to Redis. It can be long, because no command waits for it.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Redis's time at a moment of this router's.
+/// A reading of Redis's clock, and the local instant when it was taken.
 #[derive(Clone, Copy)]
 pub struct RedisClock {
     unix_us: u64,
@@ -51,7 +51,7 @@ impl RedisClock {
     }
 }
 
-/// What became of one more.
+/// The result of counting an action against a limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Counted {
     Admitted { remaining: u32, resets_in: Duration },
@@ -60,12 +60,12 @@ pub enum Counted {
 
 pub struct SharedWindows {
     link: RedisLink,
-    /// Longest time that a command waits.
+    /// The longest that a command waits for Redis.
     timeout: Duration,
     /// [`COUNT`], with the hash by which Redis knows it.
     script: Script,
     failures: Recurring,
-    /// These two make the members of this router's reports.
+    /// Together with `started`, makes the sorted-set members of this router's reports unique.
     salt: u128,
     started: Instant,
 }
@@ -91,7 +91,8 @@ impl SharedWindows {
         self.link.is_connected()
     }
 
-    /// Counts one more, after those that were admitted `earlier`. `None` where Redis is away, slow or full.
+    /// Counts an action, after adding those that were admitted locally `earlier`. `None` if Redis is down, slow or
+    /// full.
     pub async fn count(&self, limit_key: LimitKey, limit: Limit, earlier: &[Instant]) -> Option<Counted> {
         if !self.is_connected() {
             return None;
@@ -112,7 +113,7 @@ impl SharedWindows {
         Some(RedisClock { unix_us: seconds * 1_000_000 + us, at: Instant::now() })
     }
 
-    /// Adds deeds that are already admitted. Returns how many each window then has.
+    /// Adds actions that are already admitted. Returns how many each window then has.
     pub async fn add(
         &self,
         admitted: &[(LimitKey, Vec<Instant>)],
@@ -133,7 +134,7 @@ impl SharedWindows {
         self.checked(self.link.pipeline(&pipeline, REPORT_TIMEOUT).await)
     }
 
-    /// The same each time that a deed is reported, so that it counts once.
+    /// The sorted-set member for an action. It is deterministic, so an action that is reported twice counts once.
     fn member(&self, nth: usize, at: Instant) -> [u8; 16] {
         (self.salt ^ ((nth as u128) << 96) ^ (at - self.started).as_nanos()).to_be_bytes()
     }
@@ -171,7 +172,7 @@ impl SharedWindows {
         }
     }
 
-    /// Forgets the newest of these deeds. If Redis does not answer, it counts until it leaves the window.
+    /// Removes the newest action from this window. If Redis does not answer, the action counts until it expires.
     pub async fn refund(&self, limit_key: LimitKey) {
         let _ = self.link.command::<()>(redis::cmd("ZPOPMAX").arg(name(limit_key)), self.timeout).await;
     }

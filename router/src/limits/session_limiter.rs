@@ -10,7 +10,7 @@ use super::{LimitKey, Limited, Limits};
 #[derive(Clone)]
 pub struct SessionLimiter {
     limits: Limits,
-    /// Fair: whoever waits first goes first.
+    /// A fair mutex, so commands pass in the order of their arrival.
     turn: Arc<Mutex<()>>,
 }
 
@@ -23,8 +23,8 @@ impl SessionLimiter {
         &self.limits
     }
 
-    /// Counts the deed, then begins with `carry_out`. The next one's turn comes only when that has been polled once, which is when it
-    /// takes its place on the stream to the owner.
+    /// Counts the action, then runs `carry_out`. The next command proceeds only after its first poll, which puts the
+    /// call on the ordered stream to the owner.
     pub async fn pass<T>(&self, limit_key: LimitKey, carry_out: impl Future<Output = T>) -> Result<T, Limited> {
         let turn = self.turn.lock().await;
         self.limits.admit_in_session(limit_key).await?;

@@ -7,16 +7,16 @@ use std::{collections::HashMap, mem, time::Instant};
 
 use super::{Limit, LimitKey};
 
-/// The part of a limit that one router may admit by itself.
+/// One router may admit 1/`SHARE` of a limit without asking Redis.
 const SHARE: u32 = 10;
-/// Further users wait for Redis.
+/// The most users tracked here. The sends of further users wait for Redis.
 const USERS_MAX: usize = 100_000;
 
 #[derive(Default)]
 pub struct Unreported {
-    /// When each was admitted.
+    /// The times of the sends that are not yet reported.
     waiting: HashMap<LimitKey, Vec<Instant>>,
-    /// How many are in reports without an answer.
+    /// The number of sends in a report that Redis has not answered yet.
     in_flight: HashMap<LimitKey, usize>,
     /// Users who have used over half of their limit, and until when that counts.
     near_limit: HashMap<LimitKey, Instant>,
@@ -41,7 +41,8 @@ impl Unreported {
         admits
     }
 
-    /// One user's, to go with a request to Redis. They stay here too, in case that is cancelled.
+    /// One user's unreported sends, to include in a request to Redis. They are not removed, because it may be
+    /// cancelled.
     pub fn of(&self, limit_key: LimitKey) -> Vec<Instant> {
         self.waiting.get(&limit_key).cloned().unwrap_or_default()
     }

@@ -7,15 +7,14 @@ use std::{
 
 use super::{Limit, LimitKey, redis::Counted};
 
-/// Windows that are remembered; those that are over are forgotten once in a while. With more, new users are not counted here: in
-/// Redis they are.
+/// The most windows in memory; expired ones are swept periodically. Further users are counted only in Redis.
 const WINDOWS_MAX: usize = 100_000;
 
 #[derive(Default)]
 pub struct Windows {
-    /// When what is in the window was done, in order.
+    /// The times of the actions in each window, oldest first.
     done: HashMap<LimitKey, VecDeque<Instant>>,
-    /// When to look next for windows that are over.
+    /// When to sweep expired windows next.
     sweep_at: Option<Instant>,
 }
 
@@ -46,7 +45,7 @@ impl Windows {
         }
     }
 
-    /// What was counted at `at` was not done after all.
+    /// Removes the action counted at `at`, because it was refused after all.
     pub fn refund(&mut self, limit_key: &LimitKey, at: Instant) {
         if let Some(done) = self.done.get_mut(limit_key)
             && let Some(place) = done.iter().rposition(|it| *it == at)
@@ -112,7 +111,8 @@ mod tests {
     }
 
     proptest! {
-        /// Against the definition: admitted if and only if fewer than the limit were admitted in the window before.
+        /// Checks the definition: an action is admitted if and only if fewer than the limit were admitted in the window
+        /// before.
         #[test]
         fn never_more_than_the_limit_in_any_window_and_no_fewer(
             pauses_ms in prop::collection::vec(0_u64..60, 1..200), count in 1_u32..6

@@ -1,6 +1,7 @@
 //! Asks the app's back end about a message. The request is signed like a webhook (Standard Webhooks, version 1).
 //!
-//! Invariants: every question has a verdict within the hook's timeout. The message, the answer, the URL and the secret are never logged.
+//! Invariants: every call has a verdict within the hook's timeout. The message, the answer, the URL and the secret are
+//! never logged.
 
 use std::time::Duration;
 
@@ -44,10 +45,10 @@ pub(super) struct Hook {
 
 /// A message or an edit that is not committed yet.
 pub struct HookInput<'a> {
-    /// The same for every attempt to send this content.
+    /// An idempotency key, which is the same for all retries of this content.
     pub key: &'a str,
     pub append: &'a Append,
-    /// As the lists have left it.
+    /// The body after masking by the word lists.
     pub body: &'a MessageBody,
     /// For a scheduled message.
     pub send_at_ms: Option<i64>,
@@ -99,7 +100,7 @@ impl Hook {
     pub fn new(config: &HookConfig) -> Result<Option<Self>, Unusable> {
         const KEY: &str = "moderation.hook.url";
         let (Some(url), Some(secret)) = (&config.url, &config.secret) else { return Ok(None) };
-        // A redirect would take the message to whoever it names.
+        // Do not follow redirects, which could send the message to any host.
         let http =
             Client::builder().redirect(Policy::none()).user_agent(concat!("tertulia/", env!("CARGO_PKG_VERSION")));
         Ok(Some(Self {
@@ -193,14 +194,14 @@ impl HookInput<'_> {
     }
 }
 
-/// A reason that cannot be shown is dropped: the verdict counts all the same.
+/// Parses the hook's response. An invalid reason is dropped, but the verdict still applies.
 fn read(answer: &[u8], body: &MessageBody) -> Option<HookVerdict> {
     let mut verdict = serde_json::from_slice(answer).ok()?;
     match &mut verdict {
         HookVerdict::Hold { reason } | HookVerdict::Refuse { reason } => {
             reason.take_if(|reason| check_told_reason(reason).is_err());
         }
-        // As if the sender had written it.
+        // Masked content must pass the same validation as a sender's.
         HookVerdict::Mask { content } => {
             let (conversation_id, content) = (Some(ConversationId::from_u128(0)), Some(content.clone()));
             SendMessage { conversation_id, content, temp_id: "-".to_owned(), ..body.clone().into() }.validate().ok()?;

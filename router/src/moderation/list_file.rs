@@ -9,12 +9,13 @@ use std::{
 const FILE_BYTES_MAX: usize = 1024 * 1024;
 
 pub struct Line {
-    /// From 1.
+    /// The line number, from 1.
     pub number: usize,
     pub text: String,
 }
 
-/// Without blank lines and comment lines. An empty file is an error: it is usually one that is being written.
+/// Reads the lines that are neither blank nor comments. An empty file is an error: it is usually one that is being
+/// written.
 pub fn lines(file: &Path) -> io::Result<Vec<Line>> {
     let mut bytes = Vec::new();
     match File::open(file)?.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)? {

@@ -9,9 +9,10 @@ use super::text::{Folded, fold_pattern};
 
 /// Bounds how many words can end at one place of a text.
 const WORD_BYTES: usize = 128;
-/// The compiled patterns of a list. The time for a character grows with it at worst.
+/// The size limit of a list's compiled patterns. The worst-case search time per character grows with it.
 const PATTERNS_BYTES: usize = 2 * 1024 * 1024;
-/// A search for the next match of a pattern may read to the end of the text. After so many, all the rest is masked.
+/// A search for the next match of a pattern may read to the end of the text. After this many matches, all the rest is
+/// masked.
 const PATTERN_MATCHES_MAX: usize = 32;
 
 /// Entries are named by their number among the list's words or patterns, from 1: their text should stay out of logs.
@@ -29,7 +30,7 @@ pub enum ListError {
 
 pub struct List {
     words: AhoCorasick,
-    /// By the number of the word.
+    /// Each word's wildcards, by the word's index.
     edges: Vec<Edges>,
     patterns: Option<Regex>,
 }

@@ -17,7 +17,7 @@ use super::{
     lists::{List, pattern_warning, word_warning},
 };
 
-/// For each change of the rules.
+/// The most warnings logged per reload of the rules.
 const WARNINGS_MAX: usize = 20;
 
 #[derive(Default)]
@@ -30,7 +30,7 @@ pub(super) struct Rules {
 }
 
 pub(super) struct NamedList {
-    /// `list:` and its name.
+    /// The rule's name: `list:` followed by the list's name.
     pub rule: String,
     pub action: ListAction,
     pub reason: Option<String>,
@@ -42,7 +42,7 @@ impl Rules {
         self.lists.is_empty() && self.new_users.period_ms == 0 && self.hook.is_none()
     }
 
-    /// `config` has its files' entries inline.
+    /// Compiles the rules. The entries of list files must already be added to `config`.
     pub fn new(config: &ModerationConfig, hook: Option<Arc<Hook>>) -> Result<Self, Unusable> {
         let mut lists = Vec::new();
         for (name, it) in &config.lists {

@@ -1,6 +1,6 @@
 //! What is checked before a user's write is committed: sanctions, lists of words, rules for new users, and the app's hook (ADR 32).
 //!
-//! - [`Restraints`]: what a user's profile says
+//! - [`Restraints`]: the sanctions and account age in a user's profile
 //! - `screen`: the decision on one write, as far as it needs no IO
 //! - `lists`, `text`: finding and masking words and patterns
 //! - `hook`: asking the app's back end
@@ -45,7 +45,7 @@ pub struct Screener(Arc<Inner>);
 
 #[derive(Default)]
 struct Inner {
-    /// Spares a write the lock of `rules`.
+    /// Lets a write skip the lock of `rules` when there are none.
     has_rules: AtomicBool,
     rules: Live<Rules>,
     conversations: ConversationsConfig,
@@ -58,7 +58,7 @@ impl Screener {
         Screen { moderation: self, restraints, now_ms }
     }
 
-    /// Has a webhook sent, if its event is enabled. Never waits.
+    /// Queues a webhook, if its event is enabled. Never waits.
     pub fn announce(&self, job: WebhookJob) {
         if !self.0.webhooks.send(job) {
             metrics::counter!(crate::metrics::MODERATION_WEBHOOKS_DROPPED).increment(1);
@@ -80,7 +80,7 @@ impl Screener {
     }
 }
 
-/// Work refers to it, and tests compare work.
+/// Compares by identity. Needed because `Work` contains a screener, and tests compare `Work`.
 impl PartialEq for Screener {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)

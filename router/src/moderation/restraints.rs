@@ -9,13 +9,13 @@ use tertulia_wire::{
     sanctions::{Sanction, Sanctions, Writing},
 };
 
-/// One pointer, and cheap to clone: every session has one.
+/// A user's moderation state. It is one pointer and cheap to clone, because every session has one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Restraints(Option<Arc<Inner>>);
 
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Inner {
-    /// Those that were in force when the profile was read.
+    /// The sanctions that were in force when the profile was read.
     sanctions: Sanctions,
     first_seen_ms: Option<i64>,
     former_ids: Vec<UserId>,

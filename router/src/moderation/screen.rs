@@ -51,10 +51,10 @@ pub struct Finding {
     pub former_ids: Vec<UserId>,
 }
 
-/// `rule` names what decided, for moderators.
+/// How moderation stops a write. `rule` names the deciding rule, for moderators.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Stop {
-    /// Whatever it says.
+    /// The sender may not write, whatever the content.
     Barred(ErrorReply),
     Refuse {
         rule: String,
@@ -100,7 +100,7 @@ impl Screen<'_> {
         self.hides_strangers() && matches!(append.action, Action::Create { .. } | Action::Add { .. })
     }
 
-    /// `None` for what goes its usual way.
+    /// Checks a write. Returns `None` if moderation has nothing to do.
     #[inline]
     pub fn examine(&self, append: &Append) -> Option<Box<Finding>> {
         let is_special = self.moderation.has_rules()
@@ -126,17 +126,18 @@ impl Screen<'_> {
         let writing = self.restraints.writing(append.conversation, self.now_ms);
         finding.is_shadowed = writing == Writing::Shadowed;
         match (&append.action, writing) {
-            // Everybody may take back what they wrote, and come and go.
+            // Even a sanctioned user may join, leave, and delete their own messages and reactions.
             (Action::Join { .. }, _) if !finding.former_ids.is_empty() => finding.is_shadowed = false,
             (Action::Leave | Action::Join { .. }, _) => return None,
             (Action::Delete { .. }, Writing::Free) => {}
-            // The owner hides no deletion for this mark, but lets an admin with it delete only their own messages.
+            // The owner does not hide a shadowed deletion. The flag only restricts an admin to deleting their own
+            // messages.
             (Action::Delete { .. }, _) => finding.is_shadowed = true,
             (Action::React { change: ReactionChange::Remove, .. }, _) => {}
             (_, Writing::Barred(sanction)) => finding.stop = Some(Stop::Barred(sanction.error())),
             (Action::Message { body } | Action::Edit { body, .. }, _) => {
                 finding.is_new_user = new_until_ms.is_some();
-                // The router has just encoded it.
+                // Decoding cannot fail, because the router has just encoded the body.
                 finding.read(&rules, decode_message(body).unwrap_or_default(), new_until_ms);
             }
             (Action::React { emoji, .. }, _) => finding.stop = refuse_any(&rules, [emoji]),
@@ -183,7 +184,7 @@ impl Screen<'_> {
 }
 
 impl Finding {
-    /// Of a message, lists see the text, the names of its files, and its card. A card whose address is masked is removed.
+    /// Applies the lists to a message's text, file names and link preview. A preview whose URL is masked is removed.
     fn read(&mut self, rules: &Rules, mut body: MessageBody, new_until_ms: Option<i64>) {
         let (mut worst, mut masked_by, mut has_link) = (None::<&NamedList>, None, body.link.is_some());
         let looks_for_links = new_until_ms.is_some() && rules.new_users.links != NewUserRule::Allow;
@@ -233,7 +234,7 @@ impl Finding {
     }
 }
 
-/// Names and reactions can be neither masked nor held.
+/// Refuses if any list matches, because names and reactions can be neither masked nor held.
 fn refuse_any<'a>(rules: &Rules, texts: impl IntoIterator<Item = &'a String>) -> Option<Stop> {
     let texts: Vec<Folded<'_>> = texts.into_iter().map(|text| Folded::new(text)).collect();
     rules.lists.iter().find(|it| texts.iter().any(|text| it.list.is_in(text))).map(refuse)

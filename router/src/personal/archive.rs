@@ -4,15 +4,15 @@ use std::io::{Cursor, Write as _};
 
 use zip::{CompressionMethod, ZipWriter, result::ZipResult, write::SimpleFileOptions};
 
-/// What an entry takes beside its name and content, with a margin.
+/// The overhead of a ZIP entry apart from its name and content, with a margin.
 const ENTRY_BYTES: usize = 128;
 
 pub(super) struct Archive {
     zip: ZipWriter<Cursor<Vec<u8>>>,
-    /// Of the part that is being written, from 1.
+    /// The number of the current part, from 1.
     number: usize,
     bytes: usize,
-    /// Whether the open entry is that of the lines.
+    /// Whether the open ZIP entry is the JSON Lines file.
     is_in_lines: bool,
 }
 

@@ -20,11 +20,11 @@ use tokio::time::{Instant, sleep};
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 const INBOX_PAGE: u32 = 100;
 
-/// Cheap to clone.
+/// A job's access to the nodes. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Calls(pub Arc<Routes>);
 
-/// Some events of a stretch of a log, the `seq` at which the stretch ends, and whether the log goes on.
+/// The matching events in a range of a log, the `seq` at which the range ends, and whether more follows.
 pub(super) type LogPage = (Vec<EventRecord>, Seq, bool);
 
 impl Calls {

@@ -31,7 +31,7 @@ impl Attempt {
     pub(super) async fn erase(&self) -> anyhow::Result<()> {
         let (context, user) = (&self.context, self.user);
         let map = context.calls.map()?;
-        // First what would act for the user later: sessions, scheduled messages, devices, a running export.
+        // First remove what could still act for the user: sessions, scheduled messages, devices and a running export.
         self.erase_profile().await?;
         self.erase_rows(Key::User(user), ErasedRows::Own).await?;
         // A bucket that is down delays the end of the erasure, but none of the steps before.
@@ -48,14 +48,14 @@ impl Attempt {
             }
             self.searched(done + 1, slots.len());
         }
-        // During an upgrade this has to wait, and the other steps do not.
+        // This step can fail during an upgrade. Its error is returned later, so that the other steps still run.
         let settings = self.erase_settings(settings).await;
-        // Only now: until its deletion, a message can still be copied into a report.
+        // This must follow the deletion of messages, because until then they can be copied into a report.
         for slot in slots {
             self.erase_rows(Key::Slot(slot), ErasedRows::OfOthers(slot)).await?;
         }
         self.erase_kept().await?;
-        // Again, for what the commands under way have written.
+        // Erase again, to remove what commands that were still in flight have written.
         self.erase_profile().await?;
         self.erase_rows(Key::User(user), ErasedRows::Own).await?;
 
@@ -133,7 +133,7 @@ impl Attempt {
         Ok(())
     }
 
-    /// Returns the settings that the user has set there, which are still to be erased.
+    /// Erases the user from one conversation. Returns the settings that the user set there, which are erased later.
     async fn erase_from(&self, involvement: Involvement) -> anyhow::Result<Vec<OwnSetting>> {
         let (Involvement { conversation, has_events, joined_seq, blocks }, user) = (involvement, self.user);
         let key = Key::Conversation(conversation);
@@ -149,12 +149,13 @@ impl Attempt {
             for edit in events.iter().filter(|it| it.target.is_some_and(|target| !is_own(target.seq))) {
                 self.undo_edit(edit).await?;
             }
-            // Taking a reaction back makes another event of the user, which a further stretch has.
+            // Removing a reaction appends another event of the user, so read one more page.
             next = (has_more || !appends.is_empty()).then_some(up_to);
             try_join_all(appends).await?;
             stretches.extend((!events.is_empty()).then_some(ErasedRows::Derived { conversation, after, up_to }));
         }
-        // Only now: emptying a reaction takes the user's later ones along, and devices would not hear of those.
+        // This must follow the removals: emptying a reaction also empties the user's later ones, without notifying
+        // devices.
         for rows in stretches {
             self.erase_rows(key, rows).await?;
         }
@@ -195,7 +196,7 @@ impl Attempt {
         Ok(())
     }
 
-    /// The app's changes of `app_data` repeat the content that they find. Empties those that repeat a replaced edit.
+    /// The app's changes of `app_data` copy the message's content. Empties those that copied this replaced edit.
     async fn erase_repetitions(&self, edit: &EventRecord) -> anyhow::Result<()> {
         let (calls, conversation, mut next) = (&self.context.calls, edit.conversation, Some(edit.seq));
         while let Some(after) = next {
@@ -216,7 +217,7 @@ impl Attempt {
     pub(super) async fn append(&self, place: &str, append: Append) -> anyhow::Result<()> {
         match self.context.calls.ask(Key::Conversation(append.conversation), append).await {
             Ok(_) => self.count(place, 1),
-            // It is gone already.
+            // The target was already removed.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_) | Refusal::NotFound)) => {}
             Err(error) => return Err(error),
         }
@@ -253,7 +254,8 @@ impl Attempt {
         Ok(former_ids)
     }
 
-    /// It gives up after a while, because those jobs may be waiting for this one's place on the router.
+    /// Waits for the erasures of merged accounts. It times out, because they may be queued behind this job on the
+    /// router.
     async fn await_former(&self, former_ids: Vec<UserId>) -> anyhow::Result<()> {
         let deadline = Instant::now() + FORMER_IDS_TIMEOUT;
         for former in former_ids {
@@ -282,7 +284,8 @@ fn has_same_words(one: &EventRecord, other: &EventRecord) -> bool {
     words(one).is_some_and(|it| Some(it) == words(other))
 }
 
-/// Names every field, so that the compiler asks about a new one.
+/// A change that clears a user's own state of a conversation. It lists every field, so that a new one is a compile
+/// error.
 fn clear_kept() -> KeptChange {
     KeptChange {
         pinned: Some(false),
@@ -296,7 +299,7 @@ fn clear_kept() -> KeptChange {
     }
 }
 
-/// The command that takes an event of the user back, and its place in the report.
+/// The command that undoes one of the user's events, and its category in the erasure's report.
 fn undo_command(event: &EventRecord) -> Option<(&'static str, Append)> {
     let temp_id = server_temp_id(format_args!("erased:{}", event.id));
     match event.kind {

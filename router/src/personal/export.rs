@@ -29,7 +29,7 @@ use crate::{
 const FORMAT: u32 = 1;
 /// A part is packed once it has this size. A larger file is a download of its own.
 const PART_BYTES: usize = 32 * 1024 * 1024;
-/// Their list fits into a frame between processes.
+/// Small enough that the list of parts fits into one frame between processes.
 const PARTS_MAX: usize = 4096;
 const PAGE: u32 = 100;
 
@@ -111,7 +111,7 @@ impl Export<'_> {
         if self.archive.bytes() == 0 {
             return Ok(());
         }
-        // An erasure removes the job, and must not be followed by another part.
+        // Check the lease first: an erasure removes the job, and no part may be uploaded after that.
         ensure!(self.attempt.save(AfterSave::DueInMs(LEASE_MS)).await?, "this router no longer holds the job's lease");
         let Packed { name, zip } = self.archive.pack()?;
         let size_bytes = zip.len() as u64;
@@ -129,7 +129,7 @@ impl Export<'_> {
         Ok(())
     }
 
-    /// Without their errors, which are about the cluster's setup.
+    /// Exports push attempts. Their errors are omitted, because they describe the cluster's setup.
     async fn push_attempts(&mut self) -> anyhow::Result<()> {
         if self.attempt.context.calls.map()?.level() < MOBILE {
             return Ok(());
@@ -262,7 +262,7 @@ impl Export<'_> {
             let (keys, next) = self.bucket.files_of(user, from).await.context("failed to list the user's files")?;
             for key in keys {
                 match self.bucket.read_file(&key, PART_BYTES as u64).await.context("failed to read a file")? {
-                    // Under its key, by which messages name it.
+                    // The entry is named by the file's key, by which messages refer to it.
                     FileContent::Bytes(bytes) => self.archive.file(&key, &bytes)?,
                     FileContent::TooLarge { size_bytes } => self.add_part(key.replace('/', "-"), key, size_bytes)?,
                     FileContent::Gone => {}
@@ -277,7 +277,7 @@ impl Export<'_> {
     }
 }
 
-/// An update repeats the settings that it does not change, which others may have written.
+/// Removes the settings that an update did not change, because other users may have written them.
 fn own_words(mut event: Event) -> Event {
     if let Some(settings) = &mut event.settings {
         for setting in WrittenSetting::ALL.iter().filter(|it| !it.is_among(&event.changed)) {
@@ -287,7 +287,7 @@ fn own_words(mut event: Event) -> Event {
     event
 }
 
-/// What the user wrote or chose. Who resolved it, and how, is the moderators' business.
+/// The parts of a report that the user wrote or chose. Its resolution is only for moderators.
 fn own_part_of(report: &ReportRecord) -> Value {
     let ReportSummary { report_id, kind, user_id, conversation_id, message_id, reason, created_at_ms, .. } =
         &report.summary;

@@ -45,16 +45,16 @@ const LEASE_MS: u32 = 10_000;
 /// A job is tried again after a quarter of its age, within these bounds: each attempt goes through all slots.
 const RETRY_AFTER_MIN_MS: i64 = 10_000;
 const RETRY_AFTER_MAX_MS: i64 = 600_000;
-/// On one router. The others wait in their rows.
+/// The most concurrent jobs on one router. Further jobs stay unclaimed in the store.
 const JOBS_MAX: usize = 16;
-/// Each holds a part and a file in memory.
+/// The most concurrent exports. Each holds a ZIP part and a file in memory.
 const EXPORTS_MAX: usize = 2;
-/// An export that cannot be made for so long has failed.
+/// An export that still fails after this time is not retried.
 const EXPORT_TIMEOUT_MS: i64 = 24 * 3_600_000;
-/// So has a merge whose checks cannot be made for so long.
+/// A merge whose checks still cannot be completed after this time fails.
 const MERGE_CHECK_TIMEOUT_MS: i64 = 600_000;
 
-/// What jobs work with.
+/// The clients and settings that all jobs share.
 struct JobContext {
     calls: Calls,
     auditor: Auditor,
@@ -79,7 +79,7 @@ struct Attempt {
     progress: watch::Sender<JobProgress>,
 }
 
-/// A reason for which another attempt would fail too.
+/// An error that a retry cannot fix.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 struct PermanentFailure(&'static str);
@@ -96,7 +96,7 @@ pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> a
         redis,
         bucket: sessions.shared.attachments.clone(),
         users_open_direct: config.conversations.users_open_direct,
-        // REST goes by a profile that is up to a second old, and the rest is a margin.
+        // The extra 2 s cover REST's one-second cache of profiles, and a margin.
         commands_linger: Duration::from_millis(config.router.hold_ms) + Duration::from_secs(2),
         export_ttl: Duration::from_millis(config.attachments.export_ttl_ms),
         exports: Semaphore::new(EXPORTS_MAX),
@@ -120,7 +120,7 @@ async fn claim_jobs(context: Arc<JobContext>) {
             }
         }
         let mut due = context.calls.0.ask_all_nodes(call::personal::Due).await.concat();
-        // No slot always comes last.
+        // Shuffle, so that no slot starves.
         due.shuffle(&mut rand::rng());
         for slot in due.into_iter().take(JOBS_MAX - attempts.len()) {
             attempts.spawn(claim(context.clone(), slot));
@@ -130,7 +130,7 @@ async fn claim_jobs(context: Arc<JobContext>) {
 
 async fn claim(context: Arc<JobContext>, slot: Slot) {
     let lease = rand::random();
-    // If the claim fails, the slot is still due at the next look.
+    // If the claim fails, the slot is still due at the next poll.
     let claimed = context.calls.ask(Key::Slot(slot), call::personal::Claim { slot, lease }).await;
     let Some(PersonalJob { user, kind, started_at_ms, progress, .. }) = claimed.ok().and_then(|mut jobs| jobs.pop())
     else {
@@ -145,7 +145,7 @@ impl Attempt {
     /// Returns the outcome, as metrics name it.
     async fn run(&self) -> &'static str {
         let (user, kind) = (self.user, self.kind.as_str());
-        // Before the lease is renewed, so that no older progress can be saved after the commit.
+        // Commit before lease renewals start, so that they cannot overwrite the commit with older progress.
         let committed = if self.kind == PersonalJobKind::Merge { self.commit_merge().await } else { Ok(()) };
         let work = async {
             committed?;
@@ -193,7 +193,8 @@ impl Attempt {
         outcome
     }
 
-    /// Ends when the job is another router's, or was removed. While its slot is away, nobody else can claim it either.
+    /// Renews the lease until another router has the job or it was removed. Errors are ignored: while the slot is
+    /// unreachable, no other router can claim the job either.
     async fn hold_lease(&self) {
         while self.save(AfterSave::DueInMs(LEASE_MS)).await.unwrap_or(true) {
             sleep(SAVE_INTERVAL).await;

@@ -18,7 +18,7 @@ enum KeyErasure {
     RemoveHolder,
 }
 
-/// Returns how many there were. The id of a job has that of its user.
+/// Drops the dead letters whose job id contains the user's id. Returns their number.
 pub(super) async fn drop_dead_letters(
     redis: &RedisClient,
     queues: &[QueueName],
@@ -69,7 +69,7 @@ fn key_erasure(key: &str, user: &str, conversations: &HashSet<ConversationId>) -
     match key.splitn(5, ':').collect::<Vec<_>>()[..] {
         ["tertulia", "page", conversation, ..] => is_of_user(conversation).then_some(KeyErasure::Delete),
         ["tertulia", "device", _] => Some(KeyErasure::RemoveHolder),
-        // Only a mark, for ten minutes, without which the job would be queued again.
+        // Keep this marker: it expires in ten minutes, and without it the job would be queued again.
         ["tertulia", "queue", _, "final", ..] => None,
         // The app may keep its own keys in the same Redis.
         ["tertulia" | "limit", ..] | ["user", "online", _] => key.contains(user).then_some(KeyErasure::Delete),

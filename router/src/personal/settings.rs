@@ -48,7 +48,7 @@ impl Attempt {
             let temp_id = server_temp_id(format_args!("erased:{}:{}", own.update, own.setting.name()));
             let action = Action::Update(Open::new(ConversationChange::from(own.setting.clearing())));
             self.append(removed::SETTINGS, as_app(own.conversation, APP, temp_id, action)).await?;
-            // For updates that came in between.
+            // Also rewrite the updates that were appended meanwhile.
             self.erase_copies(own, end).await?;
         }
         Ok(())

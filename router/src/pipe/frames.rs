@@ -25,7 +25,7 @@ impl ClientFrames {
     }
 
     fn push(&mut self, kind: Data, message: &[u8]) {
-        // A client must mask. This mask changes nothing.
+        // Client frames must be masked. A zero mask leaves the payload unchanged.
         let header = FrameHeader { opcode: OpCode::Data(kind), mask: Some([0; 4]), ..FrameHeader::default() };
         header.format(message.len() as u64, &mut self.0).expect("a vector takes any bytes");
         self.0.extend_from_slice(message);

@@ -38,7 +38,7 @@ pub type Carrier = Either<ClientSocket, PipeEnd>;
 /// The counterpart of a socket's send buffer.
 const WAITING_BYTES: usize = 64 * 1024;
 
-/// A connection that has replaced the requests.
+/// The connection that replaces polling after an upgrade.
 pub(crate) trait Socket: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Socket for S {}
@@ -72,7 +72,7 @@ enum Stage {
     Polled,
     /// A socket is being tried. Polls take nothing, so that the client can pause them.
     Probed,
-    /// What waited is being written to the socket. The session's writes wait.
+    /// Buffered output is being flushed to the new socket, and the session's writes are blocked.
     Moving,
     Upgraded(Box<dyn Socket>),
     /// The client is gone.
@@ -82,15 +82,15 @@ enum Stage {
 /// What a poll finds.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Fetched {
-    /// At least one.
+    /// At least one message.
     Messages(Vec<Bytes>),
-    /// The client is to use its socket.
+    /// The client should switch to its WebSocket.
     Upgrading,
     /// Nothing more will come. With the close code, if the session gave one.
     Ended(Option<u16>),
 }
 
-/// Why the session takes no more messages this way.
+/// Why the pipe accepts no more messages from HTTP requests.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum PipeClosed {
     Ended,
@@ -112,7 +112,7 @@ impl Pipe {
                 Stage::HungUp => return Some(Fetched::Ended(state.written.close_code())),
             }
             let messages = state.written.take(count_max);
-            // Even without messages there may be room now, where pings were.
+            // Wake the writer even without messages, because dropping pings may have made room.
             wake(&mut state.writer);
             if !messages.is_empty() {
                 return Some(Fetched::Messages(messages));
@@ -141,7 +141,7 @@ impl Pipe {
         .await
     }
 
-    /// Tells the session that its client lives, as the answer to a WebSocket ping would.
+    /// Signals to the session that its client is alive, as a WebSocket pong would.
     pub(crate) fn pong(&self) {
         let mut state = self.state();
         if state.inbound.is_empty() && matches!(state.stage, Stage::Polled) {
@@ -165,7 +165,7 @@ impl Pipe {
         self.advance_stage(|stage| matches!(stage, Stage::Probed).then_some(Stage::Polled));
     }
 
-    /// Writes what waits to `socket`, and has the session use that from then on. If this fails or is cancelled, bytes are
+    /// Flushes buffered output to `socket`, and switches the session to it. If this fails or is cancelled, bytes are
     /// lost and the caller must hang up.
     pub(crate) async fn upgrade(&self, mut socket: Box<dyn Socket>) -> io::Result<()> {
         if !self.advance_stage(|stage| matches!(stage, Stage::Probed).then_some(Stage::Moving)) {
@@ -183,7 +183,7 @@ impl Pipe {
         self.until(|state| state.is_over.then_some(())).await;
     }
 
-    /// Waits until no poll can get anything any more.
+    /// Waits until polling has ended, by a hang-up or an upgrade.
     pub(crate) async fn left(&self) {
         self.until(|state| matches!(state.stage, Stage::HungUp | Stage::Upgraded(_)).then_some(())).await;
     }
@@ -192,7 +192,7 @@ impl Pipe {
         matches!(self.state().stage, Stage::Upgraded(_))
     }
 
-    /// Whether `next` gave another stage.
+    /// Moves to the stage that `next` returns, if any. Returns whether it did.
     fn advance_stage(&self, next: impl FnOnce(&Stage) -> Option<Stage>) -> bool {
         let mut state = self.state();
         let Some(stage) = next(&state.stage) else { return false };
@@ -205,7 +205,7 @@ impl Pipe {
 
     async fn until<T>(&self, mut look: impl FnMut(&mut State) -> Option<T>) -> T {
         loop {
-            // Made before the look, so that a change after it is not missed.
+            // Subscribe before checking, so that a change after the check is not missed.
             let changed = pin!(self.0.changed.notified());
             let found = look(&mut self.state());
             if let Some(found) = found {

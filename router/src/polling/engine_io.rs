@@ -29,7 +29,7 @@ const BODY_BYTES_MAX: usize = 4 * CLIENT_FRAME_BYTES;
 const BODY_PACKETS_MAX: usize = 4096;
 const NOOP: &str = "6";
 
-/// Why a request is refused, as Engine.IO says it.
+/// An Engine.IO error response.
 #[derive(Debug, Clone, Copy, Serialize)]
 struct EngineIoError {
     code: u8,
@@ -135,7 +135,7 @@ async fn poll(polling: &Polling, entry: &Entry) -> Result<Response, EngineIoErro
     })
 }
 
-/// Ends the session if its poll is cancelled. No client goes on after that, and a page that is closed says nothing else.
+/// Ends the session if its poll is cancelled. No client continues after that, and it is the only sign of a closed page.
 struct Waiting<'a>(Option<&'a Pipe>);
 
 impl Drop for Waiting<'_> {
@@ -164,7 +164,7 @@ async fn post(entry: &Entry, body: Body) -> Result<Response, EngineIoError> {
     }
 }
 
-/// `None` if one of them is no packet that a client may post.
+/// Splits a POST body into packets. `None` if it has a packet that a client may not send.
 fn packets(body: &[u8]) -> Result<Option<ClientFrames>, TooLarge> {
     let mut inbound = ClientFrames::default();
     for packet in messages(body, BODY_PACKETS_MAX)? {

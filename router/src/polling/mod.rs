@@ -63,14 +63,14 @@ pub(crate) struct Polling {
     lifetime: Lifetime,
 }
 
-/// How the router's stop reaches what is started here.
+/// The shutdown signals and task tracker for polling's tasks.
 #[derive(Clone)]
 pub(crate) struct Lifetime {
     pub(crate) tasks: TaskTracker,
     /// Cancelled when the router begins to stop, which then takes at most `drain`.
     pub(crate) draining: CancellationToken,
     pub(crate) drain: Duration,
-    /// Cancelled when its sessions have left.
+    /// Cancelled when the router's sessions have ended.
     pub(crate) closed: CancellationToken,
 }
 
@@ -151,7 +151,7 @@ pub(crate) fn continues_session(uri: &Uri) -> bool {
     is_session_path(uri.path()) && parameter(uri, "sid").is_some()
 }
 
-/// No value that is used here needs escaping.
+/// Reads a query parameter without percent-decoding, which none of the values used here needs.
 fn parameter<'a>(uri: &'a Uri, name: &str) -> Option<&'a str> {
     uri.query()?.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
 }

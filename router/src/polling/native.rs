@@ -82,7 +82,7 @@ async fn poll(polling: &Polling, entry: &Entry, ack: u64) -> Result<Response, Po
     let deadline = Instant::now() + polling.wait();
     entry.polled();
     entry.pipe.pong();
-    // A poll that the client has given up may still be waiting. What it takes is repeated to this one.
+    // An abandoned poll may still hold the lock. Any messages that it takes are repeated in this response.
     let Ok(mut sent) = timeout_at(deadline, entry.fetching.lock()).await else { return Ok(nothing(ack)) };
     match &sent.body {
         Some(body) if ack == sent.number - 1 => return Ok(json_text(body.clone())),
@@ -118,7 +118,7 @@ async fn post(entry: &Entry, seq: u64, body: Body) -> Result<Response, PollRefus
             None => return Ok(super::TooLarge.into_response()),
         }
         if seq > *last {
-            // If the session has ended, a poll says why.
+            // Ignore a closed pipe: the next poll reports why the session ended.
             let _ = entry.pipe.send(inbound).await;
             *last = seq;
         }

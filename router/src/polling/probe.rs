@@ -21,7 +21,7 @@ use crate::{
     pipe::Socket,
 };
 
-/// For each step.
+/// The timeout for each step of the upgrade.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a whole text frame, and the bit of the second that says that it is masked.
 const TEXT: u8 = 0x81;

@@ -1,4 +1,4 @@
-//! This router's polling sessions by id. Each has a task that holds its place and removes it at its end.
+//! This router's polling sessions by id. Each has a task that holds its admission permit and removes it at its end.
 
 use std::{
     collections::HashMap,
@@ -35,10 +35,10 @@ pub(super) struct Entry {
     pub(super) pipe: Pipe,
     /// Held by the poll that waits for messages.
     pub(super) fetching: Turn<Sent>,
-    /// Held by the request that brings messages. The number of the last one that did, in the native protocol.
+    /// Locked by the request that posts messages. In the native protocol, holds the number of the last such request.
     pub(super) sending: Turn<u64>,
     polled_at: Mutex<Instant>,
-    /// The counts of the socket that replaces the requests.
+    /// The admission permit of the WebSocket that the session upgrades to.
     socket_permit: Mutex<Option<ConnectionPermit>>,
 }
 
@@ -46,7 +46,7 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct Sent {
     pub(super) number: u64,
-    /// Until the client has acknowledged it.
+    /// Kept for a repeated poll, until the client acknowledges it.
     pub(super) body: Option<Bytes>,
 }
 
@@ -80,7 +80,7 @@ impl Table {
     }
 
     async fn keep(self, sid: Sid, entry: Arc<Entry>, place: Permit) {
-        // In a box, because after an upgrade this task lives long and needs little.
+        // Boxed to keep this task small, because it lives long after an upgrade.
         Box::pin(self.polling_ends(&entry)).await;
         entry.pipe.hang_up();
         self.entries.send_modify(|entries| drop(entries.remove(&sid)));
@@ -88,7 +88,8 @@ impl Table {
         let pipe = entry.pipe.clone();
         let socket_permit = entry.socket_permit.lock().unwrap_or_else(PoisonError::into_inner).take();
         drop(entry);
-        // An upgraded session is counted by its socket. One from another router does not have the client's address.
+        // An upgraded session is counted by its socket's permit. A socket from another router does not count against
+        // the client's address, so keep that part of the polling permit.
         let _counts = match socket_permit {
             _ if !pipe.is_upgraded() => (None, Some(place)),
             Some(permit) if permit.is_of_router() => (Some(permit), place.into_address()),
@@ -120,12 +121,12 @@ impl Table {
 }
 
 impl Entry {
-    /// A poll has arrived.
+    /// Records that a poll has arrived.
     pub(super) fn polled(&self) {
         *self.polled_at.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
     }
 
-    /// Keeps the counts of the socket that the session is about to move to.
+    /// Keeps the admission permit of the socket that the session is about to move to.
     pub(super) fn count_socket(&self, permit: Option<ConnectionPermit>) {
         *self.socket_permit.lock().unwrap_or_else(PoisonError::into_inner) = permit;
     }

@@ -37,7 +37,7 @@ const SMALL_ANSWER_BYTES: usize = 64 * 1024;
 pub enum Account {
     User(UserId),
     ApiKey(Sha256Hash),
-    /// By the SHA-256 of their id.
+    /// A staff member, by the SHA-256 of their id.
     Staff([u8; 32]),
 }
 
@@ -73,7 +73,7 @@ pub enum RequestKind {
     Change,
 }
 
-/// Holds a request's place until its response takes it over.
+/// Holds a request's permit until its response takes it over.
 #[derive(Clone, Default)]
 pub struct PermitCell(Arc<Mutex<Option<RequestPermit>>>);
 
@@ -127,7 +127,7 @@ impl PermitCell {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(place);
     }
 
-    /// Wraps the response so that it holds the request's place until it is written.
+    /// Wraps the response so that it holds the request's permit until it is written.
     pub async fn answer(&self, kind: RequestKind, response: Response) -> Response {
         let place = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         match place {
@@ -141,7 +141,7 @@ impl RequestPermit {
     async fn answer(mut self, kind: RequestKind, response: Response) -> Response {
         self.admitted = None;
         let (parts, body) = response.into_parts();
-        // It is whole already.
+        // The body is already in memory, so it needs no limit.
         let Ok(bytes) = to_bytes(body, usize::MAX).await else { return Problem::internal().into_response() };
         if kind == RequestKind::Read
             && bytes.len() > SMALL_ANSWER_BYTES
@@ -169,7 +169,7 @@ impl RequestPermit {
     }
 }
 
-/// Response bytes with their place. The connection drops them once they are written.
+/// Response bytes with their permit. The connection drops them once they are written.
 struct BytesWithPermit {
     bytes: Bytes,
     _permit: RequestPermit,

@@ -1,7 +1,7 @@
 //! Gives each request under `/v1/app` to the audit log: who, from where, which route and ids, why, and the outcome.
 //!
-//! [`Audit`]'s `drop` queues the record, so a request that is abandoned has one too. A look of staff at what people
-//! wrote is committed earlier, before its response.
+//! [`Audit`]'s `drop` queues the record, so a request that is abandoned has one too. The record of staff viewing user
+//! content is committed earlier, before its response.
 
 use std::{
     net::IpAddr,
@@ -23,7 +23,8 @@ use tertulia_wire::audit::{Act, Actor, Outcome};
 /// Why the caller does this, in percent-encoded UTF-8.
 pub const REASON: HeaderName = HeaderName::from_static("tertulia-reason");
 
-/// A request's act, once its caller is known. Requests of strangers have none, so that they cannot fill the log.
+/// A request's audit record, set once its caller is authenticated. Unauthenticated requests have none, so that they
+/// cannot fill the log.
 #[derive(Clone, Default)]
 pub struct PendingAudit(Arc<Shared>);
 
@@ -43,7 +44,7 @@ impl PendingAudit {
         if let Ok(ids) = RawPathParams::from_request_parts(parts, &()).await {
             name_ids(&mut act, ids.iter());
         }
-        // A reason is judged as the log will have it.
+        // Truncate now, so that the reason is validated as it will be stored.
         *self.act() = Some(act.clipped());
     }
 
@@ -51,7 +52,7 @@ impl PendingAudit {
         self.act().iter_mut().for_each(|act| act.on_behalf_of = Some(user));
     }
 
-    /// Withholds a successful response until the act is committed: see [`Audit::store_first`].
+    /// Withholds a successful response until the audit record is committed: see [`Audit::store_first`].
     pub fn store_before_answering(&self) {
         self.0.is_stored_first.store(true, Ordering::Relaxed);
     }
@@ -88,8 +89,8 @@ pub struct Audit<'a> {
 }
 
 impl Audit<'_> {
-    /// Commits the act now, if the request asked for that. After an error the response must not be sent; the log may
-    /// then get the act twice, as done and as failed.
+    /// Commits the record now, if the request asked for that. After an error the response must not be sent; the log may
+    /// then get the record twice, as done and as failed.
     pub async fn store_first(&self, status: StatusCode) -> Result<(), NotStored> {
         if status.is_success() && self.presented.0.is_stored_first.load(Ordering::Relaxed) {
             let act = self.presented.act().clone().ok_or(NotStored)?;

@@ -196,7 +196,8 @@ impl AsApp {
     }
 }
 
-/// Verifies a user's token. If its key is being fetched, the request waits, without taking the place of another.
+/// Verifies a user's token. If its key is being fetched, the request waits, and releases its admission permit
+/// meanwhile.
 async fn identify(api: &Api, headers: &HeaderMap) -> Result<(Admitted, Identity), Problem> {
     let verifier = &api.shared.verifier;
     let mut admitted = api.admission.admit()?;

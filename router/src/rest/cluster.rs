@@ -34,7 +34,7 @@ pub struct ClusterAccess<'a> {
     pub routes: &'a Arc<Routes>,
     pub limits: &'a Limits,
     pub attachments: Option<&'a Attachments>,
-    /// `None` unless a user asks.
+    /// Moderation for the calling user. `None` for other callers.
     pub screen: Option<Screen<'a>>,
     /// Shared by all calls of the request.
     pub deadline: Instant,
@@ -152,7 +152,7 @@ impl ClusterAccess<'_> {
         let (user, session) = (identity.user, SessionId::from_u128(rand::random()));
         let attach = Attach { user, session, name: identity.name.clone(), details: None };
         let attached = self.call(Key::User(user), attach).await?;
-        // Where this is lost, the mailbox forgets the session with the router.
+        // If the detach is lost, the mailbox drops the session when this router disconnects.
         let _ = self.call(Key::User(user), call::Detach { user, session }).await;
         Ok(attached.profile)
     }
@@ -167,7 +167,7 @@ impl ClusterAccess<'_> {
 
     fn record_allowance(&self, left: Option<Allowance>) {
         if let (Some(left), Some(cell)) = (left, self.left) {
-            // One request does one thing: there is nothing to overwrite.
+            // A request counts against a limit only once, so the cell is still empty.
             let _ = cell.set(left);
         }
     }

@@ -134,7 +134,7 @@ fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
 fn decode<'de, T: DeserializeOwned>(json: impl Deserializer<'de, Error = serde_json::Error>) -> Result<T, Problem> {
     serde_path_to_error::deserialize(json).map_err(|error| {
         let (path, inner) = (error.path().to_string(), error.inner());
-        // A syntax error is of the body, wherever it is met.
+        // Report a syntax error for the whole body, not for the field where it was found.
         if path == "." || inner.is_syntax() || inner.is_eof() {
             Problem::malformed(format!("invalid body: {inner}"))
         } else {

@@ -19,7 +19,7 @@ use super::Problem;
 /// A response of JSON. Unlike `axum::Json`, it has [`fetch_texts`] supply the texts of user ids that this router lacks.
 pub struct Json<T>(pub T);
 
-/// In the extensions of a response whose body has stand-ins.
+/// A response extension that marks a body with stand-ins for user ids, which must be encoded again.
 #[derive(Clone)]
 struct Unfinished {
     missing: Vec<UserId>,

@@ -157,7 +157,7 @@ async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Nex
     request.extensions_mut().insert(left.clone());
     let permit_cell = PermitCell::default();
     request.extensions_mut().insert(permit_cell.clone());
-    // A question that is too long for a path.
+    // `/v1/keys/query` only reads. It is a POST because its input is too long for a URL.
     let kind = if method.is_safe() || path == "/v1/keys/query" { RequestKind::Read } else { RequestKind::Change };
     let audit = Audit {
         auditor: &api.auditor,
@@ -181,7 +181,7 @@ async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Nex
         headers.insert(TRACE, trace);
     }
     let status = response.status().as_str().to_owned();
-    // Methods that no route has may be any text.
+    // An unsupported method can be any text, so it must not become a metric label.
     let method =
         if response.status() == StatusCode::METHOD_NOT_ALLOWED { "other".to_owned() } else { method.to_string() };
     step.note("route", format_args!("{method} {path}"));

@@ -197,7 +197,7 @@ macro_rules! described {
     };
 }
 
-// By hand: what derives would say of a field with a schema of its own is that it is optional.
+// Described by hand, because the derive macro marks every field with a custom schema as optional.
 described! {
     ListParams:
         previews(),

@@ -1,5 +1,5 @@
-//! The reference page, `/docs`: shows `/v1/openapi.json` to people. Our own and small: what the registry has of such pages
-//! embeds megabytes of script, or loads them from elsewhere.
+//! The reference page, `/docs`: shows `/v1/openapi.json` to people. The viewer is our own, because existing crates
+//! embed megabytes of script or load it from a CDN.
 
 use std::sync::LazyLock;
 
@@ -33,7 +33,7 @@ mod tests {
 
     use crate::rest::problem::status;
 
-    /// The `type` of a problem leads here.
+    /// A problem's `type` URL links to its code's row on this page.
     #[test]
     fn the_page_explains_every_error_code() {
         let page = include_str!("../../../web/reference/index.html");

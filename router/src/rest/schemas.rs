@@ -331,7 +331,7 @@ pub fn attachments() -> ArrayBuilder {
     list_or_null(ArrayBuilder::new()).items(reference::<FileAttachment>()).max_items(Some(limits::ATTACHMENTS_MAX))
 }
 
-// Of a parameter, which cannot be `null` as an optional field of a body can.
+// Schemas of parameters. Unlike optional fields of a body, these cannot be `null`.
 
 fn reference<T: ToSchema>() -> Ref {
     Ref::from_schema_name(T::name())

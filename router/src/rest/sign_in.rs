@@ -19,7 +19,7 @@ use tertulia_wire::{
 use super::{Problem, cluster::ClusterAccess};
 use crate::{auth::Identity, clock::unix_ms, moderation::Restraints};
 
-/// How long an answer is used, counted from the question. Disabling or signing out can take this long to have an effect.
+/// How long an answer is used, counted from the request. Disabling or signing out can take this long to have an effect.
 const CACHE_TTL: Duration = Duration::from_secs(1);
 /// Above this size the cache is cleared. Each entry then costs one call to fetch again.
 const CACHE_ENTRIES_MAX: usize = 16 * 1024;

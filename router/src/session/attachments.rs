@@ -2,7 +2,7 @@
 //!
 //! It is level-triggered: after any change of the map or a connection, it compares where each session is attached with
 //! where it should be, and re-attaches until they match. Pushes may be lost during an owner change, so a re-attached
-//! session is told to resync. Presence subscriptions are handled in the same way, at each watched user's owner.
+//! session gets a `resync`. Presence subscriptions are handled in the same way, at each watched user's owner.
 //!
 //! A session that attached below level 4 attaches again when the level rises, so that its owner can list it.
 //!
@@ -34,18 +34,18 @@ use crate::{
     moderation::Restraints,
 };
 
-/// In one round.
+/// The most concurrent attach calls in one round.
 const ATTACHES_AT_ONCE: usize = 64;
 const ATTACH_TIMEOUT: Duration = Duration::from_secs(2);
-/// Wait before a node's next round where some sessions could not be attached.
+/// The delay before a node's next round, if some sessions could not be attached.
 const ROUND_BACKOFF: Backoff = Backoff::from_millis(50, 1_000);
 
-/// Attaches sessions again, as long as the router lives.
+/// Re-attaches sessions after each change of owner or connection, until shutdown.
 pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detacher, shutdown: CancellationToken) {
     let at_work = Reattachment { routes, registry, detacher };
     let mut changes = at_work.routes.changes();
     let mut rounds = FuturesUnordered::new();
-    // The nodes with a round, and the wait after it should it fail.
+    // The nodes whose round is running, each with the backoff to use if it fails.
     let mut under_way: BTreeMap<NodeId, Backoff> = BTreeMap::new();
     // Nodes whose last round failed.
     let mut backoffs: BTreeMap<NodeId, Backoff> = BTreeMap::new();
@@ -70,18 +70,18 @@ pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detache
     }
 }
 
-/// What is to be done at one node.
+/// The sessions and presence subscriptions that must move to one node.
 #[derive(Default)]
 struct Misplaced {
-    /// Sessions whose mailbox it owns.
+    /// Sessions whose mailbox the node owns.
     sessions: Vec<(Arc<PushQueue>, UserId)>,
-    /// Sessions that watch users whose mailbox it owns.
+    /// Sessions that watch users whose mailbox the node owns.
     watchers: Vec<Arc<PushQueue>>,
 }
 
 enum RoundEnd {
     Done,
-    /// For some sessions.
+    /// At least one session must be retried.
     Failed,
 }
 
@@ -94,13 +94,13 @@ struct Reattachment {
 }
 
 impl Reattachment {
-    /// By node, what has another owner, or is behind another connection, than where it is known. Nodes that cannot be
-    /// reached are not among them: the next change brings them back here.
+    /// Finds the sessions and subscriptions whose owner or connection has changed, grouped by the new owner.
+    /// Unreachable nodes are skipped until the next change.
     fn misplaced(&self, except: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Misplaced> {
         let mut misplaced: BTreeMap<NodeId, Misplaced> = BTreeMap::new();
         let lists_sessions = self.routes.level() >= APP_USERS;
         self.registry.for_each(|push_queue| {
-            // Without an attachment its own session is about to make one.
+            // A session without an attachment is skipped: its first attach is still in flight.
             if let Some(signed_in) = push_queue.signed_in()
                 && let Some(attached) = signed_in.attached
                 && let Ok(target) = self.routes.target(Key::User(signed_in.user))
@@ -122,7 +122,7 @@ impl Reattachment {
         misplaced
     }
 
-    /// One attempt for each. Where some failed it lasts until they are to be tried again.
+    /// Makes one attempt for each session and subscription. If any fails, returns only when the retry is due.
     async fn round(&self, node: NodeId, misplaced: Misplaced, wait: Duration) -> (NodeId, RoundEnd) {
         let mut changes = self.routes.changes();
         let (sessions, mut failed) = (misplaced.sessions.len(), 0_usize);
@@ -146,7 +146,7 @@ impl Reattachment {
         (node, RoundEnd::Failed)
     }
 
-    /// Watches anew whom these sessions watch elsewhere than at the node. How many sessions have to be tried again.
+    /// Moves these sessions' presence subscriptions to the node. Returns how many sessions must be retried.
     async fn renew(&self, node: NodeId, watchers: Vec<Arc<PushQueue>>) -> usize {
         let target = |user| {
             let target = self.routes.target(Key::User(user)).ok()?.attachment;
@@ -186,7 +186,7 @@ impl Reattachment {
                 self.detach_if_ended(push_queue);
                 Ok(())
             }
-            // It ends by that.
+            // The user was disabled, and this flag closes the session.
             (Err(Unanswered::Refused(Refusal::NotAllowed(_))), Some(attachment)) => {
                 push_queue.set_flags(ProfileFlags {
                     shares_presence: false,
@@ -203,7 +203,7 @@ impl Reattachment {
     }
 
     fn detach_if_ended(&self, push_queue: &PushQueue) {
-        // It may have ended meanwhile, its detach sent to the old owner.
+        // The session may have ended during the call, in which case its detach went to the old owner.
         if self.registry.get(push_queue.id).is_none()
             && let Some(signed_in) = push_queue.signed_in()
         {

@@ -18,17 +18,18 @@ use crate::pipe::Carrier;
 
 /// Frames that one poll reads before other sessions have their turn.
 pub(super) const READS_PER_POLL: usize = 64;
-/// After the close frame is queued: how long the client gets to take it and to close its side.
+/// How long the client has to read the queued close frame and close its side.
 pub(crate) const CLOSE_GRACE: Duration = Duration::from_secs(3);
 /// How much of an oversized frame is read and discarded, so that the client receives the close code.
 pub(crate) const DISCARD_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// On the way out: first everything that is queued, then the close frame, then the client's side of it.
+/// The state of a closing socket: it writes the queued output, then the close frame, then waits for the client to
+/// close.
 pub(super) struct Closing {
     pub code: CloseCode,
     pub until: Instant,
     pub frame_queued: bool,
-    /// Whether this side of the connection is shut, which is done early only where no frames can be read.
+    /// Whether the write half is shut down. That happens early only if incoming frames can no longer be parsed.
     shut: bool,
     discarded: usize,
 }
@@ -41,7 +42,7 @@ impl Closing {
     /// Discards what the client sends, until it closes its side.
     pub fn poll_client(&mut self, socket: &mut WebSocketStream<Carrier>, cx: &mut Context<'_>) -> Poll<()> {
         if !leaves_frames_unread(self.code) {
-            // What it still sends is dropped, up to its close frame.
+            // Discard frames up to the client's close frame.
             for _ in 0..READS_PER_POLL {
                 match socket.poll_next_unpin(cx) {
                     Poll::Ready(Some(Ok(_))) => {}
@@ -52,8 +53,9 @@ impl Closing {
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
-        // There are no frames any more to find a close frame among. This side ends here, and what still comes is dropped
-        // until the client's has: closing on unread bytes would reset the connection under the close frame.
+        // Frame boundaries are lost, so the client's close frame cannot be found. Shut down the write half and discard
+        // input until EOF: closing with unread bytes would reset the connection, and the client could lose our close
+        // frame.
         if !self.shut {
             match Pin::new(socket.get_mut()).poll_shutdown(cx) {
                 Poll::Ready(Ok(())) => self.shut = true,
@@ -75,7 +77,7 @@ impl Closing {
     }
 }
 
-/// What a client has done wrong for reading to fail so. `None` where the connection has ended, in whatever way.
+/// The close code for a read error that the client caused. `None` if the connection just ended.
 pub(super) fn fault(error: &tungstenite::Error) -> Option<CloseCode> {
     match error {
         tungstenite::Error::Capacity(_) => Some(CloseCode::TooBig),
@@ -86,7 +88,7 @@ pub(super) fn fault(error: &tungstenite::Error) -> Option<CloseCode> {
     }
 }
 
-/// Whether a session that is closed so does not know where the client's next frame begins.
+/// Whether the error behind this close code leaves the start of the client's next frame unknown.
 fn leaves_frames_unread(code: CloseCode) -> bool {
     matches!(code, CloseCode::TooBig | CloseCode::NotUtf8 | CloseCode::ProtocolError)
 }

@@ -53,11 +53,11 @@ use crate::{
     moderation::{Restraints, Screener},
 };
 
-/// What a client is told to wait where one of its own limits is reached.
+/// The retry delay sent to a client that has reached a limit of its session.
 const OVERLOADED_RETRY_AFTER_MS: u64 = 200;
-/// Commands that wait for the end of an attach; they are carried out only where it succeeds.
+/// The most commands that may wait for the session to attach. They run only if the attach succeeds.
 const ATTACHING_COMMANDS_MAX: usize = 16;
-/// What one session may have of [`HeldBytes`].
+/// One session's maximum share of the router's [`HeldBytes`] budget.
 const SESSION_HELD_BYTES_MAX: usize = 1024 * 1024;
 
 /// The session-related part of the configuration.
@@ -83,7 +83,7 @@ pub struct Shared {
     pub attachments: Option<Attachments>,
     /// `None` if devices are not registered.
     pub device_owners: Option<DeviceOwners>,
-    /// For the providers that a device may name.
+    /// Determines which push providers a device may register with.
     pub push: PushConfig,
     pub moderation: Screener,
     pub stored_texts: Arc<StoredExternalIds>,
@@ -94,14 +94,14 @@ pub struct Shared {
     pub traces: Traces,
 }
 
-/// Calls for marks.
+/// The session's running and queued calls that store delivered and read watermarks.
 #[derive(Default)]
 struct MarkCalls {
     under_way: usize,
     waiting: VecDeque<(Ticket, MarkCall)>,
 }
 
-/// The two clocks: one for waiting, one for tokens.
+/// The current time: monotonic for deadlines, and wall-clock for token expiry.
 #[derive(Debug, Clone, Copy)]
 pub struct Now {
     pub instant: Instant,
@@ -116,7 +116,8 @@ impl Now {
 
 #[derive(Debug, PartialEq)]
 pub enum Effect {
-    /// If encoding it misses the texts of user ids, it goes back to [`Core::fetch_texts`].
+    /// A reply to send. If it has user ids whose texts this router lacks, the driver passes it to
+    /// [`Core::fetch_texts`].
     Reply {
         id: Option<CommandId>,
         reply: Reply,
@@ -126,30 +127,30 @@ pub enum Effect {
         id: Option<CommandId>,
         reply: Reply,
     },
-    /// A reply whose texts were fetched. It is sent even if some are still missing.
+    /// A reply whose user ids' texts were fetched. It is sent even if some are still missing.
     FetchedReply {
         id: Option<CommandId>,
         reply: Reply,
     },
     Push(Push),
-    /// The user is known: pushes for it may come from now on.
+    /// The user is authenticated, so the session can receive pushes from now on.
     SignIn(UserId),
     Start {
         ticket: Ticket,
         job: Job,
         deadline: Instant,
-        /// Where the client has named one for the command.
+        /// The trace that the client supplied with the command, if any.
         trace: Option<Trace>,
     },
     /// A call that may be lost, and has no outcome.
     OneWay(Routed),
     SetReceipts(SetReceipts),
     Ping,
-    /// After everything before it was sent.
+    /// Closes the socket once all earlier output is sent.
     Close(CloseCode),
 }
 
-/// Something to be done for a session.
+/// Asynchronous work that the driver runs for a session.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Job {
     Attach {
@@ -157,13 +158,13 @@ pub enum Job {
         name: Option<String>,
         details: Box<SessionDetails>,
     },
-    /// Attaches again, with what a new token says.
+    /// Attaches again with the claims of a new token.
     Renew {
         user: UserId,
         name: Option<String>,
         sign_in: Box<SignIn>,
     },
-    /// One attempt: number 0 starts at once, later ones after a wait that grows with it.
+    /// One attempt of a call. Attempt 0 starts at once, and later ones after a growing backoff.
     Attempt {
         routed: Routed,
         attempt: u32,
@@ -195,7 +196,7 @@ enum Phase {
         received: Instant,
         ticket: Ticket,
         identity: Box<Identity>,
-        /// What came meanwhile.
+        /// Commands received while the session attaches.
         waiting: Vec<Waiting>,
         flags: Option<Box<ProfileFlags>>,
     },
@@ -226,7 +227,7 @@ struct PendingQuery {
     asked: ReplyContext,
     received: Instant,
     trace: Option<Trace>,
-    /// Not started yet.
+    /// The query's job, until it is started.
     waiting: Option<Box<Job>>,
 }
 
@@ -237,24 +238,24 @@ pub struct Core {
     /// The token from the handshake's `Authorization` header.
     bearer: Option<Box<str>>,
     phase: Phase,
-    /// From the `welcome` on.
+    /// The user's moderation state. Set at the `welcome`.
     restraints: Restraints,
-    /// As the client has last set it.
+    /// The idle state that the client last reported.
     is_idle: bool,
     write_order: WriteOrder,
     marks: Marks,
     mark_calls: Option<Box<MarkCalls>>,
     queries: Vec<PendingQuery>,
-    /// There once the user has typed.
+    /// Allocated at the first typing indicator.
     typing: Option<Box<Throttle>>,
     next_ticket: u32,
-    /// What the client has named for the command at hand.
+    /// The trace that the client supplied with the current command.
     trace: Option<Trace>,
-    /// Whether that command has `no_reply`.
+    /// Whether the current command has `no_reply`.
     no_reply: bool,
     last_received: Instant,
     next_ping: Instant,
-    /// Set while the router stops: close by then, or earlier once nothing is in flight.
+    /// Set while the router drains: when to close this session.
     leave: Option<Box<LeaveSchedule>>,
 }
 
@@ -288,12 +289,12 @@ impl Core {
         self.id
     }
 
-    /// Anything at all came from the client.
+    /// Records that the client is alive, which postpones the ping timeout.
     pub fn note_received(&mut self, now: Now) {
         self.last_received = now.instant;
     }
 
-    /// A text or binary frame of the session's format.
+    /// Decodes a text or binary frame and handles its commands.
     pub fn frame(&mut self, frame: &[u8], now: Now, effects: &mut Vec<Effect>) {
         match client::decode_commands(self.format, frame) {
             Ok(commands) => {
@@ -374,7 +375,7 @@ impl Core {
             Phase::Active { shares_presence, .. } => {
                 (*shares_presence, self.restraints) = (flags.shares_presence, flags.restraints);
             }
-            // Newer than what the attach is about to say.
+            // These flags are newer than those in the pending attach's answer.
             Phase::Attaching { flags: known, .. } => *known = Some(Box::new(flags)),
             Phase::AwaitHello { .. } | Phase::SignedOut | Phase::Closed => {}
         }
@@ -385,7 +386,7 @@ impl Core {
         matches!(self.phase, Phase::Active { .. })
     }
 
-    /// The client did something that ends the session.
+    /// Closes the session, unless it is closed already.
     pub fn close(&mut self, code: CloseCode, effects: &mut Vec<Effect>) {
         if !matches!(self.phase, Phase::Closed) {
             self.phase = Phase::Closed;
@@ -393,13 +394,13 @@ impl Core {
         }
     }
 
-    /// Commands without a reply.
+    /// The number of commands that have no reply yet.
     fn in_flight(&self) -> usize {
         let waiting = if let Phase::Attaching { waiting, .. } = &self.phase { waiting.len() } else { 0 };
         self.write_order.len() + self.marks.len() + self.queries.len() + waiting
     }
 
-    /// Takes so much of what all sessions may have the router hold, unless that, or this session's part, is used up.
+    /// Reserves bytes of the router's [`HeldBytes`] budget. Fails if the budget or this session's share is used up.
     fn hold(&self, bytes: usize) -> Result<HeldPermit, ErrorReply> {
         let waiting = if let Phase::Attaching { waiting, .. } = &self.phase { waiting.as_slice() } else { &[] };
         let of_waiting: usize = waiting.iter().map(|it| it.held.bytes()).sum();
@@ -440,7 +441,7 @@ impl Core {
         effects.push(if is_delayable { Effect::DelayableReply { id, reply } } else { Effect::Reply { id, reply } });
     }
 
-    /// An error that answers no known command.
+    /// Sends an error that the metrics do not count as a failed command.
     fn send_error(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
         self.shared.meter.count_error(&error);
         effects.push(Effect::Reply { id, reply: Reply::Error(error) });

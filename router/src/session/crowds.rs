@@ -10,13 +10,13 @@ use tokio::{sync::mpsc, task::yield_now};
 
 use super::{delay::Urgency, push_items::LazyPush, push_queue::PushQueue, pushes::RouterInbox};
 
-/// Further batches are delivered by their connection's reader.
+/// The queue's capacity. When it is full, the reader of the node's connection delivers batches itself.
 const BATCHES_MAX: usize = 256;
 const SESSIONS_AT_ONCE: usize = 32;
-/// After so much, a session whose queue is filling up gets the time to write.
+/// After queueing this many bytes, yield so that sessions whose queues are filling up can write.
 const BYTES_AT_ONCE: usize = 16 * 1024;
 
-/// The task.
+/// The task that delivers the batches of crowded rooms.
 pub struct CrowdPushes {
     waiting: mpsc::Receiver<CrowdBatch>,
 }
@@ -70,8 +70,8 @@ async fn queue(
     }
 }
 
-/// Each batch's pushes, after one attempt to fetch the texts of the user ids in them. A join often names a user who is new to this
-/// router, and would be deferred for each few sessions.
+/// Each batch's pushes, after one attempt to fetch the texts of the user ids in them. A join often names a user who is
+/// new to this router, and would otherwise be deferred once for each chunk of sessions.
 async fn with_texts<'a>(batches: &'a [CrowdBatch], routes: &Routes, inbox: &'a RouterInbox) -> Vec<Vec<LazyPush<'a>>> {
     let of_batch = |batch: &'a CrowdBatch| {
         Vec::from_iter(batch.items.iter().zip(&batch.traces).map(|(item, trace)| inbox.lazy(item, *trace)))

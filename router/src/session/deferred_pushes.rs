@@ -1,7 +1,8 @@
 //! Pushes that name a user whose id's text this router has yet to fetch, and the later pushes of the same sessions.
 //!
-//! Invariants: a session's pushes keep their order; sessions that have no push here do not wait; a push that is dropped here, because the
-//! queue is full or an owner does not answer, causes a `resync`. An owner that does not answer delays all that is here.
+//! Invariants: a session's pushes keep their order; sessions that have no push here do not wait; a push that is dropped
+//! here, because the queue is full or an owner does not answer, causes a `resync`. An owner that does not answer delays
+//! all deferred pushes.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use tokio::sync::mpsc;
 
 use super::{push_queue::PushQueue, pushes::RouterInbox};
 
-/// Pushes that wait, each for all its sessions. An event has 64 KiB at most.
+/// The most deferred pushes. One push counts once for all its sessions, and has at most 64 KiB.
 const WAITING_MAX: usize = 4096;
 const AT_ONCE: usize = 1024;
 
@@ -44,7 +45,8 @@ impl DeferredPushes {
             missing.dedup();
             let all_answered = routes.fetch_texts(&missing, None).await.is_ok();
             for push in pushes.drain(..) {
-                // A text that its owner does not have will not come by waiting: its stand-in is sent.
+                // If the owners answered and a user id's text is still missing, waiting will not help: send the id's
+                // stand-in.
                 if all_answered || push.missing.iter().all(|user| user.known_text().is_some()) {
                     inbox.resume(push);
                 } else {

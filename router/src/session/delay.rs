@@ -1,20 +1,20 @@
 //! On a busy router, receipts and the replies to marks and typing wait for the session's next write. Pure.
 //!
 //! They are five of the eight frames that a direct message causes, and a write costs more than all that a router does
-//! for its frame. The order of envelopes never changes: any other envelope takes the waiting ones along.
+//! for its frame. The order of envelopes never changes: any other envelope flushes the delayed ones.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
-/// A router is busy while such envelopes come closer together than this, on average.
+/// A router counts as busy while the average gap between delayable envelopes is below this.
 const QUIET_GAP_US: u64 = 2_000;
 /// How long it takes at most to notice that the load has changed.
 const MEMORY_US: u64 = 1_000_000;
 /// Client libraries keep four marks in flight, and send no further one before a reply.
 const REPLIES_MAX: u8 = 4;
-/// Far below the smallest `router.session_queue_bytes`, so that what waits never keeps a session from reading.
+/// Far below the smallest `router.session_queue_bytes`, so that delayed output never keeps a session from reading.
 pub const DELAYED_BYTES_MAX: usize = 8 * 1024;
 
 /// How soon a push must be written. Later variants are more urgent.
@@ -22,7 +22,7 @@ pub const DELAYED_BYTES_MAX: usize = 8 * 1024;
 pub enum Urgency {
     #[default]
     Receipt,
-    /// At the session's turn in a [crowd](super::crowds).
+    /// Written when the task for [crowded rooms](super::crowds) wakes the session.
     Crowd,
     Now,
 }
@@ -50,7 +50,7 @@ impl DelayPolicy {
     }
 }
 
-/// What a session has for its client, and how soon that must be written.
+/// Whether a session has pending output, and how soon it must be written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Output {
     #[default]
@@ -63,7 +63,7 @@ pub enum Output {
 }
 
 impl Output {
-    /// Adds envelopes that may wait, of which so many are replies.
+    /// Records new delayable envelopes, of which `new_replies` are replies.
     pub fn add_delayable(&mut self, new_replies: u8, pace: &DelayPolicy, now: Instant) {
         *self = match (*self, pace.deadline(now)) {
             (Self::Nothing, Some(until)) => Self::Delayed { until, replies: new_replies },

@@ -1,4 +1,4 @@
-//! Tells mailboxes about sessions that ended, for any reason.
+//! Notifies mailboxes of sessions that ended, for any reason.
 //!
 //! Invariant: a session is reported only after it has left the registry, so a concurrent attach sees that it is gone.
 //! This is best effort: a mailbox drops the sessions of a lost connection by itself, and pushes to an ended session are
@@ -17,19 +17,18 @@ use super::{PushQueue, presence, registry::Registration};
 use crate::metrics::DETACHES_DROPPED;
 
 const DETACHES_AT_ONCE: usize = 256;
-/// By then the mailbox has an owner again, or the connection that knew of the session is lost.
+/// Long enough for the mailbox to get a new owner, or for the old owner to lose the connection and drop the session.
 const DETACH_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A session that is no more.
 #[derive(Debug, Clone)]
 pub struct EndedSession {
     pub user: UserId,
     pub session: SessionId,
-    /// Whose presence it watched.
+    /// The users whose presence the session watched.
     pub watched: Vec<UserId>,
 }
 
-/// Takes note of sessions that ended.
+/// Queues ended sessions for the [`detach`] task.
 #[derive(Clone)]
 pub struct Detacher {
     queue: mpsc::Sender<EndedSession>,
@@ -48,14 +47,14 @@ impl Detacher {
         }
     }
 
-    /// Has the end of a session noted, also where its task panics.
+    /// Returns a guard that detaches the session even if its task panics.
     pub(super) fn guard(&self, registration: Registration) -> DetachGuard {
         let push_queue = registration.push_queue().clone();
         DetachGuard { registration: Some(registration), push_queue, detacher: self.clone() }
     }
 }
 
-/// When dropped the session cannot be found any more, and its end is noted.
+/// On drop, unregisters the session and queues its detach.
 pub(super) struct DetachGuard {
     registration: Option<Registration>,
     push_queue: Arc<PushQueue>,

@@ -1,12 +1,12 @@
 //! Drains a stopping router. Sessions are released gradually, so that they stay within the other routers' handshake
 //! limits.
 //!
-//! Sessions are told to leave during the first half of the drain time. Each then has a quarter of it to leave, or is
-//! closed with 1001. Balancers get the same quarter to notice that this router takes no new sessions. The rest is for
-//! commands in flight.
+//! Sessions get `goaway` during the first half of the drain time. Each then has a quarter of it to leave, or is closed
+//! with 1001. Balancers get the same quarter to notice that this router takes no new sessions. The rest is for commands
+//! in flight.
 //!
-//! [`Drain`] decides (pure), and [`drain_sessions`] acts. Invariant: however many sessions there are, all are told within the
-//! first half, and must be gone by the end.
+//! [`Drain`] decides (pure), and [`drain_sessions`] acts. Invariant: however many sessions there are, all are notified
+//! within the first half, and must be gone by the end.
 
 use std::time::{Duration, Instant};
 
@@ -14,34 +14,35 @@ use tokio::time::sleep;
 
 use super::registry::Registry;
 
-/// From one batch to the next.
+/// The interval between batches of `goaway` pushes.
 const TICK: Duration = Duration::from_millis(100);
-/// Nobody needs longer to leave after it was told, and no balancer to hear of it.
+/// Long enough for any client to leave after `goaway`, and for any load balancer to notice the drain.
 const LEAVE_MAX: Duration = Duration::from_secs(10);
 
 /// One session's schedule for leaving.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeaveSchedule {
-    /// The client leaves by itself within this.
+    /// The time within which the client should disconnect by itself.
     pub retry_after: Duration,
-    /// From then on it is closed once nothing is in flight,
+    /// From this time, the session is closed as soon as nothing is in flight.
     pub close_from: Instant,
-    /// and by then in any case.
+    /// At this time, the session is closed even with commands in flight.
     pub close_by: Instant,
 }
 
-/// The time that a stopping router has.
+/// The schedule of a stopping router.
 #[derive(Debug, Clone, Copy)]
 pub struct Drain {
     notify_until: Instant,
     end: Instant,
     leave: Duration,
-    /// Told in one tick where there is no hurry.
+    /// The sessions to notify per tick, unless the deadline requires more.
     batch: usize,
 }
 
 impl Drain {
-    /// `handshakes_per_second` is what one other router takes; half of it is left to its own clients.
+    /// `handshakes_per_second` is the limit of one other router. The drain uses half, and leaves half to that router's
+    /// clients.
     pub fn new(time: Duration, handshakes_per_second: u32, now: Instant) -> Self {
         let per_tick = f64::from(handshakes_per_second) / 2.0 * TICK.as_secs_f64();
         Self {
@@ -57,26 +58,27 @@ impl Drain {
         self.leave
     }
 
-    /// Whether so many sessions are more than another router takes in the time.
+    /// Whether draining this many sessions in time exceeds another router's handshake limit.
     pub fn exceeds_pace(&self, sessions: usize, now: Instant) -> bool {
         self.batch(sessions, now) > 2 * self.batch
     }
 
-    /// How many of the remaining sessions to tell now.
+    /// How many of the remaining sessions to notify now.
     pub fn batch(&self, unnotified: usize, now: Instant) -> usize {
         let ticks_left = self.notify_until.saturating_duration_since(now).as_nanos() / TICK.as_nanos();
         let needed = unnotified.div_ceil((ticks_left as usize).max(1));
         needed.max(self.batch).min(unnotified)
     }
 
-    /// The schedule for a session that is told now. `random`, from 0 to 1, spreads a batch over the time until the next.
+    /// The schedule for a session that is notified now. `random`, from 0 to 1, spreads a batch over the time until the
+    /// next.
     pub fn leave(&self, now: Instant, random: f64) -> LeaveSchedule {
         let close_from = now + self.leave + TICK.min(self.leave).mul_f64(random.clamp(0.0, 1.0));
         LeaveSchedule { retry_after: self.leave, close_from: close_from.min(self.end), close_by: self.end }
     }
 }
 
-/// Tells the sessions, and returns when none is left.
+/// Sends `goaway` to the sessions in batches, and returns when all have ended.
 pub async fn drain_sessions(registry: &Registry, drain: Drain) {
     while !registry.is_empty() {
         let now = Instant::now();
@@ -99,7 +101,7 @@ mod tests {
 
     const TIME: Duration = Duration::from_secs(10);
 
-    /// How many are told in each tick until all are.
+    /// The number of sessions notified in each tick of a drain.
     fn batches(sessions: usize, per_second: u32) -> Vec<usize> {
         let mut now = Instant::now();
         let drain = Drain::new(TIME, per_second, now);

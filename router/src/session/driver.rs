@@ -60,17 +60,17 @@ pub(super) struct Driver<S, F> {
     start: S,
     work: Running<F>,
     effects: Vec<Effect>,
-    /// Encoded envelopes for the client, and their bytes.
+    /// Encoded envelopes that wait to be written to the client.
     out: VecDeque<Queued>,
     out_bytes: usize,
-    /// The times of the events that are in a frame which the socket has not taken yet.
+    /// For the latency metric: the start times of events that are framed but not yet written.
     unwritten: Vec<NonZeroI64>,
     output: Output,
-    /// What was taken out of them last.
+    /// The unwritten rest of the current WebSocket message.
     fragments: Fragments,
     ping: bool,
     unflushed: bool,
-    /// Since when the socket takes nothing.
+    /// Since when writes to the socket have been blocked.
     blocked: Option<Instant>,
     timer: Pin<Box<Sleep>>,
     armed: Instant,
@@ -119,17 +119,17 @@ where
         self.shared.policy.queue_bytes
     }
 
-    /// Nothing more is to be produced for a client that has this much to read.
+    /// Whether the output buffer is full, so that the session must produce nothing more.
     fn is_full(&self) -> bool {
         self.room() == 0
     }
 
-    /// Bytes that may be produced for the client.
+    /// The free bytes in the output buffer.
     fn room(&self) -> usize {
         self.queue_bytes().saturating_sub(self.out_bytes + self.fragments.bytes_left())
     }
 
-    /// What nodes answered.
+    /// Passes the outcomes of finished jobs to the core.
     fn poll_work(&mut self, cx: &mut Context<'_>) {
         while !self.work.is_empty() && !self.is_full() && self.closing.is_none() {
             let Poll::Ready(Some((ticket, outcome))) = self.work.poll_next_unpin(cx) else { return };
@@ -166,7 +166,7 @@ where
         }
     }
 
-    /// What the client sent. `Some` where the session is over.
+    /// Reads and handles the client's frames. Returns `Some` if the session has ended.
     fn poll_read(&mut self, cx: &mut Context<'_>) -> Option<End> {
         for _ in 0..READS_PER_POLL {
             if self.is_full() || self.closing.is_some() {
@@ -196,7 +196,7 @@ where
             }
             self.apply();
         }
-        // The budget is used up, the socket may have more.
+        // This poll's read budget is used up, but the socket may have more frames.
         cx.waker().wake_by_ref();
         None
     }
@@ -204,7 +204,7 @@ where
     fn apply(&mut self) {
         let mut effects = std::mem::take(&mut self.effects);
         effects.drain(..).for_each(|effect| self.perform(effect));
-        // Its room is kept for what else this poll has to do.
+        // Reuse the allocation for the rest of this poll.
         self.effects = effects;
     }
 
@@ -251,7 +251,7 @@ where
         self.output = Output::Due;
     }
 
-    /// What was just queued may wait for the next write.
+    /// Lets the envelopes that were just queued wait for the next write.
     fn delay(&mut self, replies: u8) {
         self.output.add_delayable(replies, &self.shared.pace, Instant::now());
         if self.out_bytes >= DELAYED_BYTES_MAX {
@@ -316,7 +316,8 @@ where
         Ok(ready)
     }
 
-    /// The socket takes something again: the client reads, which is a word from it while nothing else is looked at.
+    /// Records a successful write. If the socket was blocked, that also shows that the client is alive, which matters
+    /// because its pongs are not read while the buffer is full.
     fn note_progress(&mut self) {
         if !self.unwritten.is_empty() && self.fragments.bytes_left() == 0 {
             self.unwritten.drain(..).for_each(|since_ms| self.shared.meter.delivered(since_ms));
@@ -331,7 +332,8 @@ where
         self.blocked.get_or_insert_with(Instant::now);
     }
 
-    /// One at a time: what waits in the socket is bounded, and that it took one shows that the client reads.
+    /// The next fragment to write. Writing one at a time bounds the socket's buffer, and shows a slow reader's
+    /// progress.
     fn next_frame(&mut self) -> Option<Message> {
         if self.fragments.bytes_left() == 0 {
             self.fragments = Fragments::new(self.push_queue.format, self.next_payload());
@@ -365,7 +367,7 @@ where
         payload
     }
 
-    /// `Some` where the session is over.
+    /// Handles due deadlines and re-arms the timer. Returns `Some` if the session has ended.
     fn poll_timer(&mut self, cx: &mut Context<'_>) -> Option<End> {
         loop {
             let now = Now::read();
@@ -416,7 +418,7 @@ where
         self.timer.as_mut().reset(due.into());
     }
 
-    /// After the close frame is written: waits for the client's side. `Ready` where that has come, or never will.
+    /// After the close frame is written, waits until the client closes its side or the connection fails.
     fn poll_closed(&mut self, cx: &mut Context<'_>) -> Poll<End> {
         let Some(closing) = &mut self.closing else { return Poll::Pending };
         if !closing.frame_queued || self.unflushed {
@@ -447,7 +449,7 @@ where
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<End> {
         let this = self.get_mut();
-        // Before anything is looked at: what comes later wakes.
+        // Register first, so that a push that arrives during this poll wakes the task.
         this.push_queue.register(cx.waker());
         loop {
             this.poll_work(cx);
@@ -468,7 +470,7 @@ where
             if let Poll::Ready(end) = this.poll_closed(cx) {
                 return Poll::Ready(end);
             }
-            // What was not looked at because of the full queue has not been asked to wake.
+            // Sources that were skipped while the buffer was full have no waker, so poll again if there is room now.
             if !was_full || this.is_full() {
                 break;
             }
@@ -483,7 +485,7 @@ where
         if this.output.delayed_until().is_some() {
             this.push_queue.sleep_through_receipts();
         }
-        // Room for four of them is a third of what an idle session has.
+        // Free the vector: its minimum capacity of four effects would be a third of an idle session's memory.
         this.effects = Vec::new();
         Poll::Pending
     }

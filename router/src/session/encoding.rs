@@ -6,19 +6,19 @@ use bytes::Bytes;
 use tertulia_shard_map::{UserId, with_missing_texts};
 use tertulia_wire::client::{CommandId, Format, Push, Reply, ResyncReason, encode_push, encode_reply};
 
-/// An envelope up to this size is copied out of the thread's buffer. A larger one takes the buffer along.
+/// An envelope up to this size is copied out of the thread's buffer. A larger one takes ownership of the buffer.
 const COPIED_BYTES_MAX: usize = 4 * 1024;
 
 thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
-/// A reply's envelope, and the users in it whose texts this router lacks.
+/// Returns a reply's envelope, and the user ids in it whose texts this router lacks.
 pub(crate) fn encoded_reply(format: Format, id: Option<CommandId>, reply: &Reply) -> (Bytes, Vec<UserId>) {
     with_missing_texts(|| envelope(|buffer| encode_reply(format, id, reply, buffer)))
 }
 
-/// A user whose text this router lacks gets a stand-in.
+/// Encodes a push. A user id whose text this router lacks is written as its stand-in.
 pub(crate) fn encoded_push(format: Format, push: &Push) -> Bytes {
     envelope(|buffer| encode_push(format, push, buffer))
 }

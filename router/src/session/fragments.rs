@@ -16,7 +16,7 @@ use tokio_tungstenite::tungstenite::{
 /// The payload of one frame.
 pub const FRAGMENT_BYTES: usize = 64 * 1024;
 
-/// What is left of a message. None where it is empty: an empty message is not sent.
+/// The unsent part of a message. An empty message yields no frame.
 pub struct Fragments {
     rest: Bytes,
     next: Data,
@@ -50,7 +50,7 @@ impl Fragments {
         let kind = std::mem::replace(&mut self.next, Data::Continue);
         let is_final = self.rest.is_empty();
         if is_final {
-            // The message's memory is not kept until the next one.
+            // Free the message's memory now, instead of at the next message.
             self.rest = Bytes::new();
         }
         Some(Message::Frame(Frame::message(payload, OpCode::Data(kind), is_final)))

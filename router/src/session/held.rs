@@ -27,7 +27,7 @@ impl HeldBytes {
         Self { inner: Arc::new(Inner { max, held: AtomicUsize::new(0) }) }
     }
 
-    /// `None` where the budget is used up: the client is to try again.
+    /// Reserves bytes. Returns `None` if the budget is used up, and the client should then retry.
     pub fn try_hold(&self, bytes: usize) -> Option<HeldPermit> {
         let before = self.inner.held.fetch_add(bytes, Ordering::Relaxed);
         let permit = HeldPermit { inner: self.inner.clone(), bytes };

@@ -30,7 +30,7 @@ impl PendingMark {
     }
 }
 
-/// A call to make.
+/// One call that stores a conversation's merged watermarks.
 #[derive(Debug, PartialEq, Eq)]
 pub struct MarkCall {
     pub mark: Mark,
@@ -39,7 +39,7 @@ pub struct MarkCall {
 
 struct Entry {
     pending: PendingMark,
-    /// `None` while it waits for the one before.
+    /// The call that carries this mark. `None` while it waits for the conversation's previous call.
     flight: Option<Ticket>,
 }
 
@@ -53,12 +53,12 @@ impl Marks {
         self.entries.len()
     }
 
-    /// Gives back the memory of marks that are over.
+    /// Frees the memory of finished marks.
     pub fn shrink(&mut self) {
         self.entries.shrink_to_fit();
     }
 
-    /// Adds a mark; the call to make now under `ticket`, unless one to that conversation is under way.
+    /// Adds a mark. Returns the call to start under `ticket`, unless one for that conversation is in flight.
     pub fn accept(&mut self, ticket: Ticket, pending: PendingMark) -> Option<MarkCall> {
         let conversation = pending.mark.conversation;
         let waits = self.entries.iter().any(|it| it.pending.mark.conversation == conversation);
@@ -75,7 +75,8 @@ impl Marks {
         self.entries.iter().any(|it| it.flight == Some(ticket))
     }
 
-    /// A call has ended. Moves those that it answers to `answered`; the call to make next, under `next`.
+    /// Ends a call, and moves the marks that it answers to `answered`. Returns the conversation's next call, to be
+    /// started under the ticket `next`.
     pub fn finish(
         &mut self,
         ticket: Ticket,
@@ -119,11 +120,11 @@ impl Marks {
 /// How a call ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MarkEnd {
-    /// For all that are in it.
+    /// The outcome applies to all marks in the call.
     Settled,
-    /// For what is in it: a lower mark may do.
+    /// The highest mark was refused. Lower ones may still succeed.
     Refused,
-    /// For those that wait no longer.
+    /// The call timed out. Only the marks whose deadline has passed fail.
     Late(Instant),
 }
 

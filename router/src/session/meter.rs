@@ -34,7 +34,7 @@ impl Meter {
         self.delivery.record(unix_ms().saturating_sub(since_ms.get()).max(0) as f64 / 1000.0);
     }
 
-    /// `kind` is the command's type, `after` the time since it came.
+    /// Counts a reply. `kind` is the command's type, and `after` the time since it was received.
     pub(super) fn answered(&self, kind: &'static str, reply: &Reply, after: Duration) {
         if let Reply::Error(error) = reply {
             self.count_error(error);
@@ -51,7 +51,7 @@ impl Meter {
         }
     }
 
-    /// An error that answers no known command.
+    /// Counts an error by its code.
     pub(crate) fn count_error(&self, error: &ErrorReply) {
         metrics::counter!(ERRORS, "code" => error.code.as_str()).increment(1);
     }

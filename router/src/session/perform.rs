@@ -17,7 +17,7 @@ use crate::{
     limits::SessionLimiter,
 };
 
-/// The first step of a command's way, to be handed to [`perform`], and the trace under which it is tried again.
+/// Starts a job's span. Returns the span, to be passed to [`perform`], and the trace for the job's retries.
 pub fn begin(traces: &Traces, trace: Trace, session: SessionId, job: &Job) -> (Step, Trace) {
     let is_again = matches!(job, Job::Attempt { attempt: 1.., .. });
     let mut step = if is_again { traces.begin_again(name(job), trace) } else { traces.begin(name(job), trace) };
@@ -27,9 +27,10 @@ pub fn begin(traces: &Traces, trace: Trace, session: SessionId, job: &Job) -> (S
     (step, decided)
 }
 
-/// An attempt is one, which the session's lanes order and repeat. Everything else is held here until `deadline`.
+/// Runs a job. A [`Job::Attempt`] is tried once, because the session orders and retries those. Other jobs are retried
+/// here until `deadline`.
 ///
-/// The frequent case is the first poll of a first attempt: it reaches the owner's stream before this returns `Pending`.
+/// In the common case, a first attempt, the call reaches the owner's stream during the first poll.
 pub async fn perform(
     routes: Arc<Routes>,
     limiter: SessionLimiter,
@@ -42,11 +43,11 @@ pub async fn perform(
     let trace = step.trace();
     let outcome = match job {
         Job::Attempt { routed: Routed { key, call }, attempt } => {
-            // Boxed, as everything rare here: the future's size is paid for every message.
+            // Rare paths are boxed, because every message pays for the size of this future.
             if attempt > 0 {
                 Box::pin(routes.wait_to_retry(key, attempt, deadline)).await;
             }
-            // Counted once, however often it is tried.
+            // Only the first attempt counts against the rate limit.
             let limit_key = limiter.limits().limit_key(&call).filter(|_| attempt == 0);
             match limit_key {
                 Some(limit_key) => {
@@ -57,7 +58,8 @@ pub async fn perform(
                 None => routes.attempt(key, call, deadline, trace).await.0.into(),
             }
         }
-        // As frequent as messages. It has no limit, and no further step.
+        // Watermarks are as frequent as messages, so they are not boxed. They have no rate limit and need only one
+        // call.
         Job::Hold(Work::Call(Routed { key, call: call @ Call::Mark(_) })) => {
             routes.retry(key, &call, deadline, trace).await.0.into()
         }
@@ -76,7 +78,7 @@ fn end(mut step: Step, outcome: &Outcome) {
     tracing::debug!(trace_id = step.id(), outcome = outcome.as_str(), "command completed");
 }
 
-/// As clients know it, where it writes; else as the cluster does.
+/// The name of a job's span: the client command's name for a write, otherwise the cluster call's.
 fn name(job: &Job) -> &'static str {
     match job {
         Job::Attach { .. } => "hello",
@@ -146,7 +148,8 @@ async fn attach(
             push_queue.set_listed();
         }
         push_queue.set_attached(attachment);
-        // The owner or the level may have changed between the call and now, unseen by whoever attaches again.
+        // The owner or the level may have changed between the call and now, while `reattach` still skipped this
+        // session.
         let lacks_details = details.is_none() && routes.level() >= APP_USERS;
         if lacks_details || routes.target(Key::User(user)).is_ok_and(|target| target.attachment != attachment) {
             routes.changed();

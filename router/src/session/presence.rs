@@ -40,7 +40,7 @@ pub async fn watch(
     })
     .await
     {
-        // What was pushed meanwhile is in it too.
+        // The reply includes the changes that were pushed during the calls.
         Ok(()) => Outcome::Answered(Answer::WatchPresence(push_queue.last_sent(users))),
         Err(failure) => {
             push_queue.unwatch(&new);
@@ -52,14 +52,14 @@ pub async fn watch(
 
 #[derive(Clone, Copy)]
 enum RetryMode {
-    /// Until the deadline.
+    /// Retry until the deadline.
     Hold,
-    /// One attempt, for whoever comes back to it.
+    /// Make one attempt. The caller retries later.
     Once,
 }
 
-/// Calls the owners of these users, and notes what they say. `record_sent` hears what of it is news to the client. The first
-/// failure, once all have answered.
+/// Subscribes at the owners of these users, and calls `record_sent` with each state that is new to the client. Waits
+/// for all owners, then returns the first failure, if any.
 async fn subscribe(
     routes: &Routes,
     push_queue: &PushQueue,
@@ -113,7 +113,7 @@ pub async fn renew(
     subscribe(routes, push_queue, users, RetryMode::Once, deadline, None, push).await
 }
 
-/// After an owner has begun to watch: what changed meanwhile, unseen by it.
+/// Handles what changed during a subscribe call: the slot may have moved, or the session may have unsubscribed.
 async fn settle(
     routes: &Routes,
     push_queue: &PushQueue,
@@ -122,7 +122,7 @@ async fn settle(
     deadline: Instant,
     trace: Option<Trace>,
 ) {
-    // All of one slot: it may have another owner by now, unseen by whoever renews watches.
+    // The users share one slot. If it moved during the call, `reattach` has missed that and must run again.
     let key = users.first().map(|user| Key::User(*user));
     if key.is_some_and(|key| routes.target(key).is_ok_and(|target| target.attachment != at)) {
         routes.changed();

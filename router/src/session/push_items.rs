@@ -26,9 +26,9 @@ pub(super) struct LazyPush<'a> {
     push: Option<Push>,
     json: Option<Bytes>,
     message_pack: Option<Bytes>,
-    /// The users for whom an encoding has stand-ins.
+    /// The user ids that were encoded as stand-ins, because their texts are missing.
     pub missing: Vec<UserId>,
-    /// Their owners were asked, so waiting would not help.
+    /// Set once the missing texts were requested, after which waiting would not help.
     accepts_stand_ins: bool,
 }
 
@@ -52,7 +52,7 @@ impl<'a> LazyPush<'a> {
         self.kept(format).insert(envelope).clone()
     }
 
-    /// The envelope, for the last session. That saves the allocation which shares it.
+    /// Takes the envelope for the last session, which saves the allocation needed to share it.
     pub fn take(&mut self, format: Format) -> Bytes {
         self.kept(format).take().unwrap_or_else(|| {
             let push = self.push.get_or_insert_with(|| push_of(self.item, self.receipts));
@@ -64,7 +64,7 @@ impl<'a> LazyPush<'a> {
         })
     }
 
-    /// The owners of the missing texts have answered.
+    /// Discards encodings that have stand-ins, now that the missing texts were fetched.
     pub fn texts_fetched(&mut self) {
         if !std::mem::take(&mut self.missing).is_empty() {
             (self.json, self.message_pack, self.accepts_stand_ins) = (None, None, true);

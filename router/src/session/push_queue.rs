@@ -32,9 +32,9 @@ use super::{
 };
 use crate::{clock::unix_ms, moderation::Restraints};
 
-/// Bookkeeping of a queued push beside its bytes, so that many small ones are bounded too.
+/// The bytes charged for each queued push on top of its size, so that many small pushes are bounded too.
 const PUSH_OVERHEAD_BYTES: usize = 64;
-/// Typing and presence are dropped where more than this share of the queue is used.
+/// Typing and presence are dropped once more than 1/`EPHEMERAL_SHARE` of the queue is used.
 const EPHEMERAL_SHARE: usize = 4;
 
 /// One session, as the registry holds it.
@@ -42,7 +42,7 @@ pub struct PushQueue {
     pub id: SessionId,
     pub format: Format,
     queue_bytes_max: usize,
-    /// Its pushes that are [deferred](super::deferred_pushes).
+    /// The number of this session's pushes that are [deferred](super::deferred_pushes).
     behind: AtomicU32,
     waker: AtomicWaker,
     state: Mutex<State>,
@@ -52,24 +52,24 @@ pub struct PushQueue {
 struct State {
     pushes: VecDeque<Queued>,
     queued_bytes: usize,
-    /// Of the most urgent push.
+    /// The urgency of the most urgent queued push.
     urgency: Urgency,
     /// Receipts do not wake the session's task: its timer will.
     sleeps_through_receipts: bool,
     /// The client wants only its own user's receipts.
     omits_receipts: bool,
     resync: Option<ResyncReason>,
-    /// Until the session's task has taken it.
+    /// The drain schedule, until the session's task takes it.
     leave: Option<Box<LeaveSchedule>>,
-    /// Whether there was one.
+    /// Whether `leave` was ever set.
     is_leaving: bool,
     flags: Option<Box<ProfileFlags>>,
     user: Option<SignedIn>,
-    /// From the `hello`, for every attach.
+    /// The client's details from its `hello`, which are sent with every attach.
     details: Option<Box<Details>>,
-    /// Few sessions have any.
+    /// Presence subscriptions. Boxed, because few sessions have any.
     watches: Option<Box<Watches>>,
-    /// Flags came after the mailbox was asked for them: its answer, when it is looked at, is older.
+    /// Whether flags were pushed since the last attach began. The flags in its answer are then stale.
     flags_pushed: bool,
 }
 
@@ -93,7 +93,7 @@ pub struct SignedIn {
 #[derive(Debug, Default)]
 pub struct Queued {
     pub envelope: Bytes,
-    /// Of an event: the Unix time from which its delivery latency counts.
+    /// For an event, the Unix time from which its delivery latency counts.
     pub since_ms: Option<NonZeroI64>,
 }
 
@@ -103,14 +103,13 @@ impl From<Bytes> for Queued {
     }
 }
 
-/// What became of a push.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pushed {
     Queued,
     Dropped,
 }
 
-/// What the session's task takes out.
+/// The control signals that [`PushQueue::take`] returns to the session's task.
 #[derive(Default)]
 pub struct Taken {
     pub urgency: Urgency,
@@ -141,7 +140,7 @@ impl PushQueue {
         let cost = push.envelope.len() + PUSH_OVERHEAD_BYTES;
         let outcome = {
             let mut state = self.state();
-            // After a drop nothing is queued until the client is told: what it would get has a hole before it anyway.
+            // After a drop, queue nothing until the `resync` is sent: the client has a gap to fill anyway.
             if state.resync == Some(ResyncReason::Overflow) || state.queued_bytes + cost > self.queue_bytes_max {
                 state.resync = Some(ResyncReason::Overflow);
                 Pushed::Dropped
@@ -194,7 +193,7 @@ impl PushQueue {
         self.behind.fetch_sub(1, Ordering::AcqRel);
     }
 
-    /// Typing, or the like: dropped without a word where the client is behind.
+    /// Queues a push such as typing, which is dropped without a `resync` if the client is behind.
     pub fn push_ephemeral(&self, envelope: Bytes) -> Pushed {
         let mut state = self.state();
         let outcome = self.queue_ephemeral(&mut state, envelope);
@@ -202,7 +201,7 @@ impl PushQueue {
         self.wake_after(outcome)
     }
 
-    /// A state of a user that the session watches, if it is news to the client.
+    /// Queues a presence push as ephemeral, and records the state as sent if it fits.
     pub fn push_presence(&self, presence: &Presence, envelope: Bytes) -> Pushed {
         let mut state = self.state();
         let outcome = self.queue_ephemeral(&mut state, envelope);
@@ -231,7 +230,7 @@ impl PushQueue {
         outcome
     }
 
-    /// Adds users to those that the session watches, all or none. Those that are new.
+    /// Adds all of these users to the watched ones, or none. Returns those that were not watched before.
     pub fn watch(&self, users: &[UserId]) -> Result<Vec<UserId>, TooManyWatched> {
         self.state().watches.get_or_insert_default().add(users)
     }
@@ -246,7 +245,7 @@ impl PushQueue {
         }
     }
 
-    /// An owner has begun to watch these users for the session. What of it is news to the client.
+    /// Records an owner's answer to a subscription. Returns the states that are new to the client.
     pub fn watched(&self, users: &[UserId], states: &[Presence], at: Attachment) -> Vec<Presence> {
         self.state().watches.as_mut().map_or_else(Vec::new, |it| it.answered(users, states, at))
     }
@@ -278,12 +277,12 @@ impl PushQueue {
         self.state().watches.is_some()
     }
 
-    /// Users who are watched elsewhere than `target` says they should be; see [`Watches::misplaced`].
+    /// The users whose subscription is not at the owner that `target` returns; see [`Watches::misplaced`].
     pub fn misplaced_watches(&self, target: impl Fn(UserId) -> Option<Attachment>) -> Vec<UserId> {
         self.state().watches.as_ref().map_or_else(Vec::new, |it| it.misplaced(target))
     }
 
-    /// Their owners are about to be asked.
+    /// Call before subscribing to these users, so that a push during the call takes precedence over its answer.
     pub fn ask_watches(&self, users: &[UserId]) {
         if let Some(watches) = &mut self.state().watches {
             watches.asked(users);
@@ -309,7 +308,7 @@ impl PushQueue {
     pub fn set_flags(&self, flags: ProfileFlags) {
         {
             let mut state = self.state();
-            // A late word from a former owner must not undo a sign-out.
+            // A late update from a former owner must not undo a sign-out.
             if !state.flags.as_ref().is_some_and(|it| it.signed_out) {
                 state.flags = Some(Box::new(flags));
             }
@@ -318,7 +317,7 @@ impl PushQueue {
         self.waker.wake();
     }
 
-    /// The mailbox's owner is about to be asked for it.
+    /// Call before an attach, so that flags pushed during the call take precedence over its answer.
     pub fn ask_flags(&self) {
         self.state().flags_pushed = false;
     }
@@ -336,7 +335,7 @@ impl PushQueue {
         self.waker.wake();
     }
 
-    /// Tells the client that the router is stopping, and schedules the close. Only the first call counts.
+    /// Notifies the client that the router is stopping, and schedules the close. Only the first call counts.
     pub fn go_away(&self, leave: LeaveSchedule) {
         {
             let mut state = self.state();
@@ -347,7 +346,7 @@ impl PushQueue {
         self.waker.wake();
     }
 
-    /// Whether it was told to go away.
+    /// Whether [`go_away`](Self::go_away) was called.
     pub fn is_leaving(&self) -> bool {
         self.state().is_leaving
     }
@@ -364,14 +363,15 @@ impl PushQueue {
         self.state().details = Some(Box::new(Details { current, next: None }));
     }
 
-    /// Attaches name this sign-in from now on, and a sign-out of it ends the session too.
+    /// Starts a token renewal. Attaches use the new sign-in from now on, and signing it out also ends the session.
     pub fn begin_renewal(&self, sign_in: Box<SignIn>) {
         if let Some(details) = &mut self.state().details {
             details.next = Some(sign_in);
         }
     }
 
-    /// Without an accepted sign-in the owner may have either, so the session is due for another attach.
+    /// Ends a token renewal. If it was not accepted, the owner may have the old or the new sign-in, so the session must
+    /// attach again.
     pub fn end_renewal(&self, accepted: Option<SignIn>) {
         if let State { details: Some(details), user: Some(user), .. } = &mut *self.state() {
             details.next = None;
@@ -387,7 +387,7 @@ impl PushQueue {
         Some(Box::new(SessionDetails { sign_in: *next.as_deref().unwrap_or(&current.sign_in), ..current.clone() }))
     }
 
-    /// An attach with the session's details was answered.
+    /// Records that the mailbox's owner has the session's details.
     pub fn set_listed(&self) {
         if let Some(user) = &mut self.state().user {
             user.is_listed = true;
@@ -405,13 +405,13 @@ impl PushQueue {
         self.waker.register(waker);
     }
 
-    /// The session's task has a timer for delayed output. Holds until the next [`take`](Self::take).
+    /// Stops receipts from waking the session's task until the next [`take`](Self::take), because its delay timer will.
     pub fn sleep_through_receipts(&self) {
         self.state().sleeps_through_receipts = true;
     }
 
-    /// Moves up to `bytes_max` of pushes into `into`, at least one where there is any and room at all. `resync` is given out
-    /// only when everything before it has been, and there is room; the other words always.
+    /// Moves up to `bytes_max` of pushes into `into`, and at least one unless `bytes_max` is 0. A `resync` is returned
+    /// only after all earlier pushes, and if there is room. Other signals are always returned.
     pub fn take(&self, bytes_max: usize, into: &mut VecDeque<Queued>) -> Taken {
         let mut state = self.state();
         let mut taken_bytes = 0;
@@ -439,7 +439,7 @@ impl PushQueue {
     }
 }
 
-/// Room for pushes that an idle session keeps.
+/// The queue capacity that an idle session keeps.
 const IDLE_CAPACITY: usize = 8;
 
 #[cfg(test)]

@@ -75,7 +75,8 @@ impl RouterInbox {
         }
     }
 
-    /// For a crowd whose task is too far behind. These pushes overtake the waiting ones.
+    /// Delivers a crowded room's batch inline, because the queue of the crowds' task is full. It overtakes the queued
+    /// batches.
     fn deliver_now(&self, batch: &CrowdBatch) {
         for audience in &batch.audiences {
             for &index in &audience.items {
@@ -101,7 +102,7 @@ impl RouterInbox {
         sessions.iter().filter_map(|session| self.registry.get(*session)).collect()
     }
 
-    /// Queues the push for these sessions, or defers it. `urgency` is for an event.
+    /// Queues the push for these sessions, or defers it. `urgency` applies only to events.
     pub(super) fn offer<'a>(
         &self,
         push: &mut LazyPush<'a>,
@@ -126,7 +127,7 @@ impl RouterInbox {
         }
     }
 
-    /// Hands over a push that has waited.
+    /// Queues a deferred push for its sessions.
     pub(super) fn resume(&self, deferred: DeferredPush) {
         let mut push = self.lazy(&deferred.item, deferred.trace);
         for push_queue in deferred.sessions {
@@ -138,7 +139,7 @@ impl RouterInbox {
         }
     }
 
-    /// Drops a push that cannot wait, or has waited in vain.
+    /// Drops a push that could not be deferred, or whose user ids' texts could not be fetched.
     pub(super) fn give_up(&self, push: DeferredPush) {
         for push_queue in push.sessions {
             if matches!(
@@ -154,7 +155,7 @@ impl RouterInbox {
         }
     }
 
-    /// The last step of an event's way. When a client reads it is not known here.
+    /// Starts the last span of an event's trace. It covers queueing only, not the write to the client.
     pub(super) fn follow(&self, push: &LazyPush<'_>, sessions: usize) -> Option<Step> {
         let mut step = self.traces.step("push", Some(push.trace?));
         step.count("sessions", sessions as u64);
@@ -164,7 +165,8 @@ impl RouterInbox {
         Some(step)
     }
 
-    /// Tells the session what concerns itself, which never waits. Returns whether its client gets the item.
+    /// Applies any effect that the item has on the session itself, which is never deferred. Returns whether to push the
+    /// item to the client.
     fn is_for_client(item: &PushItem, push_queue: &PushQueue) -> bool {
         match item {
             PushItem::Presence(presence) => push_queue.is_change(presence),
@@ -187,7 +189,8 @@ impl RouterInbox {
             }
             PushItem::Receipt { .. } => (push_queue.push_with(envelope, Urgency::Receipt), &self.dropped),
             PushItem::Event(record) => {
-                // An event that was read from the log again, or has passed an older release, counts from its commit.
+                // An event that was re-read from the log or relayed by an older release has no receive time, so its
+                // latency counts from its commit.
                 let since_ms = push.trace.and_then(|it| it.received_at_ms).or(NonZeroI64::new(record.created_at_ms));
                 (push_queue.push_with(super::Queued { envelope, since_ms }, urgency), &self.dropped)
             }

@@ -45,7 +45,8 @@ pub struct Client {
 }
 
 impl Sessions {
-    /// Runs one session of the native protocol to its end. A small future, for there are tens of thousands.
+    /// Runs one session of the native protocol to its end. The future must stay small, because there are tens of
+    /// thousands.
     pub fn run(&self, socket: WebSocketStream<Carrier>, client: Client) -> impl Future<Output = ()> + use<> {
         let Client { format, bearer, trace } = client;
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
@@ -61,7 +62,7 @@ impl Sessions {
         async move { open.end(driver.await) }
     }
 
-    /// Has pushes find the session from now on.
+    /// Registers the session, so that it receives pushes from now on.
     pub(crate) fn open(&self, id: SessionId, format: Format, trace: SessionTrace) -> Open {
         let push_queue = Arc::new(PushQueue::new(id, format, self.shared.policy.queue_bytes));
         let detach_guard = self.detacher.guard(self.registry.register(push_queue.clone()));
@@ -71,7 +72,7 @@ impl Sessions {
     }
 }
 
-/// A session that is under way, whichever way its client came.
+/// A registered session, on any transport.
 pub(crate) struct Open {
     pub(crate) push_queue: Arc<PushQueue>,
     detach_guard: DetachGuard,
@@ -91,7 +92,7 @@ impl Open {
 /// Why a session ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
-    /// By the client, in whatever way.
+    /// The client closed or lost the connection.
     Client,
     Closed(CloseCode),
 }

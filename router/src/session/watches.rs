@@ -20,9 +20,9 @@ pub struct Watches {
 struct Watch {
     /// `None` until the owner has answered.
     at: Option<Attachment>,
-    /// What the client knows.
+    /// The state last sent to the client.
     last_sent: Option<State>,
-    /// An owner spoke of the user after it was asked last: its answer, when it is looked at, is older.
+    /// Whether a state was sent since the last subscribe call began. The state in that call's answer is then stale.
     is_updated: bool,
 }
 
@@ -55,7 +55,7 @@ impl Watches {
         self.users.contains_key(&user)
     }
 
-    /// Adds all of them or none; their owners are about to be asked. Those that are new.
+    /// Adds all of these users or none, before their owners are called. Returns those that were not watched before.
     pub fn add(&mut self, users: &[UserId]) -> Result<Vec<UserId>, TooManyWatched> {
         let mut new: Vec<UserId> = users.iter().copied().filter(|user| !self.has(*user)).collect();
         new.sort_unstable();
@@ -74,7 +74,7 @@ impl Watches {
         }
     }
 
-    /// Their owners are about to be asked.
+    /// Call before subscribing to these users, so that a push during the call takes precedence over its answer.
     pub fn asked(&mut self, users: &[UserId]) {
         for user in users {
             if let Some(watch) = self.users.get_mut(user) {
@@ -83,7 +83,7 @@ impl Watches {
         }
     }
 
-    /// An owner has answered about these users. Those of the states that are news to the client.
+    /// Records an owner's answer to a subscription. Returns the states that are new to the client.
     pub fn answered(&mut self, users: &[UserId], states: &[Presence], at: Attachment) -> Vec<Presence> {
         for user in users {
             if let Some(watch) = self.users.get_mut(user) {
@@ -94,7 +94,7 @@ impl Watches {
         states.iter().filter(current).filter(|it| self.is_change(it)).copied().collect()
     }
 
-    /// Whether the client asked for it and does not know it.
+    /// Whether the user is watched, and this state differs from the one last sent.
     pub fn is_change(&self, presence: &Presence) -> bool {
         self.users.get(&presence.user).is_some_and(|watch| watch.last_sent != Some(presence.into()))
     }

@@ -1,11 +1,11 @@
 //! Keeps a session's writes to each conversation in order, even across retries.
 //!
 //! Commands are pipelined: each normally starts at once, on the ordered stream to the owner. If one fails, the
-//! conversation's lane closes. Later commands wait while the oldest is retried alone, and its success reopens the lane.
-//! Only a command that was already in flight can overtake the failed one.
+//! conversation's later commands wait while the oldest is retried alone, and its success releases them. Only a command
+//! that was already in flight can overtake the failed one.
 //!
 //! A command with [several steps](Pending::has_steps) has no single position on that stream, so it runs alone in its
-//! lane.
+//! conversation.
 //!
 //! Pure: the caller performs the retries and releases that this module returns.
 
@@ -17,7 +17,7 @@ use tertulia_wire::{Trace, client::CommandId};
 use super::held::HeldPermit;
 use crate::{commands::Ordered, moderation::Finding};
 
-/// Names one piece of work of a session; grows with each.
+/// Identifies one job of a session. Tickets increase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u32);
 
@@ -30,7 +30,7 @@ pub struct Pending {
     pub ordered: Ordered,
     /// Whether more than one owner may have to be asked.
     pub has_steps: bool,
-    /// What moderation has to do about it. It then has steps.
+    /// Set if moderation must act on the command, which then has several steps.
     pub finding: Option<Box<Finding>>,
     pub received: Instant,
     pub deadline: Instant,
@@ -50,18 +50,18 @@ impl Pending {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
-    /// On its way, as were all before it.
+    /// Sent to the owner, as were all earlier commands of its conversation.
     InFlight,
-    /// The oldest of its lane, being tried again.
+    /// The oldest command of its conversation, which is being retried.
     Retrying,
-    /// Behind one that is being tried again, or until one with several steps has had the lane.
+    /// Waits for an earlier command that is being retried, or because a command with several steps must run alone.
     Waiting,
 }
 
 /// How a command ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum End {
-    /// The owner answered it, be it with a refusal: it serves.
+    /// The owner answered, perhaps with a refusal, so it is reachable.
     Answered,
     GivenUp,
 }
@@ -81,7 +81,7 @@ impl WriteOrder {
         self.pending.iter().map(|it| it.held.bytes()).sum()
     }
 
-    /// Gives back the memory of commands that are over.
+    /// Frees the memory of finished commands.
     pub fn shrink(&mut self) {
         self.pending.shrink_to_fit();
     }
@@ -97,7 +97,7 @@ impl WriteOrder {
         state
     }
 
-    /// An attempt failed in a way that may pass. The command to be tried again, unless it has to wait for an older one.
+    /// Records a transient failure. Returns the command to retry, unless it must wait for an older one.
     pub fn hold(&mut self, ticket: Ticket) -> Option<&Pending> {
         let at = self.position(ticket)?;
         let conversation = self.pending[at].conversation();
@@ -119,7 +119,7 @@ impl WriteOrder {
         }
     }
 
-    /// Takes out a command that is over, and names those that may start now, in their order.
+    /// Removes a finished command, and appends those that may start now to `release`, in order.
     pub fn finish(&mut self, ticket: Ticket, end: End, release: &mut Vec<Ticket>) -> Option<Pending> {
         let done = self.pending.remove(self.position(ticket)?);
         let conversation = done.conversation();
@@ -148,7 +148,7 @@ impl WriteOrder {
         Some(done)
     }
 
-    /// Takes out the waiting commands whose time is over.
+    /// Removes the waiting commands whose deadline has passed.
     pub fn expire(&mut self, now: Instant) -> impl Iterator<Item = Pending> {
         self.pending.extract_if(.., move |it| it.state == State::Waiting && it.deadline <= now)
     }

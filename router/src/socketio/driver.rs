@@ -46,14 +46,14 @@ pub(super) const TRANSIT_PACKETS_MAX: usize = 16;
 const TRANSIT_BYTES_MAX: usize = 64 * 1024;
 /// Commands that one poll takes before other sessions have their turn.
 const COMMANDS_PER_POLL: usize = 64;
-/// At the end: how long the client gets to take what is queued, and the library to close.
+/// How long a closing session waits for the client to read the queued output and for the library to close.
 const CLOSE_GRACE: Duration = Duration::from_secs(3);
 /// Wait before `hello` is retried.
 const HELLO_BACKOFF: Backoff = Backoff::from_millis(200, 2_000);
 /// Deadlines closer than this are met a little late.
 const TICK_MIN: Duration = Duration::from_millis(1);
 const OUT_IDLE_CAPACITY: usize = 4;
-/// WebSocket's code for an end that nobody minds.
+/// The WebSocket close code for a normal closure.
 const NORMAL_CLOSE: u16 = 1000;
 
 /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
@@ -71,10 +71,10 @@ pub(super) struct Driver<S, F> {
     /// Commands without a reply whose client gave a callback.
     callbacks: Vec<(CommandId, AckSender)>,
     last_id: CommandId,
-    /// Encoded envelopes for the client, and their bytes.
+    /// Encoded envelopes that wait to be passed to the library.
     out: VecDeque<Outgoing>,
     out_bytes: usize,
-    /// The sizes of what the library has and has not written.
+    /// The size and latency start time of each packet that the library has not written yet.
     transit: VecDeque<(usize, Option<NonZeroI64>)>,
     transit_bytes: usize,
     pending_hello: Option<Box<PendingHello>>,
@@ -88,18 +88,18 @@ pub(super) struct Driver<S, F> {
 struct Outgoing {
     envelope: Bytes,
     since_ms: Option<NonZeroI64>,
-    /// An answer to this callback; an event otherwise.
+    /// The ack callback to answer. Without one, the envelope is emitted as an event.
     to: Option<AckSender>,
 }
 
-/// Until the client is welcome.
+/// The `hello` to retry until the session gets its `welcome`.
 struct PendingHello {
     hello: Hello,
     backoff: Backoff,
     retry_at: Option<Instant>,
 }
 
-/// On the way out: first everything that is queued, then the library is told, then it closes.
+/// The state of a closing session: it writes the queued output, then asks the library to close, then waits for that.
 struct Closing {
     end: End,
     code: u16,
@@ -110,7 +110,7 @@ struct Closing {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Draining,
-    /// A client that must not come back by itself is told so, by a packet of its own.
+    /// A disconnect packet is being sent, which stops the client from reconnecting automatically.
     Disconnecting,
     Closed,
 }
@@ -163,12 +163,12 @@ where
         self.out_bytes + self.transit_bytes
     }
 
-    /// Nothing more is to be produced for a client that has this much to read.
+    /// Whether the output buffer is full, so that the session must produce nothing more.
     fn is_full(&self) -> bool {
         self.waiting_bytes() >= self.queue_bytes()
     }
 
-    /// Everything that can be done now. `Some` where the session is over.
+    /// Does all work that is ready. Returns `Some` if the session has ended.
     fn step(&mut self, cx: &mut Context<'_>) -> Option<End> {
         if let Some(end) = self.take_status().or_else(|| self.check_deadlines()) {
             return Some(end);
@@ -178,14 +178,14 @@ where
         self.take_commands(cx);
         // Calls that were just started have to be polled once, in their order.
         self.poll_work(cx);
-        // What is left after these waits for the library to have written something, which wakes.
+        // Output that remains after these calls waits for the library's next write, which wakes this task.
         self.hand_over();
         self.advance_close();
         self.poll_timer(cx);
         None
     }
 
-    /// What became of the connection. `Some` where the session is over.
+    /// Applies changes of the connection's status. Returns `Some` if the session has ended.
     fn take_status(&mut self) -> Option<End> {
         self.status = self.link.status();
         for _ in 0..self.status.packets_written {
@@ -206,7 +206,7 @@ where
         None
     }
 
-    /// What nodes answered.
+    /// Passes the outcomes of finished jobs to the core.
     fn poll_work(&mut self, cx: &mut Context<'_>) {
         while !self.work.is_empty() && !self.is_full() && self.closing.is_none() {
             let Poll::Ready(Some((ticket, outcome))) = self.work.poll_next_unpin(cx) else { return };
@@ -220,7 +220,7 @@ where
             return;
         }
         let mut pushes = VecDeque::new();
-        // Where the queue is full no pushes are taken, but that the session is to leave is heard.
+        // Without room no pushes are taken, but control signals such as `leave` still are.
         let room = if self.core.is_active() { self.queue_bytes().saturating_sub(self.waiting_bytes()) } else { 0 };
         let taken = self.push_queue.take(room, &mut pushes);
         for push in pushes {
@@ -240,7 +240,7 @@ where
         }
     }
 
-    /// What the client sent. Between two attempts to greet it waits: the core would take no command.
+    /// Handles the client's commands. They stay queued between attempts of `hello`, when the core would refuse them.
     fn take_commands(&mut self, cx: &mut Context<'_>) {
         if self.pending_hello.as_ref().is_some_and(|pending_hello| pending_hello.retry_at.is_some()) {
             return;
@@ -264,14 +264,14 @@ where
                 }
             }
         }
-        // The budget is used up, there may be more.
+        // This poll's budget is used up, but more commands may be queued.
         cx.waker().wake_by_ref();
     }
 
     fn apply(&mut self) {
         let mut effects = std::mem::take(&mut self.effects);
         effects.drain(..).for_each(|effect| self.perform(effect));
-        // Its capacity is kept for the next time.
+        // Reuse the vector's allocation.
         self.effects = effects;
     }
 
@@ -295,9 +295,9 @@ where
                 self.core.started(ticket, trace);
                 self.work.push(Box::pin(work));
             }
-            // The library's heartbeat pings.
             Effect::OneWay(routed) => self.shared.routes.send_one_way(routed.key, routed.call),
             Effect::SetReceipts(setting) => self.push_queue.set_receipts(&setting),
+            // The library sends its own heartbeat pings.
             Effect::Ping => {}
             Effect::Close(code) => {
                 self.work.clear();
@@ -366,7 +366,7 @@ where
                 Err(SendError::Socket(SocketError::InternalChannelFull)) => {
                     self.begin_close(End::Closed(CloseCode::TooSlow), CloseCode::TooSlow.code());
                 }
-                // The connection has ended, the news are on their way.
+                // The connection has ended, which the link's status will report.
                 Err(_) => {}
             }
         }
@@ -382,7 +382,7 @@ where
         }
     }
 
-    /// The next step of the end, once everything before it is written.
+    /// Advances to the next stage of closing, once all earlier output is written.
     fn advance_close(&mut self) {
         let Some(closing) = &mut self.closing else { return };
         if !self.out.is_empty() || !self.transit.is_empty() {
@@ -402,7 +402,7 @@ where
         };
     }
 
-    /// `Some` where the session is over.
+    /// Handles due deadlines. Returns `Some` if the session has ended.
     fn check_deadlines(&mut self) -> Option<End> {
         let now = Now::read();
         if self.status.blocked.is_some_and(|since| since + self.stall() <= now.instant) {
@@ -415,7 +415,7 @@ where
                     self.retry_hello(now);
                     self.core.tick(now, &mut self.effects);
                     self.apply();
-                    // What a burst took is given back in a while.
+                    // Free the memory that a burst has allocated.
                     self.effects.shrink_to_fit();
                 }
                 None
@@ -423,7 +423,8 @@ where
         }
     }
 
-    /// Has this future woken at the next deadline. A timer that is early is as good, and cheaper than one that is moved.
+    /// Arms the timer for the next deadline. An earlier timer is left alone, because a spurious wake-up is cheaper than
+    /// a reset.
     fn poll_timer(&mut self, cx: &mut Context<'_>) {
         let now = Now::read();
         let due = self.next_deadline(now).max(now.instant + TICK_MIN);
@@ -458,9 +459,9 @@ impl PendingHello {
     }
 }
 
-/// Gives one envelope to the library: as the answer to a callback, or as the event that it is.
+/// Gives one envelope to the library: as the answer to a callback, or as an event.
 fn emit(socket: &SocketRef, envelope: &[u8], to: Option<AckSender>) -> Result<(), SendError> {
-    // Our own encoder wrote it, so both can be read.
+    // Parsing cannot fail, because our own encoder wrote the envelope.
     match to {
         Some(ack) => envelope::answer(envelope).map_or(Ok(()), |answer| ack.send(answer)),
         None => Event::of(envelope).map_or(Ok(()), |event| match event.argument() {
@@ -485,11 +486,11 @@ where
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<End> {
         let this = self.get_mut();
-        // Before anything is looked at: what comes later wakes.
+        // Register first, so that anything that arrives during this poll wakes the task.
         this.push_queue.register(cx.waker());
         this.link.register(cx.waker());
         let Some(end) = this.step(cx) else { return Poll::Pending };
-        // Whatever the library is at.
+        // The session has ended, so drop the connection in whatever state the library has it.
         this.link.abort();
         Poll::Ready(end)
     }

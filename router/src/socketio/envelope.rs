@@ -9,7 +9,7 @@ use socketioxide::handler::Value;
 use tertulia_shard_map::Rev;
 use tertulia_wire::client::{ClientInfo, Command, ErrorCode, ErrorReply, Format, Hello, decode_commands};
 
-/// What an app that does not say is taken for.
+/// The platform assumed for a client that names none.
 const CLIENT_PLATFORM: &str = "socket.io";
 const CLIENT_VERSION: &str = "unknown";
 
@@ -17,7 +17,7 @@ const CLIENT_VERSION: &str = "unknown";
 #[derive(Deserialize)]
 struct Arguments<'a>(#[serde(borrow)] &'a RawValue, #[serde(borrow, default)] Option<&'a RawValue>);
 
-/// The command that a client's event is.
+/// Decodes a client's event into a command.
 pub(super) fn command(arguments: &Value) -> Result<Command, ErrorReply> {
     let bad = |message: &str| ErrorReply::new(ErrorCode::BadRequest, message);
     let Value::Str(text, None) = arguments else {
@@ -33,12 +33,12 @@ pub(super) fn command(arguments: &Value) -> Result<Command, ErrorReply> {
         envelope.extend_from_slice(data.get().as_bytes());
     }
     envelope.push(b'}');
-    // What may still be wrong with the envelope as a whole is its size.
+    // The envelope is well-formed, so this fails only if it is too large.
     let mut commands = decode_commands(Format::Json, &envelope).map_err(|error| bad(&error.to_string()))?;
     commands.pop().map_or_else(|| Err(bad("expected one command per event")), |decoded| decoded.command)
 }
 
-/// The names around an event's arguments.
+/// The bytes of JSON that an envelope adds around an event's name and data.
 const ENVELOPE_OVERHEAD_BYTES: usize = 20;
 
 /// What a client may give as `auth`. Apps keep other things there too.
@@ -52,7 +52,7 @@ struct Auth {
     rev: Option<Rev>,
 }
 
-/// The `hello` that a client's `auth` is.
+/// Builds a `hello` from a client's `auth` payload.
 pub(super) fn hello(auth: Option<&Value>) -> Result<Hello, ErrorReply> {
     let auth = match auth {
         None => Auth::default(),
@@ -65,10 +65,10 @@ pub(super) fn hello(auth: Option<&Value>) -> Result<Hello, ErrorReply> {
     Ok(Hello { token: auth.token, client, rev: auth.rev })
 }
 
-/// An encoded envelope to a client, cut into what an event is made of.
+/// An outgoing envelope, split into the name and argument of a Socket.IO event.
 #[derive(Deserialize)]
 pub(super) struct Event<'a> {
-    /// Never needs an escape.
+    /// The event's name. It can be borrowed, because it never has JSON escapes.
     #[serde(rename = "type")]
     pub(super) kind: &'a str,
     #[serde(borrow, default)]
@@ -78,7 +78,7 @@ pub(super) struct Event<'a> {
 }
 
 impl<'a> Event<'a> {
-    /// `None` for what our own encoder never writes.
+    /// Parses an envelope. This never fails for the output of our own encoder.
     pub(super) fn of(envelope: &'a [u8]) -> Option<Self> {
         serde_json::from_slice(envelope).ok()
     }
@@ -94,7 +94,7 @@ pub(super) fn answer(envelope: &[u8]) -> Option<&(impl Serialize + ?Sized)> {
     serde_json::from_slice::<&RawValue>(envelope).ok()
 }
 
-/// How a refused connection is told: the library has room for one text. The code comes first.
+/// Formats the error of a refused connection as `code: message`, because the library can send only one string.
 pub(super) fn refusal(error: &ErrorReply) -> String {
     format!("{}: {}", error.code.as_str(), error.message)
 }
@@ -115,7 +115,7 @@ mod tests {
         command(&text(arguments)).unwrap_err()
     }
 
-    /// The library has removed the packet's kind before.
+    /// The inputs have no packet type prefix, because the library strips it.
     #[test]
     fn fuzz_socketio() {
         let samples = [
@@ -149,7 +149,7 @@ mod tests {
         for bad in [r#"["sync",{"rev":3},{}]"#, "[]", r#"[7,{"rev":3}]"#, r#"{"sync":{}}"#] {
             assert_eq!(refused(bad).code, ErrorCode::BadRequest, "{bad}");
         }
-        // Nobody can leave the envelope.
+        // An event's name cannot inject JSON into the envelope.
         assert_eq!(refused(r#"["sync\",\"x",{}]"#).code, ErrorCode::UnknownType);
     }
 

@@ -18,7 +18,7 @@ struct Rest {
     is_ours: bool,
 }
 
-/// Two bytes, eight of an extended length.
+/// The longest frame header without a mask: two bytes, plus eight for an extended length.
 const HEAD_BYTES_MAX: usize = 10;
 /// A packet's kind: Engine.IO's digit, then Socket.IO's.
 const KIND_BYTES: usize = 2;
@@ -32,7 +32,7 @@ impl FrameCounter {
         self.have == 0
     }
 
-    /// Takes what was written next, and says how many packets it completes.
+    /// Consumes the next written bytes, and returns how many packets they complete.
     pub(super) fn written(&mut self, mut bytes: &[u8]) -> usize {
         let mut completed = 0;
         loop {

@@ -46,7 +46,7 @@ pub(crate) fn connect_piped(transport: &Transport, end: PipeEnd, bearer: Option<
     transport.serve(ClientStream::new(Carrier::Right(end), Bytes::new(), link.clone(), None), link, query());
 }
 
-/// What the library looks at of a request, and no more of it: it keeps it for as long as the connection lives.
+/// A minimal request for the library, which keeps it in memory for the connection's lifetime.
 fn query() -> http::Request<()> {
     let mut request = http::Request::new(());
     *request.uri_mut() = Uri::from_static("/socket.io/?EIO=4&transport=websocket");

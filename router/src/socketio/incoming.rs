@@ -10,18 +10,18 @@ use socketioxide::{
     socket::Socket,
 };
 
-/// Bookkeeping of an event beside its text.
+/// The bytes charged for each queued event on top of its text.
 const EVENT_OVERHEAD_BYTES: usize = 128;
 
 /// One event, its arguments still encoded.
 pub(super) struct Incoming {
     pub(super) arguments: Value,
-    /// There where the client gave a callback.
+    /// Set if the client passed an ack callback.
     pub(super) ack: Option<AckSender>,
 }
 
 impl Incoming {
-    /// What it takes while it waits.
+    /// The bytes that the event counts for while it is queued.
     pub(super) fn cost_bytes(&self) -> usize {
         let attached = match &self.arguments {
             Value::Str(_, Some(attachments)) => attachments.iter().map(Bytes::len).sum(),

@@ -19,14 +19,14 @@ use super::{
     session::Admitted,
 };
 
-/// Events that wait for the session, of one client.
+/// The limit on one client's events that wait for its session.
 const INBOX_BYTES: usize = limits::CLIENT_FRAME_BYTES;
 
-/// One connection.
+/// The shared state of one connection.
 pub(super) struct Link {
     /// The token from the handshake's `Authorization` header.
     pub(super) bearer: Option<Box<str>>,
-    /// Where the handshake names one.
+    /// The trace from the handshake's headers, if any.
     pub(super) trace: Option<Trace>,
     state: Mutex<State>,
     driver: AtomicWaker,
@@ -34,9 +34,9 @@ pub(super) struct Link {
 
 #[derive(Default)]
 struct State {
-    /// Between the admission and the start of the session.
+    /// Holds the authenticated client until its session starts.
     admitted: Option<Box<Admitted>>,
-    /// A connection has one session.
+    /// Whether the connection's only session has been claimed.
     had_session: bool,
     inbox: VecDeque<Incoming>,
     inbox_bytes: usize,
@@ -50,19 +50,19 @@ struct State {
 /// What the driver has to know of the connection.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct LinkStatus {
-    /// Packets that were written since it last asked.
+    /// Packets that were written since the driver last read the status.
     pub(super) packets_written: usize,
     /// When the client last sent anything.
     pub(super) last_received: Option<Instant>,
-    /// Since when the socket takes nothing.
+    /// Since when writes to the socket have been blocked.
     pub(super) blocked: Option<Instant>,
     /// The client has left the namespace, or the library has given the connection up.
     pub(super) has_left: bool,
-    /// The stream is no more.
+    /// The stream was dropped.
     pub(super) is_gone: bool,
 }
 
-/// How far the session's end of the connection is.
+/// The progress of closing the connection from the session's side.
 #[derive(Clone, Copy, Default)]
 enum Ending {
     #[default]
@@ -88,7 +88,7 @@ impl Link {
 
     // --- for the library's handlers ---
 
-    /// Whether the connection may have a session; once.
+    /// Claims the connection for a session. Returns `false` if it is already claimed.
     pub(super) fn claim(&self) -> bool {
         !std::mem::replace(&mut self.state().had_session, true)
     }
@@ -130,7 +130,8 @@ impl Link {
         remember(&mut state.reader, cx);
         match state.ending {
             Ending::Open if state.inbox_bytes >= INBOX_BYTES => Reading::Pause,
-            // The library answers at once what is no sign-in, and nobody else looks after who does not read that.
+            // Before sign-in the library answers packets itself, and no driver applies backpressure. So pause here
+            // while the client does not read.
             Ending::Open if !state.had_session && state.status.blocked.is_some() => Reading::Pause,
             Ending::Open => Reading::FromClient,
             Ending::Close(frame) => {
@@ -186,7 +187,7 @@ impl Link {
     pub(super) fn gone(&self) {
         let mut state = self.state();
         state.status.is_gone = true;
-        // What they hold leads back here.
+        // These refer back to this link. Drop them to break the cycle, and do so outside the lock.
         let events = std::mem::take(&mut state.inbox);
         let admitted = state.admitted.take();
         drop(state);
@@ -224,12 +225,12 @@ impl Link {
         Some(event)
     }
 
-    /// Has the library close the connection with this code. It writes nothing after that.
+    /// Makes the library close the connection with this code. It writes nothing after that.
     pub(super) fn close(&self, code: u16) {
         self.end(Ending::Close(client_close_frame(code)));
     }
 
-    /// Has the library give the connection up, whatever it is doing.
+    /// Makes the library drop the connection at once.
     pub(super) fn abort(&self) {
         self.end(Ending::Aborted);
     }
@@ -251,7 +252,7 @@ impl Link {
     }
 }
 
-/// Room for events that an idle connection keeps.
+/// The inbox capacity that an idle connection keeps.
 const IDLE_CAPACITY: usize = 4;
 
 fn remember(place: &mut Option<Waker>, cx: &Context<'_>) {

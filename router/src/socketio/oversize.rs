@@ -1,5 +1,5 @@
-//! Refuses a message above the frame limit with close code 1009, as the native transport does. The library would drop the
-//! connection without a word, so it is never shown the head of such a frame.
+//! Refuses a message above the frame limit with close code 1009, as the native transport does. The library would drop
+//! the connection without a close frame, so it is never shown the head of such a frame.
 //!
 //! The library also drops it at Engine.IO's `noop`, which the Swift client sends if a POST is under way during its upgrade.
 //! So the same pass turns a `noop` into a `pong`, which only says that the client is alive.
@@ -21,7 +21,7 @@ use crate::{
     session::{CLOSE_GRACE, DISCARD_BYTES_MAX},
 };
 
-/// Two bytes, eight of an extended length.
+/// The longest frame header without a mask: two bytes, plus eight for an extended length.
 const HEAD_BYTES_MAX: usize = 10;
 const MASK_BYTES: u32 = 4;
 /// The head of a whole, masked text frame of one byte.
@@ -37,7 +37,7 @@ pub(super) struct MessageSizes {
     have: u8,
     /// What is left of the frame whose head is known.
     rest_bytes: u32,
-    /// Of the message's frames so far.
+    /// The total payload of the current message's frames so far.
     message_bytes: u32,
 }
 
@@ -69,7 +69,7 @@ impl MessageSizes {
                 if !is_control {
                     self.message_bytes = total as u32;
                 }
-                // The library ends the connection at a frame without a mask.
+                // Assume a mask: the library closes the connection at an unmasked frame anyway.
                 (self.have, self.rest_bytes) = (0, MASK_BYTES + payload_bytes as u32);
             }
             at += 1;
@@ -87,7 +87,7 @@ fn payload_bytes(head: &[u8]) -> Option<u64> {
 }
 
 /// Writes the close frame, and then drops what the client still sends: closing on unread bytes would reset the
-/// connection under that frame.
+/// connection before the client has read that frame.
 pub(super) struct TooBig {
     written: usize,
     is_shut: bool,
@@ -134,7 +134,7 @@ impl TooBig {
 mod tests {
     use super::*;
 
-    /// With a payload that looks like heads of huge frames.
+    /// Builds a frame whose payload looks like the headers of huge frames.
     fn frame(first: u8, bytes: usize) -> Vec<u8> {
         let length = match bytes {
             0..126 => vec![0x80 | bytes as u8],

@@ -31,7 +31,7 @@ use crate::{
 
 /// Packets in the library's queue: those of the session, and as many of the library's own, so that a ping has room.
 const QUEUE_PACKETS: usize = 2 * TRANSIT_PACKETS_MAX;
-/// Attachments are refused, but only once they are there: what the library may hold of them until then.
+/// Bounds the binary attachments that the library buffers. They are refused, but only once fully received.
 const ATTACHMENTS_MAX: usize = 8;
 const ATTACHMENTS_BYTES_MAX: usize = limits::CLIENT_FRAME_BYTES;
 const ATTACHMENTS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -76,11 +76,11 @@ impl Transport {
         Self { service }
     }
 
-    /// Gives a connection to the library, from behind the handshake on. `query` is the handshake's.
+    /// Passes a connection to the library after its handshake. `query` stands for the handshake's request.
     pub(super) fn serve(&self, stream: ClientStream, link: Arc<Link>, mut query: Request<()>) {
         query.extensions_mut().insert(link);
         let mut service = self.service.clone();
-        // Fails on a query that was not checked before.
+        // This fails only for an invalid query, which the handshake rules out.
         if let Err(error) = tower::Service::call(&mut service, (stream, query)).into_inner() {
             tracing::warn!(%error, "a Socket.IO connection was refused after its handshake");
         }
@@ -91,7 +91,7 @@ fn link_of(socket: &SocketRef) -> Option<Arc<Link>> {
     socket.req_parts().extensions.get::<Arc<Link>>().cloned()
 }
 
-/// Before the client is told that it is connected. Its events can come from right after on, so the handlers are set here.
+/// Authenticates a client before its connection is confirmed. Events can follow at once, so the handlers are set here.
 fn admit(sessions: &Sessions, socket: &SocketRef, auth: Option<&Value>) -> Result<(), String> {
     let refuse = |error: ErrorReply| {
         sessions.shared.meter.count_error(&error);
@@ -113,7 +113,7 @@ fn admit(sessions: &Sessions, socket: &SocketRef, auth: Option<&Value>) -> Resul
     }
     let inbox = link.clone();
     socket.on_fallback(move |event: Incoming| {
-        // On the task that reads the connection: events keep their order.
+        // This runs on the task that reads the connection, so events keep their order.
         inbox.receive(event);
         ready(())
     });

@@ -14,15 +14,15 @@ use crate::{
     session::{Core, Effect, Job, Now, SessionTrace, Sessions, Ticket, begin, new_session_id, perform},
 };
 
-/// The `hello` that the connection itself is. Commands count from 1.
+/// The id of the implicit `hello` that connecting stands for. The client's commands count from 1.
 pub(super) const HELLO: CommandId = 0;
 
-/// A client whose token is good, before it knows.
+/// A client that has passed the token check, but whose connection is not yet confirmed.
 pub(super) struct Admitted {
     pub(super) core: Core,
-    /// To be done first.
+    /// The effects of `hello`, which the driver performs first.
     pub(super) effects: Vec<Effect>,
-    /// Said again where the cluster cannot be reached yet: an app does not do it.
+    /// Kept for retries while the cluster is unreachable, because Socket.IO clients do not retry it.
     pub(super) hello: Hello,
     pub(super) now: Now,
 }

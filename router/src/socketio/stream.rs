@@ -21,11 +21,11 @@ use crate::{admission::ConnectionPermit, pipe::Carrier};
 
 pub(super) struct ClientStream {
     stream: Carrier,
-    /// What came behind the handshake's head and was read along with it.
+    /// Bytes that were read along with the handshake and belong to the WebSocket.
     ahead: Bytes,
     link: Arc<Link>,
     sizes: MessageSizes,
-    /// From a message above the limit on, the library reads and writes nothing any more.
+    /// Set after an oversized message. The library can then no longer read or write.
     too_big: Option<Box<TooBig>>,
     /// Held for as long as the connection is open.
     _permit: Option<ConnectionPermit>,
@@ -41,7 +41,7 @@ impl AsyncRead for ClientStream {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
         if let Some(too_big) = &mut this.too_big {
-            // A client that has not even read the last frame would take the close frame for a part of it.
+            // If a frame is only partly written, the client would read the close frame as part of it.
             let can_send_close = this.link.is_between_frames();
             return if can_send_close { too_big.poll(&mut this.stream, cx) } else { Poll::Ready(Ok(())) };
         }
@@ -69,7 +69,7 @@ impl AsyncRead for ClientStream {
         if let Some(fitting) = this.sizes.read(&mut buffer.filled_mut()[before..]) {
             buffer.set_filled(before + fitting);
             this.too_big = Some(Box::new(TooBig::new()));
-            // No bytes would mean the end.
+            // Returning zero bytes would signal EOF, so poll again.
             if fitting == 0 {
                 return Pin::new(this).poll_read(cx, buffer);
             }
@@ -84,7 +84,7 @@ impl AsyncWrite for ClientStream {
         if this.too_big.is_some() {
             return Poll::Ready(Ok(bytes.len()));
         }
-        // Asked again where it blocks: an abort meanwhile has to find the waker.
+        // If the write blocks, check once more after registering the waker, so that a concurrent abort is not missed.
         for _ in 0..2 {
             if this.link.is_aborted() {
                 return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));

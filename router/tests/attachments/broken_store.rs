@@ -1,4 +1,4 @@
-//! Stores that are away, refuse or answer nonsense.
+//! Buckets that are down, refuse requests or send invalid responses.
 
 use std::time::{Duration, Instant};
 
@@ -22,11 +22,11 @@ const COPIED: &str =
     "HTTP/1.1 200 OK\r\ncontent-length: 39\r\nconnection: close\r\n\r\n<CopyObjectResult></CopyObjectResult>\r\n";
 const OBJECT: &str =
     "HTTP/1.1 200 OK\r\ncontent-type: image/png\r\netag: \"e\"\r\ncontent-length: 5\r\nconnection: close\r\n\r\n";
-/// Said of a copy that had begun well.
+/// S3's response to a copy that fails after it has begun: 200 with an error body.
 const FAILED_COPY: &str = "HTTP/1.1 200 OK\r\ncontent-length: 15\r\nconnection: close\r\n\r\n<Error></Error>";
 
-/// Something that takes connections, and says the next of `answers` to whatever comes: at the end again and again the last,
-/// and where there is none, nothing at all.
+/// A fake bucket that answers each request with the next of `answers`, and then repeats the last. With no answers, it
+/// hangs.
 async fn instead_of_a_bucket(answers: &[&str]) -> String {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -52,9 +52,9 @@ async fn instead_of_a_bucket(answers: &[&str]) -> String {
 #[tokio::test]
 async fn a_completion_that_another_one_overtakes_has_its_answer() {
     let cases = [
-        // It is not there; nor is the upload any more; now it is there.
+        // The completed file is missing, the upload is gone too, and then the completed file exists.
         [NONE, NONE, OBJECT, OBJECT],
-        // It is not there; the upload still is; it cannot be copied any more; now it is there.
+        // The completed file is missing, the upload exists but cannot be copied, and then the completed file exists.
         [NONE, OBJECT, CHANGED, OBJECT],
         [NONE, OBJECT, NONE, OBJECT],
     ];

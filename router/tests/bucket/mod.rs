@@ -40,7 +40,7 @@ impl Bucket {
         self.path(key).exists()
     }
 
-    /// As if it had been uploaded.
+    /// Writes an object directly, as if it had been uploaded.
     pub fn put(&self, key: &str, bytes: &[u8]) {
         let path = self.path(key);
         std::fs::create_dir_all(path.parent().unwrap_or(Path::new("/"))).unwrap();

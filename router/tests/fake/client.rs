@@ -34,7 +34,7 @@ impl TestClient {
         let mut request = format!("ws://{address}/v1/ws").into_client_request().unwrap();
         request.headers_mut().insert("sec-websocket-protocol", format.subprotocol().parse().unwrap());
         let stream = TcpSocket::new_v4().unwrap();
-        // So that a client that does not read is felt soon.
+        // A small buffer, so that the router soon blocks on a client that does not read.
         stream.set_recv_buffer_size(RECEIVE_BUFFER_BYTES).unwrap();
         let stream = stream.connect(address).await.unwrap();
         let (socket, response) = tokio_tungstenite::client_async(request, stream).await.unwrap();
@@ -42,7 +42,7 @@ impl TestClient {
         Self { socket, format, received: VecDeque::new(), next_id: 0 }
     }
 
-    /// Connects and says hello.
+    /// Connects and sends `hello`.
     pub async fn sign_in(address: SocketAddr, name: &str, format: Format) -> (Self, Welcome) {
         let mut client = Self::connect(address, format).await;
         let id = client.send(&hello(Some(token(address, name).await))).await;

@@ -1,4 +1,4 @@
-//! What a node that keeps nothing says about keys.
+//! The fake node's stateless answers to calls about encryption keys.
 
 use tertulia_shard_map::{KeyDeviceId, UserId};
 use tertulia_wire::cluster::{

@@ -112,7 +112,7 @@ impl Cluster {
         self.supervisor.reload();
     }
 
-    /// Without waiting for clients that do not answer.
+    /// Stops the router without waiting for unresponsive clients.
     pub async fn stop(self) {
         self.supervisor.drain(Duration::from_millis(100)).await;
         self.router.endpoint.close().await;

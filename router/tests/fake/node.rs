@@ -27,7 +27,7 @@ use tokio::sync::watch;
 
 use super::{WITHIN, keys};
 
-/// What the next append meets.
+/// How the node handles the next append.
 pub enum Act {
     Refuse(Refusal),
     /// No answer, ever.
@@ -46,35 +46,35 @@ pub struct Memory {
     pub traces: Vec<Trace>,
     pub marks: Vec<Mark>,
     pub typing: Vec<Typing>,
-    /// Who is online, to those who watch; everybody else is not.
+    /// The users that presence subscriptions report as online.
     pub online: Vec<UserId>,
     pub watches: Vec<WatchPresence>,
     pub unwatched: Vec<UserId>,
     /// How many attaches are answered as an owner that was deposed would.
     pub stale_attaches: usize,
-    /// Whose attaches are refused.
+    /// Users whose attaches are refused.
     pub disabled: Vec<UserId>,
-    /// Who does not share presence.
+    /// Users who do not share presence.
     pub discreet: Vec<UserId>,
-    /// Attaches have no answer.
+    /// Whether attaches are never answered.
     pub hangs: bool,
     /// How many detaches are refused as a mailbox that is being opened would.
     pub refused_detaches: usize,
     pub refuses_typing: bool,
-    /// Who is a member of no conversation.
+    /// Users who are members of no conversation.
     pub strangers: Vec<UserId>,
-    /// Every history that is asked for.
+    /// The events returned for every history read.
     pub history: Vec<EventRecord>,
     /// Rows of everybody's conversation list.
     pub inbox: Vec<InboxRow>,
-    /// Those that differ from [`profile`].
+    /// Profiles that differ from the default, [`profile`].
     pub profiles: HashMap<UserId, ProfileRecord>,
-    /// Who has never signed in.
+    /// Users who have never signed in.
     pub unknown: Vec<UserId>,
     pub blocks: Vec<Block>,
-    /// With whose eyes conversations were read.
+    /// The reader of each read of a conversation so far.
     pub readers: Vec<Reader>,
-    /// Whose keys cannot be reached.
+    /// Users for whom calls about keys fail.
     pub keyless: Vec<UserId>,
     /// Every request about keys.
     pub keys: Vec<Call>,
@@ -99,7 +99,7 @@ struct Scripted {
 impl FakeNode {
     pub async fn start(identity: Arc<Identity>, address: SocketAddr, map: ShardMap) -> Self {
         let supervisor = Supervisor::new();
-        // The socket of an earlier life is closed a moment after its endpoint.
+        // After a restart, the previous socket closes a moment after its endpoint.
         let endpoint = eventually("its address to be free", async || {
             Endpoint::bind(EndpointConfig { listen: address, identity: identity.clone() }, &supervisor).ok()
         })
@@ -129,7 +129,7 @@ impl FakeNode {
         self.memory().script.extend(acts);
     }
 
-    /// A new map, told to those who watch.
+    /// Sets a new map, and sends it to the routers that watch it.
     pub fn publish(&self, map: ShardMap) {
         *self.service.map.lock().unwrap() = map.clone();
         for watcher in &self.memory().watchers {
@@ -137,7 +137,7 @@ impl FakeNode {
         }
     }
 
-    /// A message for a session.
+    /// Pushes a message to a session.
     pub fn push(&self, session: SessionId, seq: u64, text: &str) {
         let body = MessageBody { content: Some(text.to_owned()), ..MessageBody::default() };
         self.push_item(session, PushItem::Event(event(seq, EventKind::Message, encode_message(&body))));
@@ -149,7 +149,7 @@ impl FakeNode {
         to.notify(Notice::Push(PushBatch { items: vec![item], targets, traces: vec![] })).unwrap();
     }
 
-    /// Dies without a word to callers that wait.
+    /// Stops without answering pending calls.
     pub async fn die(self) {
         self.endpoint.close().await;
         self.supervisor.drain(WITHIN).await;
@@ -349,7 +349,7 @@ impl Service for Scripted {
     }
 }
 
-/// What an owner would say of an event other than a message.
+/// The record that an owner would return for an event other than a message.
 fn append_record(append: &Append, id: EventId, seq: Seq) -> EventRecord {
     EventRecord {
         id,

@@ -120,7 +120,7 @@ impl NativePoller {
         raw(self.address, "GET", &format!("/v1/poll?sid={}&ack={ack}", self.sid), &[], "").await
     }
 
-    /// Uses the first number of each direction. Returns the first frame.
+    /// Sends `hello` as request 1, and returns the first frame of response 1.
     pub async fn hello(&self, token: &str) -> Value {
         let data = json!({"token": token, "client": {"platform": "test", "version": "1"}});
         assert_eq!(self.post(1, &json!({"id": 1, "type": "hello", "data": data}).to_string()).await, 204);

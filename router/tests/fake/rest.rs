@@ -37,7 +37,7 @@ impl Answer {
         lines.into_iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
     }
 
-    /// The code of the problem that it must be.
+    /// Asserts that the response is a problem with this status, and returns its code.
     #[track_caller]
     pub fn problem(&self, status: u16) -> String {
         assert_eq!(self.status, status, "{}\n{}", self.head, self.body);
@@ -56,7 +56,7 @@ impl Answer {
         if self.body.is_empty() { Value::Null } else { self.json() }
     }
 
-    /// The same, where any success will do.
+    /// Asserts a 2xx status, and returns the JSON body.
     #[track_caller]
     pub fn success(&self) -> Value {
         assert!((200..300).contains(&self.status), "{}\n{}", self.head, self.body);
@@ -64,7 +64,7 @@ impl Answer {
     }
 }
 
-/// Who asks: a router, and what is shown to it.
+/// A router's address, and the credentials to call it with.
 #[derive(Debug, Clone)]
 pub struct RestClient {
     pub user: UserId,

@@ -19,11 +19,11 @@ const RECEIVE_BUFFER_BYTES: u32 = 16 * 1024;
 
 pub struct SocketIoClient {
     pub socket: WebSocketStream<TcpStream>,
-    /// What the server said first.
+    /// The payload of the server's open packet.
     pub open: Value,
 }
 
-/// What a server can say to a Socket.IO client.
+/// A Socket.IO packet from the server.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Packet {
     Connected(Value),
@@ -38,7 +38,7 @@ impl SocketIoClient {
     pub async fn open(address: SocketAddr) -> Self {
         let url = format!("ws://{address}/socket.io/?EIO=4&transport=websocket");
         let stream = TcpSocket::new_v4().unwrap();
-        // So that a client that does not read is felt soon.
+        // A small buffer, so that the router soon blocks on a client that does not read.
         stream.set_recv_buffer_size(RECEIVE_BUFFER_BYTES).unwrap();
         let stream = stream.connect(address).await.unwrap();
         let (mut socket, _) =
@@ -56,7 +56,7 @@ impl SocketIoClient {
         (client, answer)
     }
 
-    /// Connects with a good token, and is welcome: the payload.
+    /// Connects with a valid token. Returns the client and the payload of `welcome`.
     pub async fn sign_in(address: SocketAddr, name: &str) -> (Self, Value) {
         let auth = json!({"token": token(address, name).await});
         let (mut client, answer) = Self::connect(address, auth).await;
@@ -95,7 +95,7 @@ impl SocketIoClient {
         }
     }
 
-    /// The next packet, where the server's first words were not read yet.
+    /// Skips the server's open packet, and returns the next one.
     pub async fn skip_open(&mut self) -> Packet {
         assert!(self.socket.next().await.unwrap().unwrap().to_text().unwrap().starts_with('0'));
         self.next().await
@@ -126,7 +126,7 @@ impl SocketIoClient {
         loop {
             match self.socket.next().await {
                 Some(Ok(Message::Text(text))) if text == "2" => self.send_raw("3").await,
-                // The library takes its leave; the close frame follows.
+                // Engine.IO's close packet. The close frame follows.
                 Some(Ok(Message::Text(text))) if text == "1" => {}
                 Some(Ok(Message::Text(text))) => return Ok(packet(text.strip_prefix('4').unwrap())),
                 Some(Ok(Message::Close(frame))) => return Err(frame.map(|frame| frame.code.into())),

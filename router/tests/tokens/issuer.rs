@@ -23,7 +23,7 @@ pub struct FakeIssuer {
 
 #[derive(Default)]
 pub struct Served {
-    /// Whole, with its head.
+    /// The raw HTTP response, including its headers.
     response: String,
     pub fetches: Vec<Instant>,
     pub mistakes: Vec<String>,

@@ -14,7 +14,7 @@ use super::{
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// Every server has it. A DSN that names it leaves the choice of a database open.
+/// The database that every server has. A DSN that names it counts as naming none.
 const MAINTENANCE: &str = "postgres";
 const LAST_FILE: &str = "last-database";
 const MARK: &str = "tertulia-server dev";
@@ -44,7 +44,7 @@ pub async fn open(server: &str, folder: &Folder) -> anyhow::Result<Database> {
         Some(Some(comment)) if comment.starts_with(MARK) => {
             bail!("the database {name} belongs to another data folder: drop it, or name a new one in --postgres")
         }
-        // A run was interrupted before the comment.
+        // An earlier run created the database, but was interrupted before marking it.
         Some(None) if name == own_name => mark(&client, name, &prefix).await?,
         Some(_) => {
             bail!("the database {name} was not created by `tertulia-server dev`: name a new one in --postgres, or none")

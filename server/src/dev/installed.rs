@@ -34,12 +34,12 @@ pub struct Postgres {
     pub major: u32,
 }
 
-/// All that run, of any version: those on `PATH` in its order, then the others from the newest.
+/// Finds all working installations: those on `PATH` in its order, then the others, newest first.
 pub fn postgres() -> Vec<Postgres> {
     let of = |folder: PathBuf| {
         // Homebrew and conda link their programs; client packages have initdb without the server.
         let folder = folder.join("initdb").canonicalize().ok()?.parent()?.to_owned();
-        // In a group of its own, or Ctrl-C would make it look missing.
+        // Use a separate process group, or Ctrl-C would kill the check and make PostgreSQL look missing.
         let output = Command::new(folder.join("postgres")).arg("--version").process_group(0).output().ok()?;
         Some(Postgres { major: major_version(&String::from_utf8_lossy(&output.stdout))?, folder })
     };
@@ -64,7 +64,7 @@ fn usual_folders() -> impl Iterator<Item = PathBuf> {
     FOLDERS.iter().filter_map(move |pattern| glob::glob(&pattern.replace('~', &home)).ok()).flatten().flatten()
 }
 
-/// Of `postgres (PostgreSQL) 17.2 (Homebrew)`, or of `18beta1`.
+/// Parses the major version from `postgres (PostgreSQL) 17.2 (Homebrew)` or `18beta1`.
 fn major_version(text: &str) -> Option<u32> {
     text.split(|it: char| !it.is_ascii_digit()).find(|digits| !digits.is_empty())?.parse().ok()
 }

@@ -89,14 +89,14 @@ struct Started {
 async fn run(args: DevArgs) -> anyhow::Result<ExitCode> {
     let mut started = Started::default();
     let outcome = tokio::select! {
-        // First, so that the handlers are installed before anything starts.
+        // Poll the signal first, so that its handlers are installed before anything starts.
         biased;
         signal = signalled() => signal.map(|_| print("stopping")).map_err(Into::into),
         ended = serve(&args, &mut started) => ended,
     };
     let stopped = started.roles.map(Roles::stop).transpose();
     started.services.stop().await;
-    // A role's own error says more than the wait that it cut short.
+    // Report a role's own error first, because `outcome` may be only its consequence.
     let code = stopped?.map_or(0, |reason| reason.exit_code());
     outcome.map(|()| ExitCode::from(code))
 }
@@ -184,7 +184,7 @@ fn raise_open_file_limit() {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let wanted = maximum.map_or(OPEN_FILES, |maximum| maximum.min(OPEN_FILES));
     if current.is_some_and(|current| current < wanted) {
-        // With the lower limit it serves fewer sessions.
+        // Ignore a failure: the old limit only allows fewer sessions.
         let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum });
     }
 }

@@ -112,7 +112,7 @@ async fn pass_on(mut client: tokio::net::TcpStream, port: u16) -> io::Result<()>
         tokio::io::AsyncWriteExt::shutdown(&mut to_server).await?;
         std::future::pending().await
     };
-    // The server's end is the end of both, because a phone that has left the network never closes its side.
+    // Stop when the server closes, because a phone that has left the network never closes its side.
     tokio::select! {
         failed = upload => failed,
         ended = tokio::io::copy(&mut from_server, &mut to_client) => ended.map(drop),

@@ -19,7 +19,7 @@ const SETTINGS: [&str; 6] = [
     "unix_socket_directories=",
     "wal_level=logical",
     "max_locks_per_transaction=512",
-    // Message content is passed in parameters.
+    // Keep parameters out of the log, because they hold message content.
     "log_parameter_max_length=0",
     "jit=off",
 ];
@@ -34,7 +34,7 @@ pub async fn start(folder: &Folder, port: u16, services: &mut Services) -> anyho
         print("creating a database");
         create(&postgres, &data, &account, folder, services).await.map_err(|error| account.explain(error))?;
     }
-    // No server runs here. After a crash, another process may have the id that this file names.
+    // Remove a stale lock file: no server is running, but after a crash another process may have its PID.
     let _ = fs::remove_file(data.join("postmaster.pid"));
 
     let mut command = account.command(&postgres.folder.join("postgres"));
@@ -64,7 +64,8 @@ fn choose(found: Vec<Postgres>, data_major: Option<u32>) -> anyhow::Result<Postg
     })
 }
 
-/// The data gets its name last, so that an interrupted run is never taken for a complete one.
+/// Runs `initdb` in a temporary folder and then renames it, so that an interrupted run is never taken for a complete
+/// one.
 async fn create(
     postgres: &Postgres,
     data: &Path,

@@ -27,15 +27,15 @@ pub enum Redis {
 
 pub async fn open(given: Option<&str>, folder: &Folder, services: &mut Services) -> anyhow::Result<Redis> {
     if let Some(url) = given {
-        // Without the login.
+        // Keep the credentials out of error messages.
         let address = url.rsplit('@').next().unwrap_or_default();
         claim(url, folder).await.with_context(|| format!("--redis {address}"))?;
         return Ok(Redis::Given { url: url.to_owned() });
     }
     let Some(program) = installed::redis() else { return Ok(Redis::Missing) };
     let (port, password) = (any_port()?, folder.secret("redis")?);
-    // In a file, because other users can read a command's arguments. It stores nothing, because nodes queue lost jobs again, and
-    // the next run may find a program that cannot read this one's files.
+    // The password goes into a file, because other users can read a command's arguments. Persistence is off: nodes
+    // queue lost jobs again, and the next run may find a Redis that cannot read this one's files.
     let settings = format!("bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\n");
     let mut command = Command::new(&program);
     let data = folder.subfolder("redis")?;
@@ -74,7 +74,7 @@ fn link(url: &str) -> anyhow::Result<RedisLink> {
 }
 
 async fn ask<T: FromRedisValue>(link: &RedisLink, words: &[&str]) -> anyhow::Result<T> {
-    // As text, because the error repeats its source.
+    // Flatten the error to text, because its message already includes its source.
     link.command(cmd(words[0]).arg(&words[1..]), COMMAND_TIMEOUT).await.map_err(|error| anyhow!("{error}"))
 }
 

@@ -150,7 +150,7 @@ impl Services {
         lock.set_len(0)?;
         let log = folder.subfolder("log")?.join(kind.name()).with_extension("log");
         let output = File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
-        // In a group of its own, so that Ctrl-C reaches only this process, which stops the roles first.
+        // Use a separate process group, so that Ctrl-C reaches only this process, which stops the roles first.
         command.stdin(lock.try_clone()?).stdout(output.try_clone()?).stderr(output).process_group(0);
         // On macOS, PostgreSQL does not start without a valid locale.
         let child = command.env("LC_ALL", "C").current_dir("/").spawn();

@@ -1,4 +1,4 @@
-//! The cluster's configuration. It is written anew at each start, for `tertuliactl` to read.
+//! The cluster's configuration. It is rewritten at each start, for `tertuliactl` to read.
 
 use std::{fmt::Write as _, net::Ipv4Addr, path::Path};
 
@@ -17,11 +17,11 @@ use super::{
     folder::{Folder, hex},
 };
 
-/// Of the node, the router and the worker.
+/// The id of the node, the router and the worker.
 pub const ID: u32 = 1;
 /// Expo's development server.
 const EXPO_PORT: u16 = 8081;
-/// Nothing listens here.
+/// The URL used without a Redis. Nothing listens on this port.
 const NO_REDIS: &str = "redis://127.0.0.1:1/0";
 
 /// Sections and keys that say where the cluster listens and what data it uses. Overriding one would bypass the checks.
@@ -75,7 +75,7 @@ impl Settings<'_> {
     /// Writes the configuration and the keys that it names, and returns it with the overrides applied.
     pub fn install(&self, folder: &Folder, sets: &[String]) -> anyhow::Result<Config> {
         let text = self.text();
-        // Not the file's path: a relative path in an override starts at the current folder.
+        // Pass a label instead of the file's path, so that relative paths in overrides start at the current folder.
         let config = Config::read(&text, Path::new("the development configuration"), environment(), sets)?;
         let nodes = config.nodes.keys().copied().map(PeerName::Node);
         let routers = config.routers.keys().copied().map(PeerName::Router);

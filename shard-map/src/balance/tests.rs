@@ -17,7 +17,7 @@ fn loads(seated: &[Seated], members: usize) -> Vec<usize> {
     loads
 }
 
-/// The same slots seated among other members; those whose member is gone are with nobody.
+/// Maps a placement onto a new list of members. Slots whose member is gone become unassigned.
 fn seats_among(seated: &[Seated], old: &[Member], new: &[Member]) -> Vec<Seat> {
     let index = |id: u32| new.iter().position(|member| member.id == id);
     seated.iter().map(|to| Seat { slot: to.slot, member: index(old[to.member].id) }).collect()
@@ -60,7 +60,7 @@ struct Case {
     slack_percent: u32,
     slots: u16,
     weights: Vec<u32>,
-    /// Where each slot was, an index that may point beyond the members (then it was nowhere).
+    /// The index of each slot's previous member. An index out of range means that it had none.
     was: Vec<usize>,
 }
 
@@ -125,7 +125,8 @@ proptest! {
         let newest = all.len() - 1;
         let moved: Vec<_> = seated.iter().filter(|to| to.cause != Cause::Stays).collect();
         let elsewhere = moved.iter().filter(|to| to.member != newest).count();
-        // Its upper bound is the share and a tenth, rounded up. Rounding lets each old member be one above its own.
+        // The new member's upper bound is 110% of its share, rounded up. Rounding can move one more slot per old
+        // member.
         prop_assert!(moved.len() <= balance.bounds(seats.len())[newest].high + old.len());
         prop_assert!(elsewhere <= old.len() + balance.bounds(seats.len())[newest].high / 5, "{elsewhere} elsewhere");
     }

@@ -68,20 +68,20 @@ fn any_change() -> impl Strategy<Value = Change> {
 #[derive(Debug, Clone)]
 enum Step {
     Random(Change),
-    /// Of all that a node has.
+    /// Hands over all slots of a node.
     HandOver {
         from: u32,
         to: u32,
     },
     PlannedOwners,
     PlannedMove,
-    /// Of some of what a store has.
+    /// Begins a move of some of a store's slots.
     Begin {
         source: u32,
         target: u32,
         every: usize,
     },
-    /// Of one of the moves that are not ended.
+    /// Applies a change to one of the moves in progress.
     OfMove {
         which: Index,
         change: Change,
@@ -126,7 +126,7 @@ fn change_of(step: Step, map: &ShardMap) -> Change {
     }
 }
 
-/// All that writers of a slot go by, but its epoch.
+/// The state of a slot that its epoch identifies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Meaning {
     store: StoreId,
@@ -139,7 +139,7 @@ fn meaning(map: &ShardMap, slot: Slot) -> Meaning {
     Meaning { store, owner: map.owner(slot).map(|owner| (owner.node, owner.incarnation)), sealed_by }
 }
 
-/// What may become of a slot by one change.
+/// Asserts that a change affected a slot only in the allowed ways.
 fn assert_slot_is_lawful(before: &ShardMap, change: &Change, next: &ShardMap, slot: Slot) {
     let (was, is) = (meaning(before, slot), meaning(next, slot));
     let (old, new) = (before.slot(slot).epoch, next.slot(slot).epoch);
@@ -157,7 +157,7 @@ fn assert_slot_is_lawful(before: &ShardMap, change: &Change, next: &ShardMap, sl
     }
 }
 
-/// No move is lost, none changes but by its own changes, and those take it one step on.
+/// Asserts that no move is lost, and that a move changes only through its own changes, by one step.
 fn assert_moves_are_lawful(before: &ShardMap, change: &Change, next: &ShardMap) {
     let mut moves = before.moves.clone();
     let expected = match change {
@@ -208,7 +208,7 @@ proptest! {
                     assert_moves_are_lawful(&before, &change, &next);
                     for (slot, entry) in next.slots() {
                         assert_slot_is_lawful(&before, &change, &next, slot);
-                        // An epoch never means two things, in whichever store.
+                        // An epoch of a slot always stands for the same store, owner and seal.
                         let is = meaning(&next, slot);
                         prop_assert_eq!(*meanings.entry((slot, entry.epoch)).or_insert(is), is);
                     }

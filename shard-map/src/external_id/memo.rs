@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use crate::{Generations, UserId};
 
-/// Threads rarely meet at one of so many locks.
+/// The table is sharded to reduce lock contention.
 const PARTS: usize = 16;
 /// The table holds the last 131,072 texts that were used, and at most twice as many: 60 MB with the longest texts.
 const TEXTS_PER_GENERATION: usize = 131_072 / PARTS;

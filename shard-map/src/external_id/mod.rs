@@ -5,7 +5,7 @@
 //!
 //! A hash cannot be undone, so each process remembers the texts that it has read ([`memo`]). An id whose text it does
 //! not have is written in a *stand-in* form, `tertulia:` and the ULID of its bytes, which is read back as the same id.
-//! Whoever writes for a client encodes inside [`with_missing_texts`], fetches what was missing and encodes again.
+//! Code that writes for a client encodes inside [`with_missing_texts`], fetches what was missing and encodes again.
 //!
 //! `Display` and `FromStr` are always the ULID of the bytes. Keys and logs therefore never hold an e-mail address.
 

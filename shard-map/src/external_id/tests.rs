@@ -1,6 +1,6 @@
 use super::*;
 
-/// (a text, the ULID of its id), of Python's `hashlib`.
+/// Texts and the ULIDs of their ids, computed with Python's `hashlib`.
 const GOLDEN: [(&str, &str); 5] = [
     ("42", "5CFBYFH4AJ91RAB2B0JQHDQ72J"),
     ("ana@example.org", "5N8PJEF0N4MW8KFG3G7480ZVDC"),

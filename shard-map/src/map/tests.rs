@@ -109,7 +109,7 @@ fn check_names_each_broken_invariant() {
         let mut map = small_map();
         break_it(&mut map);
         assert_eq!(map.check(), Err(want.clone()));
-        // What is not sound does not decode either.
+        // Decoding rejects the invalid map too.
         let encoded = serde_json::to_string(&map).unwrap();
         let error = serde_json::from_str::<ShardMap>(&encoded).unwrap_err().to_string();
         assert!(error.contains(&want.to_string()), "{error}");
@@ -150,7 +150,7 @@ fn is_sent_as(map: &ShardMap, golden: &[&[u8]]) {
     assert_eq!(rmp_serde::from_slice::<ShardMap>(&golden).unwrap(), *map);
 }
 
-/// By processes that have never heard of moves, too.
+/// Releases without moves use the same bytes.
 #[test]
 fn a_map_without_moves_is_sent_like_this() {
     is_sent_as(&smallest_map(), &[b"\x98", CLUSTER, b"\x02\x01", MEMBERS, b"\x91\x93\x01\x01\x01\x90\x90"]);
@@ -180,7 +180,7 @@ fn a_map_with_a_level_is_sent_like_this_and_without_it_as_ever() {
     is_sent_as(&raised.without_level(), &[b"\x98", CLUSTER, b"\x03\x01", MEMBERS, b"\x91\x93\x01\x01\x01\x90\x90"]);
 }
 
-/// Made over stores that a cluster has left.
+/// The map of a cluster that has adopted another's stores.
 fn inherited_map(revs_from: u64) -> ShardMap {
     let Change::Genesis { cluster, slots, stores, nodes, .. } =
         genesis(1, &[new_store(1, 1_000), new_store(2, 1_000)], &[new_node(1, 1, 1_000)])

@@ -35,7 +35,7 @@ fn abort(id: MoveId) -> Change {
     Change::AbortMove { id, reason: AbortReason::Stalled }
 }
 
-/// Asserts that the change did to the slots of the move what is wanted, at their next epoch, and to no other slot anything.
+/// Asserts that the move's slots changed as `want` describes, with the next epoch, and that no other slot changed.
 #[track_caller]
 fn assert_changed(before: &ShardMap, after: &ShardMap, id: MoveId, want: impl Fn(SlotEntry) -> SlotEntry) {
     let slots = &before.move_entry(id).unwrap().slots;
@@ -168,7 +168,7 @@ fn a_move_of_slots_that_may_not_move_is_refused() {
 
     let (moving, id) = begun(&map, new_move(&map, 1, 2, [slot]));
     refused(&moving, &of(&[other, slot]), ChangeRefused::SlotInMove { slot, id });
-    // Until the clean-up is done.
+    // The slot stays in its move until the clean-up is done.
     let aborted = after(&moving, &abort(id));
     refused(&aborted, &of(&[slot]), ChangeRefused::SlotInMove { slot, id });
     after(&after(&aborted, &Change::EndMove { id }), &of(&[slot]));
@@ -216,7 +216,7 @@ fn a_move_goes_on_when_its_target_begins_to_drain() {
 
 #[test]
 fn a_store_is_not_removed_before_the_moves_that_it_has_a_part_in_are_ended() {
-    // Store 9 holds nothing and is nobody's home: only the moves keep it.
+    // Store 9 holds nothing and is nobody's home: only the moves prevent its removal.
     let map = after(&all_started(&small_map()), &Change::AddStore(new_store(9, 10)));
     let remove = Change::RemoveStore { store: UNKNOWN_STORE };
     let slots = two_slots(&map);
@@ -337,7 +337,7 @@ fn every_broken_invariant_of_moves_is_found() {
         let mut map = sound.clone();
         break_it(&mut map, id);
         assert_eq!(map.check(), Err(want.clone()));
-        // What is not sound does not decode either.
+        // Decoding rejects the invalid map too.
         let error = serde_json::from_str::<ShardMap>(&serde_json::to_string(&map).unwrap()).unwrap_err().to_string();
         assert!(error.contains(&want.to_string()), "{error}");
     }

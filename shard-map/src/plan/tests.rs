@@ -10,7 +10,7 @@ use crate::{
     },
 };
 
-/// Slots of each store that the planner would not change, by hand: ⌊0.9 share⌋ to ⌈1.1 share⌉.
+/// Asserts, independently of the planner, that each store holds ⌊0.9 share⌋ to ⌈1.1 share⌉ slots.
 fn assert_stores_within_bounds(map: &ShardMap) {
     let active = || map.stores().filter(|(_, entry)| entry.state == StoreState::Active);
     let total: f64 = active().map(|(_, entry)| entry.weight.as_f64()).sum();
@@ -22,7 +22,7 @@ fn assert_stores_within_bounds(map: &ShardMap) {
     }
 }
 
-/// Every owner is at home wherever the slot's store is some active node's home, and those of one home are even.
+/// Asserts that a store's slots are owned by its active home nodes, if it has any, and are balanced among them.
 fn assert_owners_at_home_and_even(map: &ShardMap) {
     let at_home = |store| map.nodes().filter(move |(_, n)| n.home_store == store && n.state == NodeState::Active);
     for (store, _) in map.stores() {
@@ -52,7 +52,7 @@ fn fingerprint(map: &ShardMap) -> String {
     hasher.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// All nodes of a cluster place for themselves, of different releases at times: never change these.
+/// Each node computes the placement itself, and nodes may run different releases, so these values must never change.
 #[test]
 fn placement_never_changes() {
     let joined = after(&cluster_of(256, 2, 3), &Change::AddStore(new_store(3, 2_000)));
@@ -290,7 +290,7 @@ proptest! {
             let abort = |map, &id| after(&map, &Change::AbortMove { id, reason: AbortReason::Stalled });
             let aborted = ids.iter().fold(under_way, abort);
             prop_assert!(!plan(&aborted).store_moves.iter().any(|moving| aborted.move_of(moving.slot).is_some()));
-            // As it was: what was planned then is planned again.
+            // After the moves are aborted, the same moves are planned again.
             let ended = ids.into_iter().fold(aborted, end);
             prop_assert_eq!(plan(&ended).store_moves, planned.store_moves);
         } else {

@@ -42,8 +42,8 @@ impl DeviceResult {
 }
 
 impl Notifier {
-    /// Tries once, because no push is worth repeating for its record. Below level 9 nothing is sent. Returns whether
-    /// the owner has taken it.
+    /// Records the results with the owner of the user's slot, and returns whether that succeeded. It tries once,
+    /// because a lost record does not justify repeating a push. Below level 9 nothing is sent.
     pub(super) async fn record(&self, user: UserId, subject: PushSubject, results: &[DeviceResult]) -> bool {
         if results.is_empty() {
             return true;

@@ -13,13 +13,13 @@ use tokio::time::Instant;
 
 use super::{EarlyExit, Notifier};
 
-/// A conversation whose owner takes longer counts as its inbox row has it.
+/// If a conversation's owner takes longer than this, the unread count of its inbox row is used.
 const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 #[derive(Default)]
 pub(super) struct Badge {
     counts: BTreeMap<ConversationId, u64>,
-    /// In conversations beyond those.
+    /// Unread messages in conversations that are not counted individually.
     further: u64,
 }
 

@@ -24,7 +24,8 @@ use crate::{
 const INVALID_TOKEN: &str = "the push token is invalid";
 
 impl Notifier {
-    /// Also on a first attempt: a job may have been given back, or forgotten by Redis while it was done in parts.
+    /// Filters out the devices that this job has already notified. A first attempt needs this too: the job may have
+    /// been returned to the queue, or lost by Redis and offered again.
     pub(super) async fn not_yet_sent(
         &self,
         taken: &Taken,
@@ -122,12 +123,14 @@ impl Notifier {
             PushOutcome::Busy | PushOutcome::Ticket(_) => return false,
         };
         let Ok(subject) = serde_json::from_str(&awaited.note) else { return true };
-        // The record is all that comes of a refusal, and a worker that has just started cannot send it yet.
+        // Retry a refusal until it is recorded, because the record is its only effect. A new worker may not reach the
+        // owner yet.
         let is_refusal = result.detail.is_some();
         self.record(user, subject, &[result]).await || !is_refusal
     }
 
-    /// Whether another user has registered the device since this one did. As long as that is not known, nothing is shown there.
+    /// Whether another user has registered the device since this one did. If that cannot be determined, the job is
+    /// retried instead of notifying.
     async fn has_changed_hands(&self, user: UserId, device: DeviceId) -> Result<bool, EarlyExit> {
         let others = self.device_owners.other_owners(user, device).await;
         let others = others.ok_or_else(|| EarlyExit(JobOutcome::again("failed to read device owners from Redis")))?;
@@ -139,7 +142,7 @@ impl Notifier {
         Ok(is_lost(own_ms, &theirs))
     }
 
-    /// `None` where the user does not have it.
+    /// When the user registered the device. `None` if it is not registered for them.
     async fn registered_at_ms(&self, user: UserId, device: DeviceId) -> Result<Option<i64>, EarlyExit> {
         let devices = self.ask(None, Key::User(user), call::Devices { user }).await?;
         Ok(devices.into_iter().find(|it| it.device == device).map(|it| it.registered_at_ms))
@@ -148,7 +151,7 @@ impl Notifier {
     async fn deactivate(&self, user: UserId, device: DeviceId, reason: &'static str) -> Result<(), EarlyExit> {
         let change = DeviceChange { user, change: DeviceWork::Deactivate(device) };
         match ask(&self.routes, None, Key::User(user), change).await {
-            // Removed meanwhile.
+            // `NotFound` means that the device was removed meanwhile.
             Ok(_) | Err(Unanswered::Refused(Refusal::NotFound)) => {
                 tracing::info!(%device, reason, "deactivated push notifications for a device");
                 Ok(())
@@ -158,8 +161,8 @@ impl Notifier {
     }
 }
 
-/// Whether a device that others may have is not the user's any more, by when each has registered it. Where the user does not have it,
-/// it was taken after the worker had heard of it.
+/// Whether the user has lost a device: another user registered it later, or the user's registration was removed while
+/// this job ran.
 fn is_lost(own_ms: Option<i64>, theirs: &[Option<i64>]) -> bool {
     own_ms.is_none_or(|own_ms| theirs.iter().flatten().any(|their_ms| *their_ms > own_ms))
 }

@@ -2,7 +2,7 @@
 
 use icu_locale::{LanguageIdentifier, Locale, LocaleCanonicalizer, LocaleExpander};
 
-/// A tag with its current codes, and with the script that it implies. Its region is only what it names.
+/// A canonical language tag with its likely script. `has_region` is true only if the original tag named a region.
 struct Parsed {
     whole: LanguageIdentifier,
     has_region: bool,
@@ -25,7 +25,7 @@ impl Languages {
         Self(tags.map(|tag| (tag.to_owned(), Parsed::of(tag))).collect())
     }
 
-    /// Those that a reader of this language can use, the best first.
+    /// The available languages that a reader of `tag` can use, the best first.
     pub fn matching(&self, tag: &str) -> Vec<&str> {
         let wanted = Parsed::of(tag);
         let rank = |(offered, parsed): &(String, Option<Parsed>)| {

@@ -60,7 +60,8 @@ impl Notifier {
         let image = pictures.find(|url| previews && is_shown(url, &self.picture_hosts));
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
-        // The mailbox withdraws a notification only for a deletion that comes after its answer above.
+        // Check again that the message is not deleted: the mailbox withdraws a notification only for deletions after
+        // its answer above.
         if devices.iter().any(NotificationDevice::takes_withdrawals) {
             self.message(job).await?;
         }
@@ -127,7 +128,7 @@ impl Notifier {
     }
 }
 
-/// Apps that set neither were written for a badge of all unread messages.
+/// Whether the device gets the badge as `badge:get` counts it. Apps that set neither option expect all unread messages.
 const fn has_clients_badge(options: &DeviceOptions) -> bool {
     options.provider.is_some() || options.withdraw
 }
@@ -139,7 +140,7 @@ fn expires_in(message: &EventRecord) -> Option<Duration> {
     Some(Duration::from_millis(left_ms.try_into().unwrap_or(0)))
 }
 
-/// Whether a picture is where devices may be sent to.
+/// Whether a picture's URL uses HTTPS and an allowed host, so that devices may fetch it.
 fn is_shown(picture: &str, hosts: &[Domain]) -> bool {
     let url = Url::parse(picture).ok().filter(|url| url.scheme() == "https");
     url.is_some_and(|url| url.host_str().is_some_and(|host| hosts.iter().any(|it| it.contains(host))))

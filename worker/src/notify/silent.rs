@@ -16,7 +16,7 @@ use crate::{
 };
 
 const REDIS_TIMEOUT: Duration = Duration::from_secs(1);
-/// Takes one of `ARGV[2]` places in the last hour for the job `ARGV[1]`. A retry keeps its place.
+/// Counts the job `ARGV[1]` against a limit of `ARGV[2]` pushes in the last hour. A retry is not counted again.
 const SPEND: &str = "local now = tonumber(redis.call('TIME')[1])
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - 3600)
 if redis.call('ZSCORE', KEYS[1], ARGV[1]) then return 1 end
@@ -56,14 +56,14 @@ impl Notifier {
     ) -> Result<Vec<DeviceResult>, EarlyExit> {
         let WithdrawalJob { user, conversation, seq, deleted } = job;
         let (mut devices, connected) = self.targets(user).await?;
-        // A connected app is most likely where the user has read, and learns of any read by its session.
+        // Skip connected devices for a read: the user probably read there, and their sessions learn of it anyway.
         devices.retain(|it| it.takes_withdrawals() && (deleted.is_some() || !connected.contains(&it.device)));
         if devices.is_empty() {
             return Err(finished("unneeded"));
         }
         let (mut results, mut allowed) = (Vec::new(), Vec::new());
         let devices = self.not_yet_sent(sending.taken, devices).await?;
-        // Silent pushes are few, and do not reach an app that was swiped away.
+        // iOS devices also get a badge update, because silent pushes are rationed and do not reach a force-quit app.
         let on_ios = Vec::from_iter(devices.iter().filter(|it| it.platform == Platform::Ios).cloned());
         for device in devices {
             match self.budget.spend(job, &device).await? {

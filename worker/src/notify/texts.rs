@@ -34,7 +34,7 @@ const BUILT_IN: [(&str, &str, &str); 15] = [
 
 pub struct Texts {
     templates: PushTemplates,
-    /// Those of the templates, and the built-in ones.
+    /// The languages of the configured templates and of the built-in texts.
     languages: Languages,
     default_language: Option<Language>,
     removes_markup: bool,
@@ -66,7 +66,7 @@ impl Texts {
         }
     }
 
-    /// If not, the device gets what apps without these options were written for: the sender's name and the text.
+    /// Whether templates apply to the device. If not, it gets what older apps expect: the sender's name and the text.
     pub(super) const fn apply_to(&self, device: &DeviceOptions) -> bool {
         device.language.is_some() || device.provider.is_some() || self.default_language.is_some()
     }
@@ -99,7 +99,7 @@ impl Texts {
             ("title", subject.unwrap_or("")),
             ("text", text.as_str()),
         ];
-        // A template that needs a name which there is not would leave a hole.
+        // Use the fallback text if the template needs a value that is empty.
         let filled = |key: &str, instead: &str| {
             let template = template(key);
             let lacks = |&(name, value): &(&str, &str)| value.is_empty() && template.contains(&format!("{{{name}}}"));
@@ -109,7 +109,7 @@ impl Texts {
         Wording { title: filled(title, other_title), body: filled(body, &text) }
     }
 
-    /// The message's text as it is read, or else the title of its card.
+    /// The message's text for display, or else the title of its link preview.
     fn text_of(&self, body: &MessageBody) -> Option<String> {
         let text = body.content.as_deref().map(|it| if self.removes_markup { plain_text(it) } else { it.to_owned() });
         let text = text.filter(|it| !is_blank(it));
@@ -121,7 +121,7 @@ impl Texts {
         Wording { title, body }
     }
 
-    /// From the first language that has it: the device's, the default one, English.
+    /// Looks up a template in the device's language, then the default language, then English.
     fn template(&self, device: &DeviceOptions, r#type: &str, key: &str) -> &str {
         let default: Option<&str> = self.default_language.as_ref().map(Borrow::borrow);
         let languages = [device.language.as_deref(), default, Some("en")].into_iter();

@@ -7,18 +7,18 @@ use serde_json::Value;
 
 use super::{PushOutcome, webpush::is_refused};
 
-/// Their answers have a few hundred bytes.
+/// The limit on a response. Push services normally send a few hundred bytes.
 const ANSWER_BYTES_MAX: usize = 64 * 1024;
-/// What FCM wants where a 429 has no `Retry-After`.
+/// The delay that FCM asks for after a 429 without `Retry-After`.
 pub(super) const TOO_MANY_WAIT: Duration = Duration::from_secs(60);
-/// A service that asks for more is asked again all the same.
+/// A longer `Retry-After` is capped to this.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
 /// Over HTTP/2 one connection serves all requests, so one that died silently must be noticed.
 const PING_INTERVAL: Duration = Duration::from_secs(60);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 const CODE_BYTES_MAX: usize = 40;
 
-/// What came back, whole.
+/// A complete response.
 pub(super) struct Answer {
     pub status: StatusCode,
     /// The delay that the service requests before a retry.
@@ -50,7 +50,7 @@ pub(super) fn client(timeout: Duration) -> ClientBuilder {
         .user_agent(concat!("tertulia/", env!("CARGO_PKG_VERSION")))
 }
 
-/// No whole answer. No variant has the error below it: that quotes addresses.
+/// A request that got no complete response. The source error is dropped, because it quotes the URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TransportError {
     #[error("cannot connect")]
@@ -59,7 +59,7 @@ pub(crate) enum TransportError {
     TimedOut,
     #[error("the connection was lost")]
     Reset,
-    /// Only where the resolver looks at addresses.
+    /// The host resolves only to private addresses, which Web Push refuses.
     #[error("the host has only private addresses")]
     Forbidden,
     #[error("the response exceeds {ANSWER_BYTES_MAX} bytes")]
@@ -104,12 +104,12 @@ pub(super) async fn exchange_up_to(request: RequestBuilder, bytes_max: usize) ->
     Ok(Answer { status, retry_after, body })
 }
 
-/// How long whoever answered asks to be left alone.
+/// The delay in the response's `Retry-After` header.
 pub(crate) fn retry_after(response: &Response) -> Option<Duration> {
     parse_retry_after(response.headers().get(RETRY_AFTER)?.to_str().ok()?, SystemTime::now())
 }
 
-/// Seconds or a date, as HTTP has it.
+/// Parses `Retry-After`, which is either seconds or an HTTP date.
 fn parse_retry_after(value: &str, now: SystemTime) -> Option<Duration> {
     let value = value.trim();
     let wait = match value.parse() {

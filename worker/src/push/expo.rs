@@ -15,7 +15,8 @@ use super::{
     exchange::{TOO_MANY_WAIT, client, code, exchange_up_to},
 };
 
-/// Of Apple's and Google's 4,096, with room for what Expo adds. An excess would show only in the receipt.
+/// Below Apple's and Google's limit of 4,096 bytes, with room for what Expo adds. An excess would show only in the
+/// receipt.
 const MESSAGE_BYTES_MAX: usize = 3072;
 /// Receipts of failures are verbose.
 const ANSWER_BYTES_MAX: usize = 1024 * 1024;

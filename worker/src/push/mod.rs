@@ -29,7 +29,7 @@ use tertulia_wire::cluster::PushProvider;
 /// How long a service keeps a push for an offline device.
 const KEPT: Duration = Duration::from_secs(86_400);
 
-/// What a device runs, by which the services shape a notification.
+/// A device's platform, which determines the form of its payloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Platform {
     Ios,
@@ -74,7 +74,8 @@ impl Target {
         self.route.provider.unwrap_or(if is_subscription { PushProvider::WebPush } else { PushProvider::Fcm })
     }
 
-    /// Apps that name none were written for the payloads of 0.2.0, and keep getting those.
+    /// Whether the registration names a provider. Apps that name none expect the payloads of 0.2.0, and keep getting
+    /// those.
     const fn names_provider(&self) -> bool {
         self.route.provider.is_some()
     }
@@ -94,13 +95,13 @@ pub struct Notification {
     pub seq: Seq,
     /// The sender's name, or the group's.
     pub title: String,
-    /// As [`body::preview`] cuts it.
+    /// The text, shortened by [`body::preview`].
     pub body: String,
     /// The `https` address of a picture.
     pub image: Option<String>,
     /// The number on the app's icon: all unread messages of the user.
     pub badge: u64,
-    /// Those of them in this conversation, and at least this one. Android adds up the numbers of an app's notifications.
+    /// The unread messages in this conversation, at least 1. Android adds up the numbers of an app's notifications.
     pub unread_here: u64,
     pub is_direct: bool,
     /// The recipient's id, as clients know it.
@@ -177,18 +178,18 @@ impl Push<'_> {
 /// The result of sending one notification to one device.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PushOutcome {
-    /// The service has it. Whether the device shows it is not known.
+    /// The service accepted the push. Whether the device shows it is not known.
     Sent,
-    /// Expo has it, and will have a receipt under this id.
+    /// Expo accepted the push, and will have a receipt under this id.
     Ticket(String),
     /// The service will never take this token again.
     InvalidToken,
-    /// The same, unless the app has registered it again after this Unix time.
+    /// The token is invalid, unless the app registered it again after this Unix time.
     InvalidSince { at_ms: i64 },
     /// Retry later, and not before `after` if the service set it. It may also have been delivered, because a response
     /// can be lost.
     Retry { after: Option<Duration>, why: String },
-    /// Too much is on its way already: nothing was sent.
+    /// Too many requests are in flight, so nothing was sent.
     Busy,
     /// Rejected permanently.
     Rejected { why: String },

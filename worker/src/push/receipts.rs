@@ -17,9 +17,9 @@ use tertulia_wire::{cluster::PushProvider, decode_job, encode_job};
 
 use super::{PushOutcome, Services, expo::Expo, services::results, unix_time};
 
-/// For each app. More tickets go unchecked.
+/// The most waiting tickets per app. Further ones are not checked.
 const WAITING_MAX: usize = 100_000;
-/// Expo allows 1,000.
+/// The tickets checked in one request. Expo allows 1,000.
 const BATCH_MAX: usize = 100;
 /// Expo deletes receipts after a day.
 const RECEIPT_TTL_MS: i64 = 86_400_000;
@@ -32,7 +32,8 @@ if redis.call('ZCARD', KEYS[1]) >= tonumber(ARGV[1]) then return 0 end
 redis.call('ZADD', KEYS[1], ARGV[2], ARGV[3])
 return redis.call('PEXPIRE', KEYS[1], ARGV[4])";
 
-/// Arguments: the time, the most entries, their next due time. A full Redis lets a script go on after a removal.
+/// Arguments: the time, the most entries, their next due time. The no-op `ZREM` comes first because a Redis that is out
+/// of memory allows `ZADD` only in a script that has already written.
 const TAKE: &str = "
 local due = redis.call('ZRANGEBYSCORE', KEYS[1], '-inf', ARGV[1], 'LIMIT', 0, ARGV[2])
 redis.call('ZREM', KEYS[1], '')
@@ -53,7 +54,7 @@ pub struct Awaited {
 
 pub struct Receipts {
     redis: RedisLink,
-    /// Before the first check, and between checks.
+    /// The delay before a ticket's first check, and between checks.
     delay: Duration,
 }
 

@@ -217,7 +217,7 @@ fn webpush(config: &Config) -> Result<Option<WebPush>, Unusable> {
         // A subscription is a user's input, and must not lead into the cluster's network.
         private_hosts: PrivateHosts::Refuse,
         services: config.push.browser_services.clone(),
-        // The rest is for services that the operator has chosen.
+        // Web Push gets half of the job capacity. The rest is reserved for the services that the operator configured.
         at_once: config.worker.jobs_at_once.div_ceil(2),
     };
     let webpush = WebPush::new(settings).map_err(|error| Unusable::file(KEY, file, error))?;

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::webhook::signed;
 
-/// Without the token. Most vendors have this limit.
+/// The payload limit, not counting the token. Most push vendors have the same.
 const BODY_BYTES_MAX: usize = 4096;
 
 pub(super) struct PushWebhook {

@@ -66,7 +66,7 @@ async fn only_apples_word_on_a_token_retires_a_device() {
     }
     let services = services(&apns.settings(), &[]);
     for (status, reason, expected) in [
-        // First: a new token after this would make the stand-in refuse the next request.
+        // This case must come first: a new token after it would make the stand-in refuse the next request.
         (403, "ExpiredProviderToken", retry(None, "APNs: 403 ExpiredProviderToken; check the worker's clock")),
         (410, "Unregistered", PushOutcome::InvalidToken),
         (410, "ExpiredToken", PushOutcome::InvalidToken),

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use super::*;
 
 const LIFETIME: Duration = Duration::from_secs(4);
-/// From then on the service is down.
+/// The fake service fails after issuing this many credentials.
 const ISSUED_MAX: u32 = 2;
 
 type Answer = Result<String, StatusCode>;
@@ -26,7 +26,7 @@ type Answer = Result<String, StatusCode>;
 struct Issued(Arc<AtomicU32>);
 
 impl Issued {
-    /// The session token and its end.
+    /// Issues the next session token and its expiry.
     fn next(&self, is_allowed: bool) -> Result<(String, String), StatusCode> {
         if !is_allowed {
             return Err(StatusCode::FORBIDDEN);

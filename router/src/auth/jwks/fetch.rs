@@ -1,4 +1,4 @@
-//! Fetches an issuer's key set: at the start, when the copy is stale, and when a token asks for it.
+//! Fetches an issuer's key set: at the start, when the copy is stale, and when no cached key verifies a token.
 
 use std::{
     sync::Arc,
@@ -28,16 +28,16 @@ use crate::{
     metrics::JWKS_FETCHES,
 };
 
-/// The least time between two fetches, however many tokens ask for one.
+/// The least time between two fetches, however many tokens trigger one.
 const PAUSE: Duration = Duration::from_secs(3);
-/// After a failure, unless a token asks earlier.
+/// The delay after a failed fetch, unless a token triggers one earlier.
 const RETRY: Duration = Duration::from_secs(15);
-/// The lifetime of a copy without `max-age`.
+/// How long a key set is cached if the response has no `max-age`.
 const FRESH_DEFAULT: Duration = Duration::from_secs(10 * 60);
 const FRESH_MIN: Duration = Duration::from_secs(60);
 /// Bounds the time for which a key that the issuer has withdrawn is accepted.
 const FRESH_MAX: Duration = Duration::from_secs(60 * 60);
-/// A token without `kid` is tried against each.
+/// Bounds the work for a token without `kid`, which is tried against every key.
 const KEYS_MAX: usize = 64;
 
 pub(in crate::auth) struct Fetcher {
@@ -63,7 +63,7 @@ impl Fetcher {
         let (mut trouble, mut logged) = (Recurring::default(), None);
         let count = |outcome| metrics::counter!(JWKS_FETCHES, "issuer" => self.name.clone(), "outcome" => outcome);
         loop {
-            // This fetch serves all who have asked so far.
+            // Clear pending refresh requests, because this fetch serves them.
             cache.wanted.notified().now_or_never();
             cache.begin_fetch();
             let next = match self.fetch().await {

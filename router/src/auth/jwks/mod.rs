@@ -27,7 +27,7 @@ const UNKNOWN_KIDS_MAX: usize = 1024;
 /// Cheap to clone. Fetching ends with the last clone.
 #[derive(Clone)]
 pub(super) struct Jwks {
-    /// The issuer's, in the configuration.
+    /// The issuer's name in the configuration.
     name: Arc<str>,
     cache: Arc<Cache>,
     _fetching: Arc<DropGuard>,
@@ -37,7 +37,7 @@ pub(super) struct Jwks {
 pub(super) enum SignatureCheck {
     Signed,
     NotSigned,
-    /// The issuer may have a key that is not here yet.
+    /// The issuer may have a key that has not been fetched yet.
     Pending,
 }
 
@@ -113,7 +113,7 @@ impl Cache {
         if token.algorithm == Algorithm::HS256 {
             return SignatureCheck::NotSigned;
         }
-        // Together, so that the finding is about the keys that were tried.
+        // Read both under one lock, so that the fetch number belongs to the keys that are tried.
         let (keys, fetched) = {
             let copy = self.copy();
             (copy.keys.clone(), copy.fetched)
@@ -121,12 +121,12 @@ impl Cache {
         if keys.iter().any(|key| key.signed(token)) {
             return SignatureCheck::Signed;
         }
-        // Also for a known `kid`: some issuers keep it when they replace the key.
+        // Refresh even for a known `kid`: some issuers keep it when they replace the key.
         self.wanted.notify_one();
         if token.kid.is_some() && keys.iter().any(|key| key.kid == token.kid) {
             return SignatureCheck::NotSigned;
         }
-        // Without a `kid`, nothing tells whether two tokens are of the same key.
+        // Without a `kid` the token's key cannot be identified, so track the token by its signature.
         let name = Sha256::digest(token.kid.as_deref().unwrap_or(token.signature)).into();
         let mut copy = self.copy();
         if copy.unknown.len() >= UNKNOWN_KIDS_MAX {

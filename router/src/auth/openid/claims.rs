@@ -9,7 +9,7 @@ use crate::auth::{LEEWAY_MS, TokenError, token::Token};
 const ID_BYTES_MAX: usize = 255;
 const NAME_BYTES_MAX: usize = 128;
 
-/// Somebody whom the provider vouches for. They may have no role.
+/// A person whom the provider has authenticated. They may have no role.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Person {
     pub id: String,
@@ -50,7 +50,7 @@ pub(super) fn add(token: &mut Token<'_>, mut more: Map<String, Value>) -> Result
     if more.get("sub") != token.claim("sub") {
         return Err(TokenError::Claim("sub".to_owned()));
     }
-    // It would vouch for the token's address.
+    // UserInfo's `email_verified` is about another address, so it must not apply to the token's.
     if token.claim("email").is_some_and(|email| more.get("email") != Some(email)) {
         more.remove("email_verified");
     }

@@ -18,7 +18,7 @@ use crate::auth::{
 };
 
 const FRESH: Duration = Duration::from_secs(60 * 60);
-/// After a failure, however many people try to sign in.
+/// The minimum delay after a failed fetch, however many people try to sign in.
 const PAUSE: Duration = Duration::from_secs(3);
 
 /// An OpenID Connect provider, as one of its clients sees it.
@@ -45,7 +45,7 @@ pub(super) struct Endpoints {
     /// Whether a client's secret goes into `Authorization`, or else into the form.
     pub takes_basic: bool,
     pub http: Client,
-    /// Knows this issuer and this client alone.
+    /// Accepts only tokens of this issuer for this client.
     pub verifier: Verifier,
 }
 

@@ -73,7 +73,7 @@ impl Provider {
         let mut token = Token::parse(id_token)?;
         signer(&endpoints.verifier.issuers.get(), &token)?;
         claims::check(&token, &self.client_id, &digest(NONCE_DOMAIN, verifier), unix_ms())?;
-        // A provider may keep claims for this endpoint alone (OpenID Connect Core, 5.4).
+        // A provider may return some claims only from its UserInfo endpoint (OpenID Connect Core, 5.4).
         if let (Some(url), Some(access)) = (&endpoints.user_info, field("access_token"))
             && claims::lacks_some(&token, config)
         {

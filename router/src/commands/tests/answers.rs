@@ -1,4 +1,4 @@
-//! What the cluster's answers become.
+//! Tests that turn the cluster's answers into replies.
 
 use super::*;
 

@@ -11,17 +11,17 @@ use super::{Merge, conversations::found};
 use crate::personal::erase::APP;
 
 impl Merge<'_> {
-    /// `None` if it is deleted, or only a block.
+    /// Reads a direct conversation. `None` if it was deleted, or exists only to hold a block.
     pub(super) async fn direct(&self, conversation: ConversationId) -> anyhow::Result<Option<ConversationRecord>> {
         found(self.ask(Key::Conversation(conversation), ConversationRead { conversation, reader: Reader::App }).await)
     }
 
-    /// One that exists, or was deleted, stays as it is. `custom` is not copied: a user may have written it, and their erasure
-    /// would not find the copy.
+    /// Opens the conversation that continues `old`, unless it exists or was deleted. `custom` is not copied: a user may
+    /// have written it, and their erasure would not find the copy.
     pub(super) async fn open_continuation(&self, old: &ConversationRecord, peer: UserId) -> anyhow::Result<()> {
         let (context, was) = (&self.attempt.context, old.settings.value());
         let is_opened_by_app = was.key.is_some() || old.created_by == APP && peer != APP;
-        // Only those that are set, because an older cluster has none of them.
+        // Send only the settings that are set, because an older cluster supports none of them.
         let given = SettingsChange {
             title: Some(was.title).filter(|it| !it.is_empty()),
             picture_url: Some(was.picture_url).filter(|it| !it.is_empty()),
@@ -46,7 +46,7 @@ impl Merge<'_> {
             retention_messages: Some(was.retention_messages),
             ..given
         };
-        // Either may be merged meanwhile, by a job that has already passed this slot.
+        // Either user may be merged meanwhile, by a job that has already passed this slot.
         let mut users = [self.into, peer];
         while users[0] != users[1] {
             let opening = OpenDirect::new(DirectPair::new(users[0], users[1]), was.key.clone(), settings.clone());

@@ -22,7 +22,7 @@ use crate::{
     personal::erase::{APP, as_app},
 };
 
-/// A row follows its conversation's event.
+/// How long to wait for an inbox row, which is written after its conversation's event.
 const ROW_TIMEOUT: Duration = Duration::from_secs(10);
 const ROW_PAUSE: Duration = Duration::from_millis(100);
 
@@ -46,7 +46,7 @@ impl Merge<'_> {
         let Self { from, into, .. } = *self;
         let parties = if conversation.is_direct() { self.parties(conversation).await? } else { Vec::new() };
         let own = parties.iter().find(|it| it.user == from);
-        // What stood between the two accounts themselves ends.
+        // Blocks between the two merged accounts themselves are not carried over.
         let peer = parties.iter().find(|it| it.user != from && it.user != into);
         if let Some((own, peer)) = own.zip(peer) {
             let record = self.direct(conversation).await?;
@@ -65,14 +65,14 @@ impl Merge<'_> {
         }
         let blocks_carried = parties.iter().filter(|it| it.blocks_peer).map(|it| it.user).collect();
         let step = HandOver { from, into, read: read.get(&conversation).copied().unwrap_or_default(), blocks_carried };
-        // Repeating it is harmless under any id, and a user who was added again needs a new one.
+        // Use a random `temp_id`: a repeated hand-over is harmless, and a user who was added again needs a new one.
         let temp_id = server_temp_id(format_args!("merged:{:016x}", rand::random::<u64>()));
         let append = as_app(conversation, APP, temp_id, Action::HandOver(Box::new(step)));
         match self.ask(Key::Conversation(conversation), append).await {
             Ok(_) => self.count(if conversation.is_direct() { "direct_conversations" } else { "groups" }),
-            // It is handed over already.
+            // The conversation was already handed over.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_))) => {}
-            // It is only a block.
+            // The conversation exists only to hold a block.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => {
                 self.lift_blocks(conversation, &parties).await?;
             }
@@ -84,7 +84,8 @@ impl Merge<'_> {
         Ok(())
     }
 
-    /// They are carried over by now. Otherwise a later run would bring back one that was lifted in its new place.
+    /// Lifts the old conversation's blocks once they are copied. Otherwise a later run would restore a block that was
+    /// lifted in the new conversation.
     async fn lift_blocks(&self, conversation: ConversationId, parties: &[Party]) -> anyhow::Result<()> {
         let &[one, other] = parties else { return Ok(()) };
         for (own, peer) in [(one, other), (other, one)].into_iter().filter(|(own, _)| own.blocks_peer) {
@@ -142,14 +143,15 @@ impl Merge<'_> {
     async fn block(&self, block: Block) -> anyhow::Result<()> {
         match self.ask(Key::Conversation(block.conversation), block).await {
             Ok(_) => self.count("blocks"),
-            // Another merge has closed it.
+            // Another merge has closed the conversation.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotAllowed(_))) => {}
             Err(error) => return Err(error),
         }
         Ok(())
     }
 
-    /// Pins, drafts and the like. They are cleared where they were, so that a later run does not bring back what was undone.
+    /// Moves pins, drafts and similar state to `into`. The originals are cleared, so that a later run does not restore
+    /// what the user has undone.
     pub(super) async fn move_kept(&self) -> anyhow::Result<()> {
         for InboxRow { conversation, fields, .. } in self.attempt.context.calls.inbox(self.from).await? {
             let Some(theirs) = fields.value().kept else { continue };

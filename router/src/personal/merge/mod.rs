@@ -29,7 +29,7 @@ use self::rules::{Account, refusal_reason};
 use super::{Attempt, LEASE_MS, PermanentFailure};
 use crate::clock::unix_ms;
 
-/// The roll forward of one account into another.
+/// A committed merge of one account into another, which is being carried out.
 struct Merge<'a> {
     attempt: &'a Attempt,
     from: UserId,
@@ -37,7 +37,7 @@ struct Merge<'a> {
 }
 
 impl Attempt {
-    /// `None` before the commit point.
+    /// The target of the merge. `None` before the commit point.
     pub(super) fn committed_into(&self) -> Option<UserId> {
         self.progress.borrow().merge.as_ref().filter(|it| it.is_committed).map(|it| it.into)
     }
@@ -73,11 +73,11 @@ impl Attempt {
         let heir = loop {
             merge.roll_forward().await?;
             let heir = self.account(merge.into).await?;
-            // If it was merged meanwhile, that job may have missed what this one has handed over.
+            // If the target was itself merged meanwhile, its job may have missed what this one handed over.
             let Some(next) = heir.fields().merged_into else { break heir };
             (merge.from, merge.into) = (merge.into, next);
         };
-        // And so may its erasure.
+        // A concurrent erasure of the target may have missed the handed-over data too, so it is repeated.
         if heir.is_erased_since(self.started_at_ms) {
             ensure!(heir.erasure.is_some_and(|it| it.ended_at_ms.is_some()), "the target user is being erased");
             calls.start_erasure(merge.into).await?;
@@ -111,13 +111,14 @@ impl Merge<'_> {
         self.carry_sanctions().await?;
         self.carry_push_preferences().await?;
 
-        // The inbox has nearly all conversations at once. The oldest go first, so that their order in the lists stays.
+        // Start with the inbox, which lists nearly all conversations cheaply. Oldest first preserves their order in
+        // lists.
         let (rows, read) = self.inboxes().await?;
         for row in rows.iter().rev().filter(|row| row.left_seq.is_none()) {
             self.hand_over(row.conversation, &read).await?;
         }
         sleep(context.commands_linger).await;
-        // Only the owners know all: an inbox lags, and has no row for a conversation that is only a block.
+        // Then scan all slots: the inbox can lag, and has no row for a conversation that only holds a block.
         let (_, read) = self.inboxes().await?;
         let slots: Vec<_> = context.calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
@@ -130,7 +131,7 @@ impl Merge<'_> {
         }
         self.move_kept().await?;
         self.move_scheduled().await?;
-        // Again, for one that was under way.
+        // Repeat this, for a sanction that was being imposed during the first pass.
         self.carry_sanctions().await
     }
 
@@ -148,7 +149,7 @@ impl Merge<'_> {
         self.ask(Key::User(user), call::personal::MergeProfile { user, change }).await
     }
 
-    /// Quiet hours and the choice of previews, each unless `into` has its own.
+    /// Copies quiet hours and the preview setting, each unless `into` has its own.
     async fn carry_push_preferences(&self) -> anyhow::Result<()> {
         let (theirs, own) = (self.push_settings(self.from).await?, self.push_settings(self.into).await?);
         let is_quiet = |it: &NotificationSettings| it.quiet.from_minute != it.quiet.to_minute;
@@ -167,7 +168,8 @@ impl Merge<'_> {
         self.ask(Key::User(user), call::NotificationSettings { user }).await
     }
 
-    /// They keep their ids, so one that was lifted since is not imposed again. Those of a direct conversation go with it.
+    /// Copies the active sanctions to `into`. They keep their ids, so one that was lifted since is not imposed again.
+    /// Sanctions in a direct conversation are moved with that conversation.
     async fn carry_sanctions(&self) -> anyhow::Result<()> {
         let calls = &self.attempt.context.calls;
         let theirs = calls.profile_fields(self.from).await?.sanctions.in_force(unix_ms());
@@ -186,7 +188,7 @@ impl Merge<'_> {
 
     /// Returns whether the user's list had room.
     async fn impose(&self, user: UserId, sanction: Sanction) -> anyhow::Result<bool> {
-        // Room is made by what has ended when the new one is imposed.
+        // Use the current time, because the list makes room by dropping sanctions that ended before `imposed_at_ms`.
         let (id, sanction) = (sanction.sanction_id, Sanction { imposed_at_ms: unix_ms(), ..sanction });
         let change = SanctionChange { user, step: SanctionStep::Impose(sanction) };
         let profile = self.ask(Key::User(user), change).await?;

@@ -25,7 +25,7 @@ impl Account {
         self.profile.as_ref().is_some_and(|it| it.disabled)
     }
 
-    /// Or being erased. Not if the user has started again since.
+    /// Whether the user is erased or being erased, and has not been enabled again.
     pub fn is_erased(&self) -> bool {
         self.erasure.as_ref().is_some_and(|job| job.ended_at_ms.is_none() || self.is_disabled())
     }
@@ -75,7 +75,7 @@ pub(super) fn inherited(own: &Kept, theirs: &Kept) -> KeptChange {
         muted_until_ms: field(&own.muted_until_ms, &theirs.muted_until_ms),
         draft: field(&own.draft, &theirs.draft),
         custom: field(&own.custom, &theirs.custom),
-        // It is handed over with the membership.
+        // `cleared_seq` is handed over with the membership.
         cleared_seq: None,
     }
 }

@@ -1,4 +1,4 @@
-//! Moves scheduled messages to the user who is merged into.
+//! Moves scheduled messages to the target of a merge.
 
 use sha2::{Digest, Sha256};
 use tertulia_cluster_client::Key;
@@ -18,15 +18,16 @@ impl Attempt {
 }
 
 impl Merge<'_> {
-    /// After the conversations, in which `from` can then send nothing: so none is sent twice. One that has failed for that
-    /// reason is moved too.
+    /// Runs after the conversations are handed over. `from` can no longer send in them, so no message is sent twice. A
+    /// message that failed for that reason is moved too.
     pub(super) async fn move_scheduled(&self) -> anyhow::Result<()> {
         for ScheduledAppend { append, send_at_ms, failed } in self.attempt.scheduled(self.from).await? {
             if failed.is_some() && send_at_ms < self.attempt.started_at_ms {
                 continue;
             }
             let (conversation, temp_id) = (append.conversation, append.temp_id.clone());
-            // It is encrypted as from a device of `from`, or counts the messages of a conversation that has ended.
+            // A message cannot move if it was encrypted by a device of `from`, or if its `if_last_message_no` refers to
+            // a direct conversation that has ended.
             let has_condition = append.terms.get().is_some_and(|terms| terms.if_last_message_no.is_some());
             let is_bound = is_encrypted(&append) || has_condition && conversation.is_direct();
             let is_moved = !is_bound && self.reschedule(append, send_at_ms).await?;

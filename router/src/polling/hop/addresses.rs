@@ -1,4 +1,4 @@
-//! Where the other routers are: by the configuration, or else by what they have told the nodes.
+//! The other routers' addresses: from the configuration, or else as they reported them to the nodes.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +18,7 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// Clients choose the router that a request names, so they must not decide how often the nodes are asked.
+/// The minimum time between lookups at the nodes. Clients can trigger lookups by naming any router in a session id.
 const LOOKUP_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) struct Addresses {
@@ -41,7 +41,7 @@ impl Addresses {
         address.filter(|_| router != self.own)
     }
 
-    /// Asks the nodes if necessary. Concurrent callers share one question.
+    /// Finds a router's address, asking the nodes if necessary. Concurrent callers share one lookup.
     pub async fn find(&self, router: RouterId) -> Option<String> {
         let wanted_at = Instant::now();
         if self.known(router).is_none() {
@@ -57,7 +57,7 @@ impl Addresses {
         self.known(router)
     }
 
-    /// The router did not answer there, and may have another address by now.
+    /// Drops the cached address of a router that did not answer, because it may have moved.
     pub fn forget(&self, router: RouterId) {
         let mut reported = BTreeMap::clone(&self.reported.get());
         if reported.remove(&router).is_some() {

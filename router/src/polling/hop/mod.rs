@@ -41,10 +41,10 @@ use crate::{
 
 /// Longer than the other router lets a request wait, and shorter than this one does.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(13);
-/// The bodies that are being passed on. Nobody has checked their sessions yet.
+/// The limit on all request bodies being forwarded. Their session ids are not yet verified.
 const BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Cheap to clone.
+/// Forwards requests to other routers. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Hops(Arc<Inner>);
 
@@ -159,7 +159,7 @@ impl Hops {
             Some(Ok(Err(error))) if error.is_connect() => {
                 self.0.peers.addresses.forget(to);
                 if let Some(Trouble { failures, .. }) = self.0.trouble.failed(Instant::now()) {
-                    // The URL has the session's id.
+                    // Keep the URL out of the log, because it contains the secret session id.
                     let error = format!("{:#}", anyhow::Error::from(error.without_url()));
                     tracing::warn!(
                         router = %to,

@@ -26,7 +26,7 @@ use super::addresses::Addresses;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Well below the 10 s after which the other router closes an idle connection.
 const IDLE_MAX: Duration = Duration::from_secs(4);
-/// Per router. Admission does not count them.
+/// The idle connections kept to each router. Admission control does not count them.
 const IDLE_CONNECTIONS_MAX: usize = 16;
 
 pub(super) struct Peers {
@@ -36,7 +36,7 @@ pub(super) struct Peers {
     tls: Mutex<Option<Arc<Tls>>>,
 }
 
-/// What is made of one identity.
+/// The TLS client and server configuration for one certificate.
 struct Tls {
     identity: Arc<Identity>,
     client: reqwest::Client,

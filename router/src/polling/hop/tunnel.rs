@@ -11,14 +11,14 @@ use tokio::{
 
 use crate::polling::Lifetime;
 
-/// In each direction, for as long as the socket lives.
+/// The buffer size for each direction. Small, because it is held for the socket's lifetime.
 const BUFFER_BYTES: usize = 2048;
 
 /// Runs until either side ends. The session's deadlines apply at the other router, and TCP's timeouts here.
 pub(super) async fn run(client: OnUpgrade, router: reqwest::Upgraded, lifetime: Lifetime) {
     let Ok(client) = client.await else { return };
     let ((from_client, to_client), (from_router, to_router)) = (split(TokioIo::new(client)), split(router));
-    // Late enough for balancers to have noticed the stop, and spread out like this router's own sessions.
+    // During a drain, close late enough for balancers to have noticed it, and at a random time like local sessions.
     let leave_after = lifetime.drain.mul_f64(rand::random_range(0.25..0.75));
     let stops = async {
         lifetime.draining.cancelled().await;

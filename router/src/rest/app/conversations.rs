@@ -37,7 +37,7 @@ pub async fn get_conversation_as_app(
 ) -> Result<Json<ConversationInfo>, Problem> {
     let query = ConversationQuery { conversation_id: path.conversation_id };
     let mut info: ConversationInfo = app.command(None, Command::Conversation(query)).await?;
-    // They hold what members wrote, such as the description, and this route asks for no reason.
+    // Hide the settings from staff: they hold text that members wrote, and this route requires no audit reason.
     if app.staff().is_some() {
         info.settings = None;
     }

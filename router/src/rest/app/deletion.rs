@@ -24,7 +24,7 @@ pub async fn delete_conversation_as_app(app: AsApp, Path(path): Path<Conversatio
         sender: UserId::from_u128(0),
         authority: Authority::App,
         origin: None,
-        // A conversation that has begun again is deleted under another key.
+        // Use a random key, so that a conversation that was reopened can be deleted again.
         temp_id: server_temp_id(format_args!("deleted:{:016x}", rand::random::<u64>())),
         action: Action::DeleteConversation,
         terms: Open::default(),

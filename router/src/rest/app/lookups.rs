@@ -47,7 +47,7 @@ pub async fn list_conversations_as_app(
         return Err(Problem::new(ErrorCode::Forbidden, "`previews` needs an API key with the scope `messages:read`"));
     }
     let (ask, read) = (app.ask(), read_of(path.user_id, &params)?);
-    // Not within the user's rate limit, which the user could use up to hide the list.
+    // Bypass the user's rate limit, which the user could use up to hide the list.
     let page = ask.call(Key::User(read.user), read.clone()).await?;
     let mut list = list_of(&ask, &read, &params, page).await;
     list.conversations.iter_mut().for_each(|row| row.kept = None);

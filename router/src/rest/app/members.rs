@@ -65,7 +65,7 @@ pub async fn keep_conversation_as_app(
     Path(path): Path<MemberPath>,
     Body(body): Body<KeptUpdate>,
 ) -> Result<StatusCode, Problem> {
-    // Not returned: it has the user's draft.
+    // Discard the result, because it contains the user's draft.
     let _: KeptConversation = app.command(Some(path.user_id), body.of(path.conversation_id)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -171,7 +171,7 @@ pub async fn erase_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result
 pub async fn get_erasure_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<Erasure>, Problem> {
     let (user, kind) = (path.user_id, PersonalJobKind::Erasure);
     let job = job(&app, user, call::personal::Job { user, kind }).await?;
-    // Reading the path has made this router remember the text again.
+    // Parsing the path has cached the erased user's external id again.
     user.forget_text();
     Ok(Json(job.into()))
 }

@@ -97,7 +97,7 @@ pub async fn impose_sanction(
     }
     let (sanction_id, imposed_at_ms) = (derived_id(user, &temp_id), unix_ms());
     let asked = Sanction { sanction_id, kind, conversation_id, reason, imposed_at_ms, until_ms, lifted_at_ms: None };
-    // A retry may come after the end.
+    // Accept a past `until_ms` for a known sanction: a retry may arrive after it has ended.
     if !asked.is_in_force(imposed_at_ms) && !is_known(&app, user, sanction_id).await? {
         return Err(Problem::new(ErrorCode::BadRequest, "`until_ms`: expected a future Unix time in milliseconds"));
     }
@@ -131,7 +131,7 @@ pub async fn impose_sanction(
 pub async fn lift_sanction(app: AsApp, Path(path): Path<SanctionPath>) -> Result<Json<ListedSanction>, Problem> {
     let (user, id, at_ms) = (path.user_id, path.sanction_id, unix_ms());
     let unknown = || Problem::new(ErrorCode::NotFound, "the user has no such sanction");
-    // A change would create the profile of an unknown user.
+    // Check first, because the change would create a profile for an unknown user.
     if !is_known(&app, user, id).await? {
         return Err(unknown());
     }
@@ -160,7 +160,7 @@ async fn change(app: &AsApp, user: UserId, id: SanctionId, step: SanctionStep) -
     Ok(profile?.fields.get().and_then(|fields| fields.sanctions.get(id)).cloned())
 }
 
-/// A retry names the same sanction.
+/// Derives the id from `temp_id`, so that a retry names the same sanction.
 fn derived_id(user: UserId, temp_id: &str) -> SanctionId {
     let digest = Sha256::new().chain_update(b"tertulia/sanction/v1").chain_update(user.to_bytes());
     let mut bytes = [0; 16];

@@ -1,7 +1,7 @@
 //! What the REST API does for the desk's staff, who call some routes under `/v1/app` with a staff token.
 //!
 //! Invariants: a route is closed to staff unless [`rights`] lists it; staff never act as a user; what people wrote is
-//! returned only after the look and its reason are committed to the audit log.
+//! returned only after the access and its reason are committed to the audit log.
 
 mod rights;
 mod sign_in;
@@ -55,7 +55,8 @@ pub fn reads_logs(role: StaffRole) -> bool {
     role >= StaffRole::Admin
 }
 
-/// Who did what and when, without anything that they wrote. It names what stays, so that a new field is left out.
+/// Strips an event down to who did what and when. It lists the fields to keep, so that a new field is omitted by
+/// default.
 pub fn outline(event: Event) -> Event {
     let Event { id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, .. } = event;
     let temp_id = String::new();
@@ -66,7 +67,7 @@ pub fn outline(event: Event) -> Event {
         message_seq: event.message_seq,
         thread: event.thread,
         thread_seq: event.thread_seq,
-        // A group's name is in every list of conversations.
+        // Keep the group's name, which conversation lists show anyway.
         name: event.name,
         members: event.members,
         ..Event::new(EventHead { id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id })

@@ -32,7 +32,7 @@ const RIGHTS: &[(&str, &str, StaffRole, Shows)] = &[
     ("POST", "users/{user_id}/sign-out", Support, Facts),
     ("GET", "conversations/{conversation_id}", Support, Facts),
     ("GET", "conversations/{conversation_id}/members", Support, Facts),
-    // Only an outline, below the role that `reads_logs`.
+    // Roles for which `reads_logs` is false get the events without their content.
     ("GET", "conversations/{conversation_id}/messages", Support, Writing),
     ("GET", "reports", Support, Facts),
     ("GET", "reports/{report_id}", Moderator, Writing),

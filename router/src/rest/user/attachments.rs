@@ -76,7 +76,7 @@ pub async fn announce_attachment(
     Body(body): Body<NewAttachment>,
 ) -> Result<(StatusCode, Json<AnnouncedAttachment>), Problem> {
     let ask = user.ask();
-    // Before it is counted: where there are none, nothing is done.
+    // Check first, so that no rate limit is used up when attachments are disabled.
     available(&ask)?;
     ask.count_all(&[Action::Upload, Action::UploadOfDay].map(|action| LimitKey::of_user(user.id(), action))).await?;
     announce(&ask, user.id(), body)
@@ -110,7 +110,7 @@ pub async fn get_attachment(user: AsUser, Path(path): Path<FilePath>) -> Result<
     link(attachments, &path, &page)
 }
 
-// Shared with what the app does.
+// The functions below are shared with the back end's routes.
 
 pub fn announce(
     ask: &ClusterAccess<'_>,

@@ -155,7 +155,7 @@ pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>)
     let (platform, options) = (platform.into(), DeviceOptions { provider, app, sandbox, language, events, withdraw });
     let options = push_options::checked(user.push_config(), platform, &token, options);
     let options = Open::new(options.map_err(|why| Problem::new(ErrorCode::BadRequest, why))?);
-    // With options, the call waits for their level.
+    // A call with options is held until the cluster's level supports them, and so `sign_in` too.
     let sign_in = (user.ask().level() >= APP_USERS || !options.is_empty()).then(|| Box::new(user.identity.sign_in));
     let new = NewDevice { platform, token, app_version, sign_in, options };
     let device_id = change(&user, DeviceWork::Register(new)).await?;
@@ -164,7 +164,7 @@ pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>)
             device_owners.share(device_id, user.id()).await.map_err(owner_not_recorded)?;
         } else {
             for other in device_owners.take(device_id, user.id()).await.map_err(owner_not_recorded)? {
-                // Where that fails, a worker does it, before it would notify the device.
+                // If this fails, a worker removes the device before it would notify it.
                 let _ = user.ask().take_device(other, device_id).await;
             }
         }

@@ -14,7 +14,7 @@ pub(super) fn checked(
         let tag = language_tag(&language).ok_or("`language`: expected a language tag, such as `es` or `pt-BR`")?;
         options.language = Some(tag);
     }
-    // Only a device that names neither is taken unchecked, as released apps expect.
+    // A device without `provider` and `app` is accepted unchecked, as released apps expect.
     let Some(provider) = options.provider.or(options.app.as_ref().map(|_| PushProvider::Fcm)) else {
         return Ok(options);
     };

@@ -11,12 +11,12 @@ use crate::{
     commands::{Failure, Outcome},
 };
 
-/// A token further in the future than this is looked at again then.
+/// The longest timer for a token's expiry. A later expiry is checked again after this time.
 const EXPIRY_CHECK_MAX: Duration = Duration::from_secs(24 * 3600);
 const LEAVE_POLL: Duration = Duration::from_millis(20);
 
 impl Core {
-    /// The router is about to stop.
+    /// Sends `goaway` and schedules the close, because the router is stopping.
     pub fn go_away(&mut self, leave: Box<LeaveSchedule>, effects: &mut Vec<Effect>) {
         if self.leave.is_some() || matches!(self.phase, Phase::Closed) {
             return;
@@ -90,7 +90,7 @@ impl Core {
             next = next.min(expiry);
         }
         if let Some(leave) = &self.leave {
-            // What is in flight past `close_from` is looked at every so often until the end.
+            // After `close_from`, poll until nothing is in flight or `close_by` is reached.
             let poll = now.instant + LEAVE_POLL;
             next = next.min(if leave.close_from > now.instant { leave.close_from } else { poll.min(leave.close_by) });
         }

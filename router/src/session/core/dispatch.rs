@@ -30,12 +30,12 @@ use crate::{
 pub(super) const QUERIES_AT_ONCE: usize = 4;
 /// The most concurrent queries whose answers may be megabytes long.
 pub(super) const LARGE_QUERIES_AT_ONCE: usize = 2;
-/// Calls for marks of one session that are under way at the same time: each may have its owner look into the store.
+/// The most concurrent watermark calls of one session. Each may cost the owner a read from the store.
 pub(super) const MARKS_AT_ONCE: usize = 16;
-/// What a mark has once it is carried out, also where it waited long for those of a shard that does not answer. It is held for twice the
-/// time of other commands at most.
+/// The minimum timeout of a watermark call, even if it was queued for long behind calls to an unresponsive node. In
+/// total, a watermark is held at most twice as long as other commands.
 const MARK_TIMEOUT: Duration = Duration::from_secs(1);
-/// What a command without an answer takes beside its texts, in bytes.
+/// The estimated memory of a pending command, apart from its strings.
 pub(super) const OVERHEAD_BYTES: usize = 512;
 
 impl Core {
@@ -54,7 +54,7 @@ impl Core {
                 &format!("too many commands in flight (limit {limit}); wait for replies, then retry"),
                 OVERLOADED_RETRY_AFTER_MS,
             );
-            // One client's doing: no answer to a command, or it would look like a fault of the cluster.
+            // The client caused this. Counted as a failed command, it would look like a fault of the cluster.
             return self.send_error(id, error, effects);
         }
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
@@ -147,7 +147,7 @@ impl Core {
         Ok(())
     }
 
-    /// Starts an attempt of something ordered; `attempt` 0 does not wait.
+    /// Starts an attempt of an ordered write. Attempt 0 has no backoff.
     fn attempt(&self, ticket: Ticket, attempt: u32, effects: &mut Vec<Effect>) {
         if let Some(pending) = self.write_order.get(ticket) {
             let job = match (&pending.finding, &pending.ordered) {
@@ -179,7 +179,7 @@ impl Core {
             let latest = deadline + self.shared.policy.hold;
             let deadline = deadline.max(latest.min(now.instant + MARK_TIMEOUT));
             let routed = routed_mark(mark);
-            // Of several commands, perhaps: it is part of none of their traces.
+            // The call may merge several commands, so it belongs to none of their traces.
             effects.push(Effect::Start { ticket, job: Job::Hold(Work::Call(routed)), deadline, trace: None });
         }
     }
@@ -189,7 +189,7 @@ impl Core {
         self.marks.pending().cloned().map(routed_mark)
     }
 
-    /// Typing is passed on once, or dropped.
+    /// Forwards a typing indicator without retries, or drops it.
     fn forward_typing(&mut self, typing: Typing, now: Now, effects: &mut Vec<Effect>) {
         let Phase::Active { shares_presence, .. } = self.phase else { return };
         let busy = self.in_flight() > self.shared.policy.commands_in_flight / 2;
@@ -246,12 +246,12 @@ impl Core {
         running < QUERIES_AT_ONCE && alike < weight.at_once()
     }
 
-    /// A job was started as part of this trace.
+    /// Records the trace of a started job, so that its retries share it.
     pub fn started(&mut self, ticket: Ticket, trace: Trace) {
         self.write_order.trace(ticket, trace);
     }
 
-    /// A job that was started has ended.
+    /// Handles the outcome of a job.
     pub fn done(&mut self, ticket: Ticket, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         match &self.phase {
             Phase::Closed => {}
@@ -286,7 +286,7 @@ impl Core {
         }
     }
 
-    /// Answers something ordered that is over.
+    /// Replies to a finished ordered write.
     pub(super) fn end(&self, done: Pending, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         let after = now.instant.saturating_duration_since(done.received);
         self.answer_after(after, done.id, done.kind, done.ordered.reply(outcome), effects);
@@ -344,13 +344,13 @@ impl Core {
     }
 }
 
-/// What bounds the queries that are carried out at the same time.
+/// The class of a query. Each class has its own concurrency limit.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Weight {
     Small,
     /// The answer may be a page of megabytes.
     Large,
-    /// One after another: a late end must not undo a new beginning.
+    /// Runs one at a time, so that a late unsubscribe cannot undo a newer subscribe.
     InTurn,
     /// Signals and deltas keep their order, without waiting for other queries.
     Live,

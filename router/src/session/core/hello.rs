@@ -30,7 +30,7 @@ impl Core {
         if let Err(error) = hello.validate() {
             return self.answer(id, HELLO, Reply::Error(error), effects);
         }
-        // Before the token: an app that is too old is told so, whether or not it still has a good one.
+        // Check the version first, so that an outdated app gets this error even if its token has expired.
         if let Err(error) = self.check_version(&hello.client) {
             self.answer(id, HELLO, Reply::Error(error), effects);
             return self.close(CloseCode::ClientOutdated, effects);
@@ -52,7 +52,7 @@ impl Core {
         let ticket = self.ticket();
         let received = now.instant;
         self.phase = Phase::Attaching { hello: id, received, ticket, identity, waiting: Vec::new(), flags: None };
-        // First the session can be found here, then the mailbox is read: what arrives between is seen twice, not missed.
+        // Register for pushes before the mailbox is read, so that an event in between is seen twice instead of missed.
         effects.push(Effect::SignIn(user));
         let deadline = now.instant + self.shared.policy.hold;
         effects.push(Effect::Start { ticket, job: Job::Attach { user, name, details }, deadline, trace: self.trace });
@@ -78,7 +78,7 @@ impl Core {
     }
 
     pub(super) fn wait_for_welcome(&mut self, id: Option<CommandId>, command: Command) -> Result<(), ErrorReply> {
-        // About what it takes in memory, and rarely asked for.
+        // The encoded size approximates the command's memory. Encoding is affordable because this path is rare.
         let bytes = encode_commands(Format::MessagePack, &[(0, &command)]).len();
         let held = self.hold(bytes + OVERHEAD_BYTES)?;
         match &mut self.phase {
@@ -136,7 +136,7 @@ impl Core {
             Outcome::Answered(_) => internal(),
             Outcome::Failed(failure) => error_of(failure),
         };
-        // The client may try again: a socket never closes because a node is away.
+        // The client may try again: a socket never closes because a node is unreachable.
         self.answer(hello, HELLO, Reply::Error(error.clone()), effects);
         for Waiting { id, command, .. } in waiting {
             self.answer(id, command.type_name(), Reply::Error(error.clone()), effects);

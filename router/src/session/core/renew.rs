@@ -1,4 +1,4 @@
-//! `session:renew`: a session goes on with a new token.
+//! `session:renew`: replaces the token of an open session.
 //!
 //! A later token of the same sign-in only moves the expiry, because the owner of the user's mailbox pushes every
 //! sign-out and ban that concerns it. Any other token goes to that owner, which checks it and lists the session under it.
@@ -18,7 +18,7 @@ use crate::{
 };
 
 const RENEW: &str = "session:renew";
-/// In one [`WINDOW`]. Each costs the check of a signature.
+/// The most renewals in one [`WINDOW`]. Each costs a signature check.
 const RENEWALS_MAX: u32 = 10;
 const WINDOW: Duration = Duration::from_secs(10);
 
@@ -123,7 +123,8 @@ impl Core {
     }
 }
 
-/// Whether the owner would learn nothing from `next`, and any sign-out of it is also one of `current`.
+/// Whether `next` can replace `current` without a call to the mailbox's owner: it has the same sign-in and name, and
+/// any sign-out that covers `next` also covers `current`.
 fn continues(current: &Identity, next: &Identity) -> bool {
     next.sign_in.id == current.sign_in.id
         && next.sign_in.began_at_ms >= current.sign_in.began_at_ms

@@ -6,8 +6,8 @@ use super::{Core, Effect, Phase};
 use crate::commands::ReplyContext;
 
 impl Core {
-    /// Closes the session. The news can overtake the reply to the session's own sign-out. The session then waits for
-    /// that reply, and meanwhile accepts no command and gets no push.
+    /// Closes the session. The sign-out's push can overtake the reply to the session's own sign-out. The session then
+    /// waits for that reply, and meanwhile accepts no command and gets no push.
     pub(super) fn signed_out(&mut self, effects: &mut Vec<Effect>) {
         if self.queries.iter().any(|query| query.asked == ReplyContext::SignOut && query.waiting.is_none()) {
             self.queries.retain(|query| query.waiting.is_none());

@@ -4,16 +4,16 @@ use std::time::{Duration, Instant};
 
 use tertulia_shard_map::ConversationId;
 
-/// Per conversation.
+/// The minimum time between typing indicators in one conversation.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Conversations that one user types in within the interval; in others it is not shown.
+/// The most conversations with a typing indicator per interval. Indicators for further ones are dropped.
 const CONVERSATIONS_MAX: usize = 8;
 
 /// Passes one typing indicator per second, and always the one that ends it, so that no user appears to type after
 /// stopping.
 #[derive(Default)]
 pub struct Throttle {
-    /// Passed within the last interval.
+    /// The indicators forwarded within the last interval.
     passed: Vec<Passed>,
 }
 
@@ -24,7 +24,7 @@ struct Passed {
 }
 
 impl Throttle {
-    /// Whether to pass this one on.
+    /// Whether to forward this indicator.
     pub fn admit(&mut self, conversation: ConversationId, typing: bool, now: Instant) -> bool {
         self.passed.retain(|passed| passed.at + INTERVAL > now);
         if let Some(passed) = self.passed.iter_mut().find(|passed| passed.conversation == conversation) {

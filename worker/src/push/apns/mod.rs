@@ -23,7 +23,7 @@ use super::{
 };
 
 const PAYLOAD_BYTES_MAX: usize = 4096;
-/// What Apple asks for after an error of its own.
+/// The retry delay that Apple asks for after a server error.
 const SERVER_ERROR_WAIT: Duration = Duration::from_secs(15 * 60);
 
 /// One app in one environment. It has its own connection, because Apple binds a connection to the first key used on it.

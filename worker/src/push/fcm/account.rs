@@ -8,11 +8,11 @@ use std::{
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde::{Deserialize, Serialize};
 
-/// All that a token of ours may do.
+/// The only OAuth scope that our access tokens need.
 const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";
 /// The longest that Google allows.
 const ASSERTION_LIFE: Duration = Duration::from_secs(3600);
-/// Google refuses what was signed in its future, and our clock may be ahead.
+/// Assertions are backdated by this, because Google rejects an `iat` in the future and our clock may be ahead.
 const SIGNED_AGO: Duration = Duration::from_secs(10);
 
 /// An invalid service account. The error never quotes the file, which is secret.
@@ -28,7 +28,7 @@ pub enum AccountError {
     PrivateKey(#[source] jsonwebtoken::errors::Error),
 }
 
-/// Names as in the file, which has more than these.
+/// The fields that we use from the service account's file.
 #[derive(Deserialize)]
 struct File {
     project_id: Option<String>,
@@ -43,7 +43,7 @@ struct Claims<'a> {
     iss: &'a str,
     scope: &'a str,
     aud: &'a str,
-    /// Seconds since 1970, as `exp`.
+    /// Seconds since 1970, like `exp`.
     iat: u64,
     exp: u64,
 }
@@ -52,7 +52,7 @@ pub(super) struct ServiceAccount {
     pub project: String,
     /// Where assertions are exchanged for access tokens.
     pub token_uri: reqwest::Url,
-    /// As in the file: it is the `aud`, which a normalised address would not match.
+    /// `token_uri` exactly as in the file. It is used as `aud`, which a normalised URL would not match.
     audience: String,
     email: String,
     key_id: Option<String>,

@@ -15,15 +15,15 @@ use crate::push::{
 const FCM_ERROR: &str = "type.googleapis.com/google.firebase.fcm.v1.FcmError";
 const BAD_REQUEST: &str = "type.googleapis.com/google.rpc.BadRequest";
 const TOKEN_FIELD: &str = "message.token";
-/// What FCM says of a malformed token where it names no field.
+/// FCM's error message for a malformed token, when the error names no field.
 const TOKEN_MESSAGE: &str = "The registration token is not a valid FCM registration token";
-/// A code or the name of a field that is longer is not one.
+/// The longest text that is accepted as an error code or a field name.
 const NAME_BYTES_MAX: usize = 64;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum FcmOutcome {
     Final(PushOutcome),
-    /// The access token was refused; with another one the message may go.
+    /// FCM rejected the access token. A new one may work.
     StaleAccess,
 }
 
@@ -89,7 +89,8 @@ impl Error {
     }
 }
 
-/// Neither text of a message nor a token: those are longer, or have other characters.
+/// Whether the text looks like a code or field name, and so is safe to log. Messages and tokens are longer, or have
+/// other characters.
 fn is_name(text: &str) -> bool {
     let is_part = |byte: u8| byte.is_ascii_alphanumeric() || b"_.[]".contains(&byte);
     (1..=NAME_BYTES_MAX).contains(&text.len()) && text.bytes().all(is_part)
@@ -113,13 +114,13 @@ pub(super) fn judge(answer: &Answer) -> FcmOutcome {
     let verdict = match (status, &refused) {
         (429, _) => return later(answer.retry_after.or(Some(TOO_MANY_WAIT)), code),
         (408 | 500..=599, _) => return later(answer.retry_after, code),
-        // The certificate by which FCM reaches Apple, or the key by which it reaches browsers: an operator's to mend.
+        // FCM's credentials for APNs or Web Push are wrong. Retry, because an operator can fix that.
         (401, Ok(error)) if error.fcm_code() == "THIRD_PARTY_AUTH_ERROR" => return later(None, code),
         (401, _) => return FcmOutcome::StaleAccess,
         (_, Err(_)) => return later(answer.retry_after, code),
         (404, Ok(error)) if error.fcm_code() == "UNREGISTERED" => PushOutcome::InvalidToken,
-        // The account lacks a role, the API is off, the project is another than the app's (SENDER_ID_MISMATCH): an operator's to mend, and
-        // neither a message's fault nor a device's.
+        // The account lacks a role, the API is off, or the project is not the app's (SENDER_ID_MISMATCH). Retry: an
+        // operator can fix these, and neither the message nor the device is at fault.
         (403 | 404, Ok(_)) => return later(answer.retry_after, code),
         (400, Ok(error)) if error.blames_the_token() => PushOutcome::InvalidToken,
         (_, Ok(error)) => match error.fields().find(|field| is_name(field)) {
@@ -199,7 +200,7 @@ mod tests {
     #[test]
     fn what_an_operator_has_to_mend_at_google_is_for_later() {
         assert_eq!(refused(403, "PERMISSION_DENIED", json!([])), later(None, "403 PERMISSION_DENIED"));
-        // One wrong file would cost everybody their notifications.
+        // This must not invalidate the token, or one wrong service account would deactivate all devices.
         let of_another_project = of_fcm(403, "PERMISSION_DENIED", "SENDER_ID_MISMATCH");
         assert_eq!(of_another_project, later(None, "403 SENDER_ID_MISMATCH"));
         let disabled = json!([{"@type": "type.googleapis.com/google.rpc.ErrorInfo", "reason": "SERVICE_DISABLED"}]);

@@ -35,7 +35,7 @@ use super::{
 
 pub const DEFAULT_ENDPOINT: &str = "https://fcm.googleapis.com";
 
-/// Over HTTP/2 one connection serves all, and one that died silently would hold all of them up.
+/// Over HTTP/2 one connection serves all requests, so pings must detect one that died silently.
 const HTTP2_PING_INTERVAL: Duration = Duration::from_secs(20);
 const HTTP2_PING_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -50,7 +50,7 @@ pub struct FcmSettings {
     pub project: Option<String>,
     /// The scheme of the app's deep links, as `tertulia` in `tertulia://chat/…`.
     pub app_scheme: String,
-    /// What browsers open: `https:`, with `{conversation}` in it.
+    /// The HTTPS URL that a browser's notification opens, with a `{conversation}` placeholder.
     pub page_url: Option<String>,
     pub android: AndroidMessages,
     /// The timeout of one [`Fcm::send`], including fetching an access token.
@@ -105,7 +105,7 @@ impl Fcm {
         let mut url = http_url(&endpoint).ok_or(FcmError::Endpoint)?;
         let project = project.as_ref().unwrap_or(&account.project);
         url.set_path(&format!("/v1/projects/{project}/messages:send"));
-        // A redirect would take the access token, or the message, to whoever it names.
+        // Do not follow redirects, which could send the access token or the message to any host.
         let http = Client::builder()
             .redirect(redirect::Policy::none())
             .http2_keep_alive_interval(HTTP2_PING_INTERVAL)
@@ -146,7 +146,7 @@ impl fmt::Debug for Fcm {
     }
 }
 
-/// Nothing is known of the message.
+/// A failure before FCM accepted or rejected the message itself.
 #[derive(Debug, thiserror::Error)]
 enum Failure {
     #[error("no access token: {0}")]

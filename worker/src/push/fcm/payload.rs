@@ -15,14 +15,14 @@ use crate::push::{
     data::{CHANNEL, SOUND, data, fit},
 };
 
-/// Of FCM's 4,096, with room for the keys that it adds on the way to Apple. The token does not count.
+/// Below FCM's limit of 4,096 bytes, with room for the keys that it adds on the way to Apple. The token does not count.
 const REQUEST_BYTES_MAX: usize = 3840;
 
-/// What is known of the app.
+/// The app's settings that shape a payload.
 pub(super) struct App {
     /// The scheme of the app's deep links.
     pub scheme: String,
-    /// Its page of a conversation, with `{conversation}` in it.
+    /// The URL of a conversation in the web app, with a `{conversation}` placeholder.
     pub page_url: Option<String>,
     pub android: AndroidMessages,
 }
@@ -78,14 +78,14 @@ fn add_for_system(message: &mut Value, platform: Platform, it: &Notification, ap
     message["notification"] = json!({"title": it.title, "body": it.body, "image": it.image});
     let conversation = it.conversation.to_string();
     match platform {
-        // By the tag, a conversation's next message replaces this one.
+        // The tag makes a conversation's next notification replace this one.
         Platform::Android => {
             message["android"]["notification"] = json!({
                 "channel_id": CHANNEL, "sound": SOUND, "tag": conversation, "notification_count": it.item_count(),
             });
         }
         Platform::Ios => message["apns"]["fcm_options"] = json!(it.image.as_ref().map(|url| json!({"image": url}))),
-        // By the topic, only a conversation's last message waits for an offline browser.
+        // With a topic, the service keeps only a conversation's last message for an offline browser.
         Platform::Web => {
             message["webpush"]["headers"]["Topic"] = json!(conversation);
             if let Some(page) = app.page_url.as_ref().filter(|_| !it.is_test) {
@@ -177,7 +177,7 @@ mod tests {
         let expected = json!({"message": {"token": "token-1", "data": data, "android": android}});
         let drawn = |platform| drawn_by(AndroidMessages::Data, platform, Some("https://cdn.test/ana.png"));
         assert_eq!(drawn(Platform::Android), expected);
-        // Of the others the system is told, as ever.
+        // On the other platforms the system still shows the notification.
         for platform in [Platform::Ios, Platform::Web] {
             assert_eq!(drawn(platform), message(platform, Some("https://cdn.test/ana.png")));
         }

@@ -15,11 +15,11 @@ use tokio::sync::Mutex;
 use super::account::ServiceAccount;
 use crate::push::exchange::{Answer, TransportError, exchange};
 
-/// `urn:ietf:params:oauth:grant-type:jwt-bearer`, as a form has it. An assertion needs no escapes.
+/// The form-encoded start of a token request. The assertion is appended, and needs no escaping.
 const FORM: &str = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=";
-/// A token this close to its end could expire on its way.
+/// A token is renewed this long before it expires, so that it cannot expire during a request.
 const MARGIN: Duration = Duration::from_secs(60);
-/// Google gives an hour. More than a day would be a mistake somewhere.
+/// Caps a token's reported lifetime. Google normally grants an hour.
 const LIFE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 #[derive(Clone)]
@@ -34,7 +34,7 @@ impl AccessToken {
     }
 }
 
-/// Why there is no token. It may be there later: keys and rights are mended without us.
+/// A failure to get an access token. All are retried, because an operator may fix the key or its permissions.
 #[derive(Debug, Clone, thiserror::Error)]
 pub(super) enum TokenError {
     #[error("the assertion cannot be signed")]
@@ -59,14 +59,14 @@ impl TokenError {
 #[derive(Default)]
 struct TokenCache {
     token: Option<AccessToken>,
-    /// The last failure, for those who were waiting when it came.
+    /// The last failed fetch, shared with the callers that were waiting for it.
     failure: Option<(Instant, TokenError)>,
 }
 
 pub(super) struct Tokens {
     account: ServiceAccount,
     http: Client,
-    /// Locked while a token is fetched: that is what the others wait for.
+    /// Locked during a fetch, so that concurrent callers wait for its result.
     held: Mutex<TokenCache>,
 }
 
@@ -79,7 +79,7 @@ impl Tokens {
         &self.account
     }
 
-    /// A token that is good for now. Fetches one where none is held.
+    /// Returns the cached token, or fetches a new one if it is missing or about to expire.
     pub async fn get(&self) -> Result<AccessToken, TokenError> {
         let asked_at = Instant::now();
         let mut held = self.held.lock().await;
@@ -116,7 +116,7 @@ impl Tokens {
             .post(self.account.token_uri.clone())
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(format!("{FORM}{assertion}"));
-        // From before the request: the token's life began somewhere within it.
+        // Count the lifetime from before the request, to err on the short side.
         let asked_at = Instant::now();
         grant(exchange(request).await?, asked_at)
     }

@@ -10,14 +10,14 @@ use aws_lc_rs::{
 use super::subscription::{AUTH_BYTES, PUBLIC_KEY_BYTES};
 
 pub(super) const SALT_BYTES: usize = 16;
-/// What a push service has to take (RFC 8030), and so the size that the one record declares.
+/// The size that every push service must accept (RFC 8030), declared as the record size.
 const RECORD_BYTES: u32 = 4096;
 const HEADER_BYTES: usize = SALT_BYTES + 4 + 1 + PUBLIC_KEY_BYTES;
 /// Ends the text of a last record; padding would follow.
 const DELIMITER: u8 = 2;
 const TAG_BYTES: usize = 16;
 pub(super) const TEXT_BYTES_MAX: usize = RECORD_BYTES as usize - HEADER_BYTES - 1 - TAG_BYTES;
-/// What Mozilla's service passes on to Firefox on Android, in place of a whole record.
+/// The largest record that Mozilla's service delivers to Firefox on Android.
 const MOZILLA_BYTES: usize = 2_744;
 pub(super) const TEXT_BYTES_OF_MOZILLA: usize = MOZILLA_BYTES - HEADER_BYTES - 1 - TAG_BYTES;
 

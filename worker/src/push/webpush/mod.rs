@@ -159,7 +159,7 @@ impl Inner {
         if text.len() > TEXT_BYTES_MAX {
             return rejected("the message is too long");
         }
-        // New ones for each message: that is what makes key and nonce of its encryption its own.
+        // A new salt and key pair for each message make its encryption key and nonce unique.
         let mut salt = [0; SALT_BYTES];
         let (Ok(()), Ok(own_key)) = (rand::fill(&mut salt), PrivateKey::generate(&ECDH_P256)) else {
             return PushOutcome::Retry { after: None, why: "the random number generator failed".to_owned() };
@@ -178,12 +178,12 @@ impl Inner {
             .header(header::CONTENT_ENCODING, "aes128gcm")
             .header("TTL", push.ttl_s())
             .header("Urgency", "high")
-            // While the browser is away, only a conversation's last message waits for it.
+            // With a topic, the service keeps only a conversation's last message for an offline browser.
             .header("Topic", notification.conversation.to_string())
             .body(record);
         match exchange(request).await {
             Ok(answer) => judge(&answer),
-            // What a user has registered is at fault, and never this cluster.
+            // The subscription points to a private address, so it is invalid and not worth a retry.
             Err(TransportError::Forbidden) => PushOutcome::InvalidToken,
             Err(broken) => broken.into(),
         }
@@ -197,24 +197,24 @@ impl Inner {
     }
 }
 
-/// What a text may have for a browser of this service: Firefox on Android takes shorter ones than others, and is not told apart from others of
-/// Mozilla's.
+/// The largest plaintext for this endpoint. Firefox on Android has a lower limit, which applies to all of Mozilla's
+/// endpoints because they look alike.
 fn text_bytes_max(endpoint: &Url) -> usize {
     let is_of_mozilla = endpoint.host_str().is_some_and(|host| host.ends_with(".mozilla.com"));
     if is_of_mozilla { TEXT_BYTES_OF_MOZILLA } else { TEXT_BYTES_MAX }
 }
 
-/// By the status only: what else is in an answer differs by service.
+/// Interprets a response by its status alone, because bodies differ between services.
 fn judge(answer: &Answer) -> PushOutcome {
     let status = answer.status.as_u16();
     let later = |after| PushOutcome::Retry { after, why: status.to_string() };
     match status {
         200..=202 => PushOutcome::Sent,
         404 | 410 => PushOutcome::InvalidToken,
-        // Microsoft's says so where it gets too much.
+        // Microsoft's service throttles with 406.
         406 | 429 => later(answer.retry_after.or(Some(TOO_MANY_WAIT))),
         408 | 500..=599 => later(answer.retry_after),
-        // As where the browser has subscribed with a key that this cluster had before.
+        // For example, the browser subscribed with a VAPID key that has since been replaced.
         400..=499 => PushOutcome::Refused { why: status.to_string() },
         _ => later(None),
     }

@@ -42,7 +42,8 @@ impl Resolve for PublicOnly {
     }
 }
 
-/// `https` at its own port, for at others a firewall may let one wait; and no private address in place of a name: those are never resolved.
+/// Allows only HTTPS on its default port, because a firewall may let connections to others hang. Also rejects private
+/// IP literals, which bypass the resolver's check.
 pub(super) fn is_allowed(endpoint: &Url) -> bool {
     let literal = endpoint.host_str().map(|host| host.trim_matches(['[', ']']).parse::<IpAddr>());
     endpoint.scheme() == "https"
@@ -54,7 +55,7 @@ pub(super) fn is_allowed(endpoint: &Url) -> bool {
         }
 }
 
-/// Whether one of these hosts is asked.
+/// Whether the endpoint's host belongs to one of these push services.
 pub(super) fn is_service(endpoint: &Url, services: &[Domain]) -> bool {
     endpoint.host_str().is_some_and(|host| services.iter().any(|service| service.contains(host)))
 }
@@ -77,13 +78,13 @@ fn is_public(address: IpAddr) -> bool {
 fn is_public_v4(address: Ipv4Addr) -> bool {
     let [a, b, c, _] = address.octets();
     let is_special = match a {
-        // This network; and from 224 on: multicast, reserved, broadcast.
+        // 0.0.0.0/8, and from 224 on: multicast, reserved and broadcast.
         0 | 224.. => true,
-        // Between a provider and its customers.
+        // Carrier-grade NAT.
         100 => (64..128).contains(&b),
-        // Protocol assignments; relays to IPv6.
+        // IETF protocol assignments, and 6to4 relays.
         192 => (b == 0 && c == 0) || (b == 88 && c == 99),
-        // Benchmarks.
+        // Reserved for network benchmarks.
         198 => b == 18 || b == 19,
         _ => false,
     };
@@ -94,8 +95,8 @@ fn is_public_v4(address: Ipv4Addr) -> bool {
         || address.is_documentation())
 }
 
-/// Global unicast is 2000::/3; of it not what is for protocols (Teredo too, which has an IPv4 address in it), for
-/// documentation, and 6to4 (as Teredo). The prefix of NAT64 is outside.
+/// Accepts global unicast (2000::/3), except the ranges for protocol assignments, documentation and 6to4. That excludes
+/// Teredo, 6to4 and NAT64, which embed IPv4 addresses.
 fn is_public_v6(address: Ipv6Addr) -> bool {
     match address.segments() {
         [0x2001, second, ..] => second >= 0x200 && second != 0xdb8,

@@ -9,7 +9,7 @@ use reqwest::Url;
 use rustls_pki_types::{PrivatePkcs8KeyDer, pem::PemObject};
 use serde::Serialize;
 
-/// A service may refuse what is good for more than a day.
+/// The lifetime of a VAPID token. A service may reject one that lasts more than a day.
 const LIFE: Duration = Duration::from_secs(12 * 3600);
 
 #[derive(Serialize)]
@@ -22,7 +22,7 @@ struct Claims<'a> {
 
 pub(super) struct Vapid {
     key: EncodingKey,
-    /// As browsers want it for `applicationServerKey`.
+    /// In base64url, as browsers need it for `applicationServerKey`.
     public_key: String,
     contact: String,
 }

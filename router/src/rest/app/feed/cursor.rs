@@ -12,10 +12,11 @@ use tertulia_wire::cluster::{FEED_PART_SLOTS_MAX, FeedPosition};
 const VERSION: u8 = 1;
 const HEAD_BYTES: usize = 1 + 16 + 8 + 2 + 2 + 8;
 const POSITION_BYTES: usize = 16 + 8;
-/// There are fewer if there are fewer slots, and more if they would be too large. Stored cursors depend on it.
+/// The default number of parts of the feed. There are fewer with fewer slots, and more if parts would be too large.
+/// Stored cursors depend on it.
 const USUAL_PARTS: u16 = 8;
 
-/// A cluster between two losses of data. A cursor holds in one timeline.
+/// Identifies a cluster's history between two losses of data. A cursor is valid in only one timeline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeline {
     cluster: u128,
@@ -45,13 +46,13 @@ impl Timeline {
 pub struct FeedCursor {
     pub timeline: Timeline,
     pub part: u16,
-    /// Missing an older event is no reason for a reset. Otherwise a first read could never overtake retention.
+    /// Missing an event older than this causes no reset. Otherwise a first read could never overtake retention.
     pub complete_from_ms: i64,
     pub positions: BTreeMap<Slot, FeedPosition>,
 }
 
 impl FeedCursor {
-    /// At `since_ms`, or at the oldest event. `part` is one of the timeline's.
+    /// A cursor that starts at `since_ms`, or at the oldest event. `part` must exist in the timeline.
     pub fn start(timeline: Timeline, part: u16, since_ms: Option<i64>, now_ms: i64) -> Self {
         let since_ms = since_ms.map(|ms| ms.min(now_ms));
         let position = FeedPosition::before(since_ms.unwrap_or(0));

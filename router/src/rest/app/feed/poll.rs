@@ -24,14 +24,14 @@ use crate::rest::{
     cluster::{ClusterAccess, unexpected},
 };
 
-/// They share the page's limits.
+/// The most slots read for one page. They share its size limits.
 const SLOTS_AT_ONCE: usize = 8;
-/// With the longest wait, these two stay within the client port's limit for a request.
+/// This timeout, `READ_TIMEOUT` and the longest wait together stay within the client port's request timeout.
 const CHANGED_TIMEOUT: Duration = Duration::from_millis(500);
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a request that does not wait looks for its first record.
 const SCAN: Duration = Duration::from_secs(1);
-/// Before each wait, which may end at once.
+/// The pause before each wait for changes, which prevents a busy loop when waits end at once.
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub struct Poll<'a> {
@@ -58,7 +58,7 @@ impl Poll<'_> {
             let asked: Vec<_> = self.by_owner().into_iter().map(|slots| self.changed(slots, 0)).collect();
             let mut slots = join_all(asked).await.concat();
             slots.retain(|slot| !failed.contains(slot));
-            // No busy slot keeps another waiting.
+            // Shuffle, so that busy slots cannot starve the others.
             slots.shuffle(&mut rand::rng());
             let at_once = SLOTS_AT_ONCE.min(self.limit as usize);
             let mut has_more = slots.len() > at_once;
@@ -107,7 +107,7 @@ impl Poll<'_> {
         select_all(waits).await;
     }
 
-    /// Neither the list nor one of its groups is empty.
+    /// Groups the cursor's slots by owner. There is at least one group, and none is empty.
     fn by_owner(&self) -> Vec<Vec<(Slot, FeedPosition)>> {
         let map = self.ask.routes.map();
         let mut groups = BTreeMap::<_, Vec<_>>::new();
@@ -118,7 +118,7 @@ impl Poll<'_> {
         groups.into_values().collect()
     }
 
-    /// Those of one owner's slots that may have something new: all, if it does not say.
+    /// Asks one owner which of its slots may have new records. Returns all of them if it does not answer.
     async fn changed(&self, slots: Vec<(Slot, FeedPosition)>, wait_ms: u32) -> Vec<Slot> {
         let all: Vec<Slot> = slots.iter().map(|(slot, _)| *slot).collect();
         let deadline = Instant::now() + Duration::from_millis(wait_ms.into()) + CHANGED_TIMEOUT;

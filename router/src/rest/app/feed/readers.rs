@@ -9,7 +9,7 @@ use std::{
 use tertulia_wire::audit::Act;
 
 const RECORD_INTERVAL: Duration = Duration::from_secs(60);
-/// Each read of a further reader is recorded.
+/// The most readers tracked. For any further reader, every read goes into the audit log.
 const READERS_MAX: usize = 1024;
 
 /// When a read was last recorded, by key and address.

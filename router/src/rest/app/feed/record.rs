@@ -77,7 +77,8 @@ impl From<FeedEntry> for FeedRecord {
             FeedEntry::Event(mut record) => {
                 let kind = Topic::of(&record).map_or(RecordType::Hidden, RecordType::Event);
                 record.reveal(Reader::App);
-                // Unlike clients, a consumer has a use for an emptied reaction: it takes its sender's reactions back.
+                // Restore the kind of an emptied reaction, which clients ignore: to a consumer it means that its
+                // sender's reactions were removed.
                 let event = Event { kind: ClientEventKind::from(record.kind), ..Event::of_record(&record).0 };
                 Self { kind, timestamp: record.created_at_ms, data: FeedData::Event(Box::new(event)) }
             }

@@ -208,7 +208,7 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
     let of = |places: &[usize]| places.iter().map(|&place| users[place]).collect();
     let parts = ask.read_keys_of(&users, |slot, places| call::keys::Devices { slot, users: of(places) });
     let mut devices = Vec::new();
-    // All or nothing: who seems to have no device is written to without encryption.
+    // Fail if any owner does: a client would send unencrypted to a user who seems to have no device.
     for part in parts.await? {
         devices.extend(part.outcome?.into_iter().map(KeyDevice::from));
     }

@@ -1,4 +1,4 @@
-//! What a session may have under way, and for how long.
+//! Tests of a session's concurrency limits and timeouts.
 
 use super::*;
 

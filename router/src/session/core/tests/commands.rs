@@ -1,4 +1,4 @@
-//! What becomes of commands.
+//! Tests of how commands are run and answered.
 
 use super::*;
 
@@ -244,7 +244,7 @@ fn a_command_is_part_of_the_trace_that_it_names_however_often_it_is_tried() {
     let (_, again) = started(&it.done(ticket, held()));
     assert_eq!([first.as_deref(), again.as_deref()], [Some(NAMED); 2]);
 
-    // One that comes before `welcome` waits for that.
+    // A command that waits for `welcome` keeps its trace.
     let mut it = Fixture::new();
     let attach = super::ticket(&it.hello(1));
     assert!(it.frame(&named).is_empty());

@@ -1,4 +1,4 @@
-//! From `hello` to the end: tokens, the attach, pings, the stop of the router.
+//! Tests of a session's life cycle: tokens, attaching, pings and the router's shutdown.
 
 use super::*;
 
@@ -162,7 +162,7 @@ fn what_comes_before_the_welcome_is_carried_out_after_it() {
     assert!(effects.iter().all(|effect| error(std::slice::from_ref(effect)).1 == ErrorCode::Unavailable));
 }
 
-/// Of a drain of 4 seconds.
+/// A session's schedule in a drain of 4 seconds.
 fn leave(now: Now) -> Box<LeaveSchedule> {
     Box::new(Drain::new(Duration::from_secs(4), 1000, now.instant).leave(now.instant, 1.0))
 }

@@ -187,7 +187,7 @@ fn held() -> Outcome {
     Outcome::Failed(Failure::Hold(HoldReason::NotOwner))
 }
 
-/// Of the only piece of work that was started.
+/// The ticket of the only job that was started.
 fn ticket(effects: &[Effect]) -> Ticket {
     let mut started = effects.iter().filter_map(|effect| match effect {
         Effect::Start { ticket, .. } => Some(*ticket),
@@ -227,7 +227,7 @@ fn call(effects: &[Effect]) -> &Call {
     call
 }
 
-/// Of the only reply, which is an error.
+/// The command id and code of the first effect, which must be an error reply.
 fn error(effects: &[Effect]) -> (Option<u64>, ErrorCode) {
     let [Effect::Reply { id, reply: Reply::Error(error) }, ..] = effects else { panic!("no error: {effects:?}") };
     assert_eq!(error.retryable, error.code.retryable());

@@ -1,4 +1,4 @@
-//! `session:renew`.
+//! Tests of `session:renew`.
 
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::json;
@@ -9,7 +9,7 @@ use super::*;
 const CLOSE: Effect = Effect::Close(CloseCode::Unauthorized);
 const RENEWED: Effect = Effect::Reply { id: Some(2), reply: Reply::Renewed(Renewed { token_expires_in_ms: 60_000 }) };
 
-/// It lasts a minute.
+/// A token that was issued `age_s` seconds ago and is valid for a minute.
 fn token(it: &Fixture, sid: &str, age_s: i64) -> String {
     let iat = it.now.unix_ms / 1000 - age_s;
     let claims = json!({ "sub": alice(), "iss": ISSUER, "aud": "tertulia", "sid": sid, "iat": iat, "exp": iat + 60 });
