@@ -126,7 +126,7 @@ pub async fn start(
         routes: routes.clone(),
         held,
         meter,
-        pace: DelayPolicy::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
+        delay_policy: DelayPolicy::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
         traces: traces.clone(),
     });
     let sessions = Sessions { shared, routes: routes.clone(), registry: registry.clone(), detacher: detacher.clone() };

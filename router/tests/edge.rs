@@ -43,7 +43,7 @@ fn retry_after(head: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn handshakes_beyond_the_pace_are_told_when_to_come_again() {
+async fn handshakes_beyond_the_rate_limit_get_a_retry_delay() {
     let cluster = Cluster::start(&["router.handshakes_burst=3", "router.handshakes_per_second=1"]).await;
     let address = cluster.router.address;
     let mut kept = Vec::new();

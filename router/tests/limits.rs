@@ -150,7 +150,7 @@ async fn a_router_goes_on_alone_while_redis_is_away_and_forgets_nothing() {
 }
 
 #[tokio::test]
-async fn whoever_waits_as_long_as_told_is_admitted() {
+async fn a_client_that_waits_for_the_retry_delay_is_admitted() {
     let cluster = Cluster::builder().nodes(0).routers(0).start().await;
     let stop = CancellationToken::new();
     let routers = [router(&cluster, &stop, REDIS_TIMEOUT)];

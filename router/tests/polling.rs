@@ -162,7 +162,7 @@ async fn a_client_that_stops_polling_loses_its_session_and_one_that_polls_keeps_
 }
 
 #[tokio::test]
-async fn a_client_that_polls_too_slowly_loses_pushes_and_is_told() {
+async fn a_client_that_polls_too_slowly_loses_pushes_and_gets_a_resync() {
     let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
     let (alice, welcome) = Poller::sign_in(cluster.router.address, "alice").await;

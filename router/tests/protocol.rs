@@ -224,7 +224,7 @@ async fn a_session_can_watch_two_hundred_users() {
 }
 
 #[tokio::test]
-async fn watches_follow_the_map_and_what_changed_is_told() {
+async fn watches_follow_the_map_and_changes_are_pushed() {
     let mut cluster = Cluster::start(&[]).await;
     let (one, two) = (cluster.node(1).await, cluster.node(2).await);
     let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;

@@ -93,7 +93,7 @@ async fn refused_sends_are_retried_in_their_order_with_the_same_temp_id() {
 }
 
 #[tokio::test]
-async fn a_send_survives_the_death_of_its_node_and_the_session_is_told_to_sync() {
+async fn a_send_survives_the_death_of_its_node_and_the_session_gets_a_resync() {
     let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
@@ -257,7 +257,7 @@ async fn a_node_that_hangs_delays_nobody_at_another() {
 }
 
 #[tokio::test]
-async fn a_mailbox_that_cannot_hear_of_an_end_yet_is_told_again() {
+async fn a_refused_detach_is_retried() {
     let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
     let (alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
@@ -317,7 +317,7 @@ async fn a_client_that_does_not_read_is_closed_where_its_user_is_disabled() {
 }
 
 #[tokio::test]
-async fn a_hold_that_is_over_is_told_as_unavailable() {
+async fn an_expired_hold_is_reported_as_unavailable() {
     let cluster = Cluster::start(&["router.hold_ms=2000"]).await;
     let node = cluster.node(1).await;
     let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
@@ -332,7 +332,7 @@ async fn a_hold_that_is_over_is_told_as_unavailable() {
 }
 
 #[tokio::test]
-async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
+async fn a_client_that_does_not_read_loses_pushes_and_gets_a_resync() {
     let cluster = Cluster::start(&["router.session_queue_bytes=65536"]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
@@ -418,7 +418,7 @@ async fn wrong_frames_have_their_close_codes() {
 }
 
 #[tokio::test]
-async fn a_malformed_frame_is_told_and_the_session_goes_on() {
+async fn a_malformed_frame_gets_an_error_and_the_session_goes_on() {
     let cluster = Cluster::start(&[]).await;
     let _node = cluster.node(1).await;
     let (mut alice, _) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;

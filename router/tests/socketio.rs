@@ -175,7 +175,7 @@ async fn other_namespaces_transports_and_versions_are_refused() {
 }
 
 #[tokio::test]
-async fn what_is_no_command_is_told_to_its_callback_and_the_session_goes_on() {
+async fn an_invalid_command_fails_its_callback_and_the_session_goes_on() {
     let cluster = Cluster::start(&[]).await;
     let _node = cluster.node(1).await;
     let (mut alice, _) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
@@ -229,7 +229,7 @@ async fn a_client_that_disconnects_ends_its_session() {
 }
 
 #[tokio::test]
-async fn a_user_who_becomes_disabled_is_told_to_stay_away() {
+async fn a_user_who_becomes_disabled_gets_a_disconnect_packet() {
     let cluster = Cluster::start(&[]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
@@ -243,7 +243,7 @@ async fn a_user_who_becomes_disabled_is_told_to_stay_away() {
 }
 
 #[tokio::test]
-async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
+async fn a_client_that_does_not_read_loses_pushes_and_gets_a_resync() {
     let cluster = Cluster::start(&["router.session_queue_bytes=65536"]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = SocketIoClient::sign_in(cluster.router.address, "alice").await;

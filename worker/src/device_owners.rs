@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_redis_that_does_not_answer_has_not_said_that_nobody_else_has_a_device() {
+    async fn a_devices_owners_are_unknown_while_redis_does_not_answer() {
         let owners = DeviceOwners::new(redis::Client::open("redis://127.0.0.1:1").expect("an address").into());
         assert_eq!(owners.other_owners(UserId::from_u128(1), DeviceId::from_bytes([1; 16])).await, None);
     }

@@ -26,7 +26,7 @@ use crate::metrics as names;
 /// The pause after finding the queue empty while jobs are running. An idle worker blocks in Redis instead.
 const IDLE_PAUSE: Duration = Duration::from_millis(50);
 /// The pause after Redis failed to answer.
-const AWAY_PAUSE: Duration = Duration::from_secs(1);
+const REDIS_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// How long to retry recording a job's outcome in Redis. After that, another worker will repeat the job.
 const QUEUE_UPDATE_TIMEOUT: Duration = Duration::from_secs(20);
 const DEPTH_INTERVAL: Duration = Duration::from_secs(5);
@@ -148,7 +148,7 @@ where
                 if health.0.swap(false, Ordering::Relaxed) {
                     tracing::warn!(%queue, %error, "the queue cannot be reached");
                 }
-                pause = AWAY_PAUSE;
+                pause = REDIS_RETRY_PAUSE;
             }
         }
     }
@@ -157,7 +157,7 @@ where
         cut.cancel();
         let given_back = async { while under_way.join_next().await.is_some() {} };
         // Jobs that cannot be returned in time are claimed by other workers later.
-        let _late = timeout(AWAY_PAUSE, given_back).await;
+        let _late = timeout(REDIS_RETRY_PAUSE, given_back).await;
     }
     Ok(())
 }
@@ -281,7 +281,7 @@ impl Attempt {
                     if Instant::now() >= until {
                         return None;
                     }
-                    sleep(AWAY_PAUSE).await;
+                    sleep(REDIS_RETRY_PAUSE).await;
                 }
             }
         }

@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_told_has_a_type_a_time_and_data() {
+    fn a_body_has_a_type_a_time_and_data() {
         let data = Data::Failed {
             user_id: UserId::from_u128(1),
             conversation_id: ConversationId::from_u128(2),

@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// A client refused for lack of capacity is asked to retry after one to two times this delay.
-const ROOM_WAIT: Duration = Duration::from_secs(5);
+const FULL_RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// What an [`Admission`] admits.
 #[derive(Debug, Clone)]
@@ -117,7 +117,7 @@ impl Arrival {
         let client = admission.origin(*peer, headers);
         admission.enter(client, HandshakeKind::NewSession, moment)?;
         admission.state().connections += 1;
-        Ok(Permit { inner: admission.inner.clone(), place: PermitKind::Connection(client) })
+        Ok(Permit { inner: admission.inner.clone(), kind: PermitKind::Connection(client) })
     }
 }
 
@@ -178,7 +178,7 @@ pub struct AdmissionRefusal {
 
 impl AdmissionRefusal {
     fn no_room(reason: Reason, moment: Moment) -> Self {
-        Self { reason, retry_after: ROOM_WAIT.mul_f64(1.0 + moment.random.clamp(0.0, 1.0)) }
+        Self { reason, retry_after: FULL_RETRY_AFTER.mul_f64(1.0 + moment.random.clamp(0.0, 1.0)) }
     }
 
     /// The value of `Retry-After`: whole seconds, at least one.
@@ -198,7 +198,7 @@ impl IntoResponse for AdmissionRefusal {
 /// Counts against the connection limits until it is dropped.
 pub struct Permit {
     inner: Arc<Inner>,
-    place: PermitKind,
+    kind: PermitKind,
 }
 
 enum PermitKind {
@@ -215,7 +215,7 @@ pub struct ClientAddress(pub IpAddr);
 impl Permit {
     /// Stops counting a connection for its address.
     pub(crate) fn without_address(mut self) -> Self {
-        if let PermitKind::Connection(origin) = &mut self.place
+        if let PermitKind::Connection(origin) = &mut self.kind
             && let Some(origin) = origin.take()
         {
             self.inner.state().origins.leave(origin);
@@ -225,9 +225,9 @@ impl Permit {
 
     /// Releases the share of the total connection limit, but keeps counting against the address.
     pub(crate) fn into_address(mut self) -> Option<Self> {
-        let PermitKind::Connection(origin) = &mut self.place else { return Some(self) };
+        let PermitKind::Connection(origin) = &mut self.kind else { return Some(self) };
         let origin = origin.take()?;
-        Some(Self { inner: self.inner.clone(), place: PermitKind::Client(origin) })
+        Some(Self { inner: self.inner.clone(), kind: PermitKind::Client(origin) })
     }
 }
 
@@ -254,7 +254,7 @@ impl Admission {
             return Err(AdmissionRefusal::no_room(Reason::Address, moment));
         }
         state.connections += 1;
-        Ok(Permit { inner: self.inner.clone(), place: PermitKind::Connection(origin) })
+        Ok(Permit { inner: self.inner.clone(), kind: PermitKind::Connection(origin) })
     }
 
     /// Admits or refuses a WebSocket handshake. Behind a proxy, returns a permit for the client's address, which must
@@ -293,7 +293,7 @@ impl Admission {
         // Without a proxy, the address was already counted when the connection was accepted.
         let client = if self.is_proxy(peer) { self.origin(peer, headers) } else { None };
         self.enter(client, kind, moment)?;
-        Ok(client.map(|client| Permit { inner: self.inner.clone(), place: PermitKind::Client(client) }))
+        Ok(client.map(|client| Permit { inner: self.inner.clone(), kind: PermitKind::Client(client) }))
     }
 
     /// Counts `client` once more, if there is room.
@@ -353,7 +353,7 @@ impl Inner {
 impl Drop for Permit {
     fn drop(&mut self) {
         let mut state = self.inner.state();
-        match self.place {
+        match self.kind {
             PermitKind::Connection(origin) => {
                 state.connections -= 1;
                 if let Some(origin) = origin {

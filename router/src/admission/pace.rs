@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_storm_is_told_to_come_back_as_a_stream() {
+    fn retry_delays_spread_a_storm_into_a_stream() {
         let now = Instant::now();
         let mut pace = HandshakePacer::new(100, 10, now);
         let waits: Vec<Duration> = (0..2_010).filter_map(|_| pace.take(now, 0.0).err()).map(|it| it.0).collect();

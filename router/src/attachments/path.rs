@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_tells_whose_it_is_and_since_when() {
+    fn a_key_names_its_uploader_and_time() {
         let (user, other) = (UserId::from_u128(7), UserId::from_u128(8));
         let name = FileName::read("a b.png").unwrap();
         let path = FilePath { user, id: new_id(1_800_000_000_000, u128::MAX), name: &name };

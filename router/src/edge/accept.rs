@@ -42,10 +42,10 @@ use crate::{
 };
 
 /// The timeout of a whole request, from its body to the response. It does not apply to upgraded connections.
-const REQUEST: Duration = Duration::from_secs(15);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The timeout for a connection's first byte.
-const FIRST_BYTE: Duration = Duration::from_secs(10);
+const FIRST_BYTE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for the TLS handshake, from the first byte.
 const TLS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first byte of a TLS connection. No HTTP request begins with it.
@@ -152,12 +152,12 @@ impl Edge {
     }
 
     async fn answer(&self, peer: IpAddr, connection: Arc<Permit>, request: hyper::Request<Incoming>) -> Response {
-        let ruling = self.port.cors.rule(&request);
-        let mut response = match ruling.answer() {
+        let decision = self.port.cors.rule(&request);
+        let mut response = match decision.answer() {
             Some(response) => response,
             None => self.answer_limited(peer, connection, request).await,
         };
-        ruling.mark(response.headers_mut());
+        decision.mark(response.headers_mut());
         response
     }
 
@@ -209,7 +209,7 @@ impl Edge {
 }
 
 async fn answer_in_time(app: Router, request: Request) -> Response {
-    match timeout(REQUEST, app.oneshot(request)).await {
+    match timeout(REQUEST_TIMEOUT, app.oneshot(request)).await {
         Ok(Ok(response)) => response,
         Err(_) => Problem::new(ErrorCode::Unavailable, "the request timed out; retry later").into_response(),
     }
@@ -254,7 +254,7 @@ async fn connection(stream: TcpStream, peer: IpAddr, edge: Arc<Edge>, permit: Pe
     }
     let closed = edge.closing.closed.clone();
     let mut first = [0];
-    let Some(Ok(Ok(_))) = closed.run_until_cancelled(timeout(FIRST_BYTE, stream.peek(&mut first))).await else {
+    let Some(Ok(Ok(_))) = closed.run_until_cancelled(timeout(FIRST_BYTE_TIMEOUT, stream.peek(&mut first))).await else {
         return;
     };
     let is_plain = first != [TLS_HANDSHAKE];

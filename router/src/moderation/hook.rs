@@ -114,11 +114,11 @@ impl Hook {
         }))
     }
 
-    pub async fn ask(&self, routes: &Routes, question: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
+    pub async fn ask(&self, routes: &Routes, input: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
         let began = Instant::now();
         let deadline = began + self.timeout;
         let answer = match timeout_at(deadline, self.calls.acquire()).await {
-            Ok(_place) => timeout_at(deadline, self.call(routes, question, trace)).await.unwrap_or(Err("timeout")),
+            Ok(_place) => timeout_at(deadline, self.call(routes, input, trace)).await.unwrap_or(Err("timeout")),
             Err(_) => Err("busy"),
         };
         metrics::histogram!(HOOK_LATENCY).record(began.elapsed().as_secs_f64());
@@ -147,13 +147,13 @@ impl Hook {
     async fn call(
         &self,
         routes: &Routes,
-        question: &HookInput<'_>,
+        input: &HookInput<'_>,
         trace: Option<Trace>,
     ) -> Result<HookVerdict, &'static str> {
-        let request = Request { kind: "message.check", timestamp: unix_ms(), data: question.data() };
+        let request = Request { kind: "message.check", timestamp: unix_ms(), data: input.data() };
         let body = routes.with_texts(|| serde_json::to_vec(&request), trace).await;
         let body = body.ok().and_then(Result::ok).ok_or("failed")?;
-        let (id, seconds) = (format!("check_{}", question.key), request.timestamp / 1000);
+        let (id, seconds) = (format!("check_{}", input.key), request.timestamp / 1000);
         let signed = hmac::sign(&self.key, &[format!("{id}.{seconds}.").as_bytes(), &body].concat());
         let mut post = self
             .http
@@ -173,7 +173,7 @@ impl Hook {
             }
             answer.extend_from_slice(&chunk);
         }
-        read(&answer, question.body).ok_or("invalid")
+        read(&answer, input.body).ok_or("invalid")
     }
 }
 

@@ -225,10 +225,10 @@ impl Finding {
         self.asks_hook = self.stop.is_none() && rules.hook.is_some();
     }
 
-    pub async fn ask_hook(&self, routes: &Routes, question: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
+    pub async fn ask_hook(&self, routes: &Routes, input: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
         let hook = self.moderation.0.rules.get().hook.clone();
         match hook {
-            Some(hook) => hook.ask(routes, question, trace).await,
+            Some(hook) => hook.ask(routes, input, trace).await,
             None => HookVerdict::Allow,
         }
     }

@@ -36,7 +36,7 @@ async fn writes_wait_at_the_bound_but_one_large_message_gets_through() {
 }
 
 #[tokio::test]
-async fn a_client_waits_until_the_session_has_read_what_it_said_before() {
+async fn a_client_waits_until_the_session_has_read_its_earlier_messages() {
     let (pipe, mut end) = Pipe::new();
     pipe.send(inbound("a")).await.unwrap();
     assert!(pipe.send(inbound("b")).now_or_never().is_none());

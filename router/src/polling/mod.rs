@@ -127,12 +127,12 @@ impl Polling {
         refuse_if_draining(&self.lifetime.draining).map_err(IntoResponse::into_response)?;
         // Other routers pass on only requests of sessions that exist.
         let arrival = request.extensions().get::<Arrival>().ok_or_else(|| StatusCode::BAD_REQUEST.into_response())?;
-        let place = arrival.polling_session(request.headers(), Moment::read()).map_err(|refused| {
+        let session_permit = arrival.polling_session(request.headers(), Moment::read()).map_err(|refused| {
             metrics::counter!(HANDSHAKES, "outcome" => refused.reason.as_str()).increment(1);
             refused.into_response()
         })?;
         metrics::counter!(HANDSHAKES, "outcome" => "ok").increment(1);
-        Ok(place)
+        Ok(session_permit)
     }
 
     /// How long a poll waits for messages: the next one must come before the session counts as silent.

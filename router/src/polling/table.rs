@@ -65,7 +65,7 @@ impl Table {
     }
 
     /// Lists a session until it ends or is upgraded.
-    pub(super) fn insert(&self, sid: Sid, dialect: Dialect, pipe: Pipe, place: Permit) {
+    pub(super) fn insert(&self, sid: Sid, dialect: Dialect, pipe: Pipe, session_permit: Permit) {
         let entry = Arc::new(Entry {
             dialect,
             pipe,
@@ -76,10 +76,10 @@ impl Table {
         });
         self.entries.send_modify(|entries| drop(entries.insert(sid, entry.clone())));
         metrics::gauge!(POLLING_SESSIONS).increment(1.0);
-        self.lifetime.tasks.spawn(self.clone().keep(sid, entry, place));
+        self.lifetime.tasks.spawn(self.clone().keep(sid, entry, session_permit));
     }
 
-    async fn keep(self, sid: Sid, entry: Arc<Entry>, place: Permit) {
+    async fn keep(self, sid: Sid, entry: Arc<Entry>, session_permit: Permit) {
         // Boxed to keep this task small, because it lives long after an upgrade.
         Box::pin(self.polling_ends(&entry)).await;
         entry.pipe.hang_up();
@@ -91,10 +91,10 @@ impl Table {
         // An upgraded session is counted by its socket's permit. A socket from another router does not count against
         // the client's address, so keep that part of the polling permit.
         let _counts = match socket_permit {
-            _ if !pipe.is_upgraded() => (None, Some(place)),
-            Some(permit) if permit.is_of_router() => (Some(permit), place.into_address()),
+            _ if !pipe.is_upgraded() => (None, Some(session_permit)),
+            Some(permit) if permit.is_of_router() => (Some(permit), session_permit.into_address()),
             permit => {
-                drop(place);
+                drop(session_permit);
                 (permit, None)
             }
         };

@@ -104,7 +104,7 @@ impl Admission {
         })
     }
 
-    pub fn place(&self, admitted: Admitted, account: Account) -> Result<RequestPermit, Problem> {
+    pub fn request_permit(&self, admitted: Admitted, account: Account) -> Result<RequestPermit, Problem> {
         let mut in_flight = self.in_flight();
         let of_caller = in_flight.entry(account).or_default();
         if of_caller.requests >= account.requests_max() {
@@ -123,15 +123,15 @@ impl Admission {
 }
 
 impl PermitCell {
-    pub fn put(&self, place: RequestPermit) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(place);
+    pub fn put(&self, request_permit: RequestPermit) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(request_permit);
     }
 
     /// Wraps the response so that it holds the request's permit until it is written.
     pub async fn answer(&self, kind: RequestKind, response: Response) -> Response {
-        let place = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        match place {
-            Some(place) => place.answer(kind, response).await,
+        let request_permit = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        match request_permit {
+            Some(request_permit) => request_permit.answer(kind, response).await,
             None => response,
         }
     }
@@ -205,15 +205,17 @@ mod tests {
     #[test]
     fn a_caller_has_so_many_requests_at_once_and_others_have_theirs() {
         let admission = Admission::new();
-        let place = |account| admission.admit().and_then(|admitted| admission.place(admitted, account));
+        let request_permit =
+            |account| admission.admit().and_then(|admitted| admission.request_permit(admitted, account));
         let (ana, bea) = (Account::User(UserId::from_u128(1)), Account::User(UserId::from_u128(2)));
-        let mut held: Vec<RequestPermit> = (0..REQUESTS_PER_USER_MAX).filter_map(|_| place(ana).ok()).collect();
+        let mut held: Vec<RequestPermit> =
+            (0..REQUESTS_PER_USER_MAX).filter_map(|_| request_permit(ana).ok()).collect();
         assert_eq!(held.len(), REQUESTS_PER_USER_MAX);
-        assert_eq!(place(ana).err().map(|problem| problem.code()), Some(ErrorCode::Overloaded));
-        assert!(place(bea).is_ok());
-        assert!(place(Account::ApiKey(Sha256Hash::new([0; 32]))).is_ok());
+        assert_eq!(request_permit(ana).err().map(|problem| problem.code()), Some(ErrorCode::Overloaded));
+        assert!(request_permit(bea).is_ok());
+        assert!(request_permit(Account::ApiKey(Sha256Hash::new([0; 32]))).is_ok());
         held.pop();
-        assert!(place(ana).is_ok());
+        assert!(request_permit(ana).is_ok());
         held.clear();
         assert!(admission.in_flight().is_empty(), "nothing is kept of who has none under way");
     }

@@ -81,7 +81,7 @@ fn name_ids<'a>(act: &mut Act, ids: impl Iterator<Item = (&'a str, &'a str)>) {
 /// The record of one request.
 pub struct Audit<'a> {
     pub auditor: &'a Auditor,
-    pub presented: PendingAudit,
+    pub pending_audit: PendingAudit,
     pub method: &'a Method,
     pub route: &'a str,
     /// `None` while there is no response.
@@ -92,10 +92,10 @@ impl Audit<'_> {
     /// Commits the record now, if the request asked for that. After an error the response must not be sent; the log may
     /// then get the record twice, as done and as failed.
     pub async fn store_first(&self, status: StatusCode) -> Result<(), NotStored> {
-        if status.is_success() && self.presented.0.is_stored_first.load(Ordering::Relaxed) {
-            let act = self.presented.act().clone().ok_or(NotStored)?;
+        if status.is_success() && self.pending_audit.0.is_stored_first.load(Ordering::Relaxed) {
+            let act = self.pending_audit.act().clone().ok_or(NotStored)?;
             self.auditor.record(Act { outcome: Outcome::Ok, ..act }).await?;
-            *self.presented.act() = None;
+            *self.pending_audit.act() = None;
         }
         Ok(())
     }
@@ -107,7 +107,7 @@ impl Audit<'_> {
 
 impl Drop for Audit<'_> {
     fn drop(&mut self) {
-        let Some(act) = self.presented.act().take() else { return };
+        let Some(act) = self.pending_audit.act().take() else { return };
         let outcome = match self.status {
             Some(StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Outcome::Denied,
             Some(status) if status.is_success() => Outcome::Ok,

@@ -50,7 +50,7 @@ pub struct AsApp {
     staff: Option<StaffRole>,
     reads_messages: bool,
     writes_app_data: bool,
-    presented: PendingAudit,
+    pending_audit: PendingAudit,
     api: Api,
     trace: Option<Trace>,
     left: Option<AllowanceCell>,
@@ -115,7 +115,7 @@ impl AsApp {
             self.require_app_data()?;
         }
         if let Some(user) = sender {
-            self.presented.on_behalf_of(user);
+            self.pending_audit.on_behalf_of(user);
         }
         let origin = RelayOrigin { at_ms: unix_ms(), sign_in: None };
         let caller = Caller { user: sender.unwrap_or(APP), session: None, authority: Authority::App, origin };
@@ -124,12 +124,12 @@ impl AsApp {
 
     /// Gives the audit log a conversation that the path does not name.
     pub fn concerns(&self, conversation: tertulia_shard_map::ConversationId) {
-        self.presented.act().iter_mut().for_each(|act| act.conversation = Some(conversation));
+        self.pending_audit.act().iter_mut().for_each(|act| act.conversation = Some(conversation));
     }
 
     /// The caller, as the audit log names it.
     pub fn name(&self) -> String {
-        self.presented.act().as_ref().map(|act| act.actor.to_string()).unwrap_or_default()
+        self.pending_audit.act().as_ref().map(|act| act.actor.to_string()).unwrap_or_default()
     }
 
     pub fn moderation(&self) -> &Screener {
@@ -153,7 +153,7 @@ impl FromRequestParts<Api> for AsUser {
 impl AsUser {
     async fn authenticate(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let (admitted, identity) = identify(api, &parts.headers).await?;
-        permit_cell(parts)?.put(api.admission.place(admitted, Account::User(identity.user))?);
+        permit_cell(parts)?.put(api.admission.request_permit(admitted, Account::User(identity.user))?);
         let trace = parts.extensions.get::<Trace>().copied();
         let restraints = api.sign_ins.check(&api.ask(trace, None), &identity).await?;
         let origin = RelayOrigin { at_ms: unix_ms(), sign_in: Some(identity.sign_in) };
@@ -181,7 +181,7 @@ impl AsApp {
             [(Resource::Messages, Access::Read), (Resource::AppData, Access::Write)]
                 .map(|(resource, access)| Scope { resource, access })
                 .map(|scope| from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok()));
-        let (presented, account, staff) = if let Some(key) = key {
+        let (pending_audit, account, staff) = if let Some(key) = key {
             (authorise(&key, parts).await?, Account::ApiKey(key.hash()), None)
         } else if let Some(staff) = api.desk.verify(shown, unix_ms()).transpose()? {
             let account = Account::Staff(Sha256::digest(&staff.id).into());
@@ -189,10 +189,10 @@ impl AsApp {
         } else {
             return Err(Problem::new(ErrorCode::Unauthorized, "invalid API key"));
         };
-        permit_cell(parts)?.put(api.admission.place(admitted, account)?);
+        permit_cell(parts)?.put(api.admission.request_permit(admitted, account)?);
         let (trace, left) =
             (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<AllowanceCell>().cloned());
-        Ok(Self { staff, reads_messages, writes_app_data, presented, api: api.clone(), trace, left })
+        Ok(Self { staff, reads_messages, writes_app_data, pending_audit, api: api.clone(), trace, left })
     }
 }
 
@@ -215,12 +215,12 @@ async fn identify(api: &Api, headers: &HeaderMap) -> Result<(Admitted, Identity)
 /// Checks the key's networks, expiry and scopes, and enters it in the request's audit record.
 async fn authorise(key: &ApiKey, parts: &mut Parts) -> Result<PendingAudit, Problem> {
     let known = &parts.extensions;
-    let (Some(&ClientAddress(address)), Some(route), Some(presented)) =
+    let (Some(&ClientAddress(address)), Some(route), Some(pending_audit)) =
         (known.get(), known.get::<MatchedPath>().cloned(), known.get::<PendingAudit>().cloned())
     else {
         return Err(Problem::internal());
     };
-    presented.by(Actor::ApiKey(key.name().to_owned()), address, route.as_str(), parts).await;
+    pending_audit.by(Actor::ApiKey(key.name().to_owned()), address, route.as_str(), parts).await;
     let access = if parts.method.is_safe() { Access::Read } else { Access::Write };
     let scope = scopes::required(route.as_str(), access).ok_or_else(Problem::internal)?;
     key.permits(scope, address, unix_ms()).map_err(|refusal| {
@@ -230,7 +230,7 @@ async fn authorise(key: &ApiKey, parts: &mut Parts) -> Result<PendingAudit, Prob
         };
         Problem::new(code, refusal.to_string())
     })?;
-    Ok(presented)
+    Ok(pending_audit)
 }
 
 fn permit_cell(parts: &Parts) -> Result<&PermitCell, Problem> {

@@ -19,7 +19,7 @@ use super::Problem;
 /// The largest request body, which equals the largest native frame.
 pub const BODY_BYTES: usize = tertulia_wire::limits::CLIENT_FRAME_BYTES;
 /// The deadline for reading a body. With the cluster's time added, the request stays within the client port's limit.
-const BODY_READ: Duration = Duration::from_secs(4);
+const BODY_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The ids in the path.
 pub struct Path<T>(pub T);
@@ -64,8 +64,8 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
 /// Reads a body that begins like a JSON object.
 async fn json_object(request: Request) -> Result<Bytes, Problem> {
     let is_json = is_json(request.headers());
-    let Ok(body) = timeout(BODY_READ, Bytes::from_request(request, &())).await else {
-        let detail = format!("timed out reading the request body after {} s", BODY_READ.as_secs());
+    let Ok(body) = timeout(BODY_TIMEOUT, Bytes::from_request(request, &())).await else {
+        let detail = format!("timed out reading the request body after {} s", BODY_TIMEOUT.as_secs());
         return Err(Problem::of_http(StatusCode::REQUEST_TIMEOUT, ErrorCode::Unavailable, detail));
     };
     let body = body.map_err(unread)?;

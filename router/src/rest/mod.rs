@@ -161,12 +161,12 @@ async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Nex
     let kind = if method.is_safe() || path == "/v1/keys/query" { RequestKind::Read } else { RequestKind::Change };
     let audit = Audit {
         auditor: &api.auditor,
-        presented: PendingAudit::default(),
+        pending_audit: PendingAudit::default(),
         method: &method,
         route: &path,
         status: None,
     };
-    request.extensions_mut().insert(audit.presented.clone());
+    request.extensions_mut().insert(audit.pending_audit.clone());
     let mut response = permit_cell.answer(kind, next.run(request).await).await;
     if let Err(error) = audit.store_first(response.status()).await {
         response = Problem::new(ErrorCode::Unavailable, error.to_string()).into_response();

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_is_said_in_whole_seconds_and_in_milliseconds() {
+    fn a_retry_delay_is_sent_in_whole_seconds_and_in_milliseconds() {
         let overloaded = ErrorReply::new(ErrorCode::Overloaded, "full").with_retry_after_ms(1200);
         let response = Problem::from(overloaded).into_response();
         assert_eq!(response.status(), StatusCode::TOO_MANY_REQUESTS);
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_not_known_is_told_what_to_show() {
+    fn a_401_names_the_authentication_scheme() {
         let response = Problem::new(ErrorCode::Unauthorized, "no token").into_response();
         assert_eq!(response.headers()[header::WWW_AUTHENTICATE], "Bearer");
     }

@@ -42,8 +42,8 @@ const ROUND_BACKOFF: Backoff = Backoff::from_millis(50, 1_000);
 
 /// Re-attaches sessions after each change of owner or connection, until shutdown.
 pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detacher, shutdown: CancellationToken) {
-    let at_work = Reattachment { routes, registry, detacher };
-    let mut changes = at_work.routes.changes();
+    let reattachment = Reattachment { routes, registry, detacher };
+    let mut changes = reattachment.routes.changes();
     let mut rounds = FuturesUnordered::new();
     // The nodes whose round is running, each with the backoff to use if it fails.
     let mut under_way: BTreeMap<NodeId, Backoff> = BTreeMap::new();
@@ -51,11 +51,11 @@ pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detache
     let mut backoffs: BTreeMap<NodeId, Backoff> = BTreeMap::new();
     loop {
         changes.mark_unchanged();
-        for (node, misplaced) in at_work.misplaced(&under_way.keys().copied().collect()) {
+        for (node, misplaced) in reattachment.misplaced(&under_way.keys().copied().collect()) {
             let mut backoff = backoffs.remove(&node).unwrap_or(ROUND_BACKOFF);
             let wait = backoff.next_delay();
             under_way.insert(node, backoff);
-            rounds.push(at_work.round(node, misplaced, wait));
+            rounds.push(reattachment.round(node, misplaced, wait));
         }
         tokio::select! {
             Some((node, end)) = rounds.next() => {

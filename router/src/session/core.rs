@@ -90,7 +90,7 @@ pub struct Shared {
     pub routes: Arc<Routes>,
     pub held: HeldBytes,
     pub meter: Meter,
-    pub pace: DelayPolicy,
+    pub delay_policy: DelayPolicy,
     pub traces: Traces,
 }
 

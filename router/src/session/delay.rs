@@ -64,8 +64,8 @@ pub enum Output {
 
 impl Output {
     /// Records new delayable envelopes, of which `new_replies` are replies.
-    pub fn add_delayable(&mut self, new_replies: u8, pace: &DelayPolicy, now: Instant) {
-        *self = match (*self, pace.deadline(now)) {
+    pub fn add_delayable(&mut self, new_replies: u8, delay_policy: &DelayPolicy, now: Instant) {
+        *self = match (*self, delay_policy.deadline(now)) {
             (Self::Nothing, Some(until)) => Self::Delayed { until, replies: new_replies },
             (Self::Delayed { until, replies }, _) if replies + new_replies < REPLIES_MAX => {
                 Self::Delayed { until, replies: replies + new_replies }
@@ -87,9 +87,9 @@ mod tests {
     const BURST: u64 = MEMORY_US / QUIET_GAP_US;
 
     fn busy(delay: Duration, now: Instant) -> DelayPolicy {
-        let pace = DelayPolicy::new(delay, now);
-        (0..BURST).for_each(|_| assert_eq!(pace.deadline(now), None));
-        pace
+        let delay_policy = DelayPolicy::new(delay, now);
+        (0..BURST).for_each(|_| assert_eq!(delay_policy.deadline(now), None));
+        delay_policy
     }
 
     #[test]
@@ -97,23 +97,27 @@ mod tests {
         let start = Instant::now();
         let quiet = DelayPolicy::new(DELAY, start);
         (0..10 * BURST).for_each(|n| assert_eq!(quiet.deadline(start + Duration::from_micros(n * QUIET_GAP_US)), None));
-        let pace = busy(DELAY, start);
-        (0..10 * BURST).for_each(|_| assert_eq!(pace.deadline(start), Some(start + DELAY)));
-        assert_eq!(pace.deadline(start + Duration::from_micros(MEMORY_US + 1)), None);
+        let delay_policy = busy(DELAY, start);
+        (0..10 * BURST).for_each(|_| assert_eq!(delay_policy.deadline(start), Some(start + DELAY)));
+        assert_eq!(delay_policy.deadline(start + Duration::from_micros(MEMORY_US + 1)), None);
         assert_eq!(busy(Duration::ZERO, start).deadline(start), None, "turned off");
     }
 
     #[test]
     fn the_first_envelope_sets_the_deadline_and_the_fourth_reply_ends_the_wait() {
         let start = Instant::now();
-        let (pace, mut output) = (busy(DELAY, start), Output::Nothing);
+        let (delay_policy, mut output) = (busy(DELAY, start), Output::Nothing);
         for replies in [1, 0, 1, 0, 0, 1] {
-            output.add_delayable(replies, &pace, output.delayed_until().map_or(start, |until| until - DELAY / 2));
+            output.add_delayable(
+                replies,
+                &delay_policy,
+                output.delayed_until().map_or(start, |until| until - DELAY / 2),
+            );
             assert_eq!(output.delayed_until(), Some(start + DELAY));
         }
-        output.add_delayable(1, &pace, start);
+        output.add_delayable(1, &delay_policy, start);
         assert_eq!(output, Output::Due);
-        output.add_delayable(0, &pace, start);
+        output.add_delayable(0, &delay_policy, start);
         assert_eq!(output, Output::Due, "nothing holds back what is due");
     }
 }

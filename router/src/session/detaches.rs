@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_that_never_said_who_it_is_needs_no_detach() {
+    fn a_session_that_never_signed_in_needs_no_detach() {
         let (detacher, mut ended) = Detacher::new(1);
         let push_queue = Arc::new(PushQueue::new(SessionId::from_u128(1), Format::Json, 1000));
         drop(detacher.guard(Registry::new().register(push_queue)));

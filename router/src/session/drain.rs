@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn sessions_are_told_at_the_pace_that_another_router_has_to_spare() {
+    fn sessions_are_notified_at_the_rate_that_another_router_can_spare() {
         assert_eq!(batches(7, 1000), [7]);
         assert_eq!(batches(120, 1000), [50, 50, 20]);
     }
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_told_late() {
+    fn no_session_is_notified_late() {
         for (sessions, per_second) in [(1, 1), (1_000_000, 1), (3, 1_000_000), (51, 20)] {
             assert!(batches(sessions, per_second).len() <= 50, "{sessions} {per_second}");
         }

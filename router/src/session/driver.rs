@@ -253,7 +253,7 @@ where
 
     /// Lets the envelopes that were just queued wait for the next write.
     fn delay(&mut self, replies: u8) {
-        self.output.add_delayable(replies, &self.shared.pace, Instant::now());
+        self.output.add_delayable(replies, &self.shared.delay_policy, Instant::now());
         if self.out_bytes >= DELAYED_BYTES_MAX {
             self.output = Output::Due;
         }

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn only_news_of_watched_users_is_told() {
+    fn only_changes_of_watched_users_are_sent() {
         let mut watches = Watches::default();
         watches.add(&[user(1)]).unwrap();
         assert!(!watches.is_change(&online(2)), "nobody asked");
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_watch_is_renewed_where_its_owner_is_another_and_differences_are_told() {
+    fn a_watch_is_renewed_at_a_new_owner_and_changes_are_sent() {
         let mut watches = Watches::default();
         watches.add(&ids(1..4)).unwrap();
         assert!(watches.misplaced(|_| Some(at(1))).is_empty(), "their subscription is under way");
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_owner_said_later_is_not_undone_by_its_answer() {
+    fn a_newer_push_is_not_undone_by_the_owners_answer() {
         let mut watches = Watches::default();
         watches.add(&[user(1)]).unwrap();
         let left = Presence { online: false, ..online(1) };

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_as_in_the_native_protocol() {
+    fn errors_match_those_of_the_native_protocol() {
         assert_eq!(refused(r#"["dm:nothing",{}]"#).code, ErrorCode::UnknownType);
         assert_eq!(refused(r#"["dm:nothing"]"#).message, "unknown command `dm:nothing`");
         assert_eq!(refused(r#"["sync"]"#).message, "`sync` needs `data`");

@@ -200,7 +200,7 @@ fn a_map_over_stores_that_were_there_is_sent_like_this_and_to_the_first_release_
 }
 
 #[test]
-fn a_rev_that_was_told_before_the_stores_were_put_back_is_none_of_today() {
+fn a_client_rev_from_before_a_restore_is_invalid() {
     let first = small_map();
     let sent = first.client_rev(Rev::new(7));
     assert_eq!((sent, first.own_rev(sent)), (Rev::new(7), Some(Rev::new(7))));

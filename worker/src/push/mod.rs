@@ -27,7 +27,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq};
 use tertulia_wire::cluster::PushProvider;
 
 /// How long a service keeps a push for an offline device.
-const KEPT: Duration = Duration::from_secs(86_400);
+const PUSH_TTL: Duration = Duration::from_secs(86_400);
 
 /// A device's platform, which determines the form of its payloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -169,8 +169,8 @@ impl Push<'_> {
     /// How long a service may keep it for an offline device.
     fn ttl_s(self) -> u64 {
         match self {
-            Self::Show(it) => it.expires_in.unwrap_or(KEPT).min(KEPT).as_secs(),
-            Self::Withdraw(_) | Self::Badge(_) => KEPT.as_secs(),
+            Self::Show(it) => it.expires_in.unwrap_or(PUSH_TTL).min(PUSH_TTL).as_secs(),
+            Self::Withdraw(_) | Self::Badge(_) => PUSH_TTL.as_secs(),
         }
     }
 }

@@ -104,8 +104,8 @@ impl Hops {
             Err(too_large) => return Ok(too_large.into_response()),
         };
         // The connection to the other router is an open file too.
-        let _place = match self.0.admission.outgoing(Moment::read()) {
-            Ok(place) => place,
+        let _hop_permit = match self.0.admission.outgoing(Moment::read()) {
+            Ok(hop_permit) => hop_permit,
             Err(refused) => return Ok(refused.into_response()),
         };
         self.attempt(to, async { copy(call.body(body).send().await?).await }).await
@@ -120,8 +120,8 @@ impl Hops {
             Ok(upgrade) => upgrade,
             Err(refused) => return Ok(refused.into_response()),
         };
-        let place = match admission.outgoing(Moment::read()) {
-            Ok(place) => place,
+        let hop_permit = match admission.outgoing(Moment::read()) {
+            Ok(hop_permit) => hop_permit,
             Err(refused) => return Ok(refused.into_response()),
         };
         call = call.header(header::CONNECTION, "upgrade").header(header::UPGRADE, "websocket");
@@ -137,7 +137,7 @@ impl Hops {
             }
             let tunnel = tunnel::run(connection, answer.upgrade().await?, lifetime.clone());
             lifetime.tasks.spawn(async move {
-                let _counts = (permit, place);
+                let _counts = (permit, hop_permit);
                 tunnel.await;
             });
             Ok(response)

@@ -26,12 +26,12 @@ use crate::{
 /// Checks the role and the reason, and enters the person in the request's audit record.
 pub async fn authorise(staff: &Staff, parts: &mut Parts) -> Result<PendingAudit, Problem> {
     let known = &parts.extensions;
-    let (Some(&ClientAddress(address)), Some(route), Some(presented)) =
+    let (Some(&ClientAddress(address)), Some(route), Some(pending_audit)) =
         (known.get(), known.get::<MatchedPath>().cloned(), known.get::<PendingAudit>().cloned())
     else {
         return Err(Problem::internal());
     };
-    presented.by(Actor::Staff(staff.id.clone()), address, route.as_str(), parts).await;
+    pending_audit.by(Actor::Staff(staff.id.clone()), address, route.as_str(), parts).await;
     let refuse = |detail: &str| Err(Problem::new(ErrorCode::Forbidden, detail));
     let right = rights::of(&parts.method, route.as_str()).filter(|right| staff.role >= right.least_role);
     let Some(right) = right else { return refuse("your role at the desk does not allow this") };
@@ -42,12 +42,12 @@ pub async fn authorise(staff: &Staff, parts: &mut Parts) -> Result<PendingAudit,
     if right.shows == Shows::Writing {
         // Some letters, such as the Hangul filler, are invisible.
         let is_reason = |reason: &String| !reason.matches(char::is_alphanumeric).all(is_blank);
-        if !presented.act().as_ref().is_some_and(|act| act.reason.as_ref().is_some_and(is_reason)) {
+        if !pending_audit.act().as_ref().is_some_and(|act| act.reason.as_ref().is_some_and(is_reason)) {
             return refuse("viewing user content requires a reason in the `Tertulia-Reason` header");
         }
-        presented.store_before_answering();
+        pending_audit.store_before_answering();
     }
-    Ok(presented)
+    Ok(pending_audit)
 }
 
 /// Whether a role may read any conversation. The others see text only in a report's evidence, or not at all.

@@ -94,7 +94,7 @@ fn a_presence_that_was_dropped_is_still_news() {
 }
 
 #[test]
-fn a_word_to_the_session_is_given_out_once() {
+fn a_control_signal_is_taken_once() {
     let slot = push_queue(1000);
     let leave = Drain::new(Duration::from_secs(1), 1, Instant::now()).leave(Instant::now(), 0.0);
     slot.go_away(leave);

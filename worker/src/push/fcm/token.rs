@@ -40,7 +40,7 @@ pub(super) enum TokenError {
     #[error("the assertion cannot be signed")]
     Sign,
     #[error(transparent)]
-    TransportError(#[from] TransportError),
+    Transport(#[from] TransportError),
     #[error("refused with status {}", .status.as_u16())]
     Refused { status: StatusCode, retry_after: Option<Duration> },
     #[error("invalid token response")]

@@ -78,7 +78,7 @@ pub struct FeedPage {
 pub async fn read_feed_as_app(
     app: AsApp,
     State(api): State<Api>,
-    Extension(presented): Extension<PendingAudit>,
+    Extension(pending_audit): Extension<PendingAudit>,
     Query(params): Query<FeedParams>,
 ) -> Result<Json<FeedPage>, Problem> {
     let limit = page_limit(params.limit, LIMIT, FEED_PAGE_MAX)?;
@@ -100,7 +100,7 @@ pub async fn read_feed_as_app(
     metrics::counter!(FEED_RECORDS).increment(records.len() as u64);
     metrics::counter!(FEED_RESETS).increment(reset.into());
     if params.cursor.is_some() {
-        presented.act().take_if(|act| api.feed_readers.is_recorded(act, Instant::now()));
+        pending_audit.act().take_if(|act| api.feed_readers.is_recorded(act, Instant::now()));
     }
     let (part, parts) = (cursor.part, cursor.timeline.parts());
     Ok(Json(FeedPage { part, parts, records, cursor: cursor.encode(), has_more, reset }))

@@ -193,7 +193,7 @@ fn typing_is_dropped_while_the_session_is_busy() {
 }
 
 #[test]
-fn wrong_frames_are_told_and_the_session_goes_on() {
+fn wrong_frames_get_an_error_and_the_session_goes_on() {
     let mut it = Fixture::attached();
     assert_eq!(error(&it.frame(b"{")), (None, ErrorCode::BadFrame));
     assert_eq!(error(&it.frame(br#"{"id":3,"type":"dance","data":{}}"#)), (Some(3), ErrorCode::UnknownType));

@@ -24,7 +24,7 @@ fn nothing_but_hello_may_come_first_and_hello_only_once() {
 }
 
 #[test]
-fn a_bad_token_is_told_and_closes() {
+fn a_bad_token_gets_an_error_and_a_close() {
     let expired = {
         let mut it = Fixture::new();
         let token = it.token();
@@ -187,7 +187,7 @@ fn a_stopping_router_says_so_and_closes_when_nothing_is_in_flight() {
 }
 
 #[test]
-fn what_is_said_of_the_user_during_the_attach_is_newer_than_its_answer() {
+fn flags_pushed_during_the_attach_override_its_answer() {
     let mut it = Fixture::new();
     let hello = ticket(&it.hello(1));
     it.flags_changed(ProfileFlags {

@@ -75,7 +75,7 @@ impl Fixture {
             routes: tertulia_cluster_client::Routes::new(),
             held,
             meter,
-            pace: DelayPolicy::new(Duration::ZERO, Instant::now()),
+            delay_policy: DelayPolicy::new(Duration::ZERO, Instant::now()),
             traces,
         });
         let start = Instant::now();
