@@ -4,7 +4,7 @@
 //! consecutive characters.
 //!
 //! The indexes of clients and stores hold the result, so a change here needs a new [`Folding`] and a migration of the
-//! clients' databases. `web/chat/model/folding.js` does the same; both pass `client/vectors/folding.json`.
+//! clients' databases. `tertulia-client/text` does the same; both pass `client/vectors/folding.json`.
 
 use std::ops::Range;
 
