@@ -45,7 +45,7 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn saying(
+    pub fn observe_command(
         &self,
         connection: &mut Connection,
         (group, temp_id): (ConversationId, &str),

@@ -11,7 +11,7 @@ use crate::statements::Statement;
 /// The `algorithm` of events that this crate encrypts: Megolm over the JSON of a [`Plaintext`].
 pub const ALGORITHM: &str = "tertulia.megolm.v1";
 
-/// The algorithm of messages between devices: Olm over the JSON of a [`Letter`].
+/// The algorithm of messages between devices: Olm over the JSON of an [`Envelope`].
 const DEVICE_ALGORITHM: &str = "olm1";
 
 /// A message's content, with the identity of its event. If another event carries it, it was moved or forged.
@@ -48,7 +48,7 @@ impl Plaintext {
 /// The plaintext of a message between devices. It names the sender and the recipient, so that a recipient cannot pass
 /// it on as if it were meant for someone else.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Letter {
+pub struct Envelope {
     pub from: Party,
     pub to: Party,
     pub body: Body,

@@ -141,7 +141,7 @@ impl Encryption {
         let (Some(message), Ok(device)) = (message, tag.parse::<KeyDeviceId>()) else { return Ok(Decryption::Wrong) };
         let owner = DeviceAddress { user: row.sender, device };
         if owner == self.address() {
-            self.meets_own(transaction, (session_id, message.message_index()), row.conversation, now_ms)?;
+            self.detect_rollback(transaction, (session_id, message.message_index()), row.conversation, now_ms)?;
         }
         let name = (session_id.clone(), owner);
         if !sessions.contains_key(&name) {

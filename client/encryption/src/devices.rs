@@ -17,7 +17,7 @@ const FRESH_MS: i64 = 5 * 60 * 1_000;
 /// The delay before claiming a key again from a device that had none.
 pub const CLAIM_AGAIN_MS: i64 = 60 * 1_000;
 /// The most users, or devices, in one request.
-const ASKED_MAX: usize = 100;
+const BATCH_MAX: usize = 100;
 /// The most devices per user. Any further ones that the server lists are ignored.
 const DEVICES_MAX: usize = 64;
 
@@ -111,7 +111,7 @@ impl Encryption {
         for user in users {
             let at_ms: Option<i64> = looked.query_row([Id(*user)], |row| row.get(0)).optional()?;
             // The list is also stale if the clock was set back.
-            if at_ms.is_none_or(|at_ms| !(at_ms..at_ms + FRESH_MS).contains(&now_ms)) && stale.len() < ASKED_MAX {
+            if at_ms.is_none_or(|at_ms| !(at_ms..at_ms + FRESH_MS).contains(&now_ms)) && stale.len() < BATCH_MAX {
                 stale.push(*user);
             }
         }
@@ -125,7 +125,7 @@ impl Encryption {
         for user in users {
             for device in without.query_map((Id(*user), now_ms - CLAIM_AGAIN_MS + 1, now_ms), |row| row.get(0))? {
                 let Id(device) = device?;
-                if keys.len() < ASKED_MAX {
+                if keys.len() < BATCH_MAX {
                     keys.push(DeviceAddress { user: *user, device });
                 }
             }
@@ -137,7 +137,7 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn look_again(&self, connection: &Connection, user: UserId) -> Result<(), EncryptionError> {
+    pub fn expire_device_list(&self, connection: &Connection, user: UserId) -> Result<(), EncryptionError> {
         // Negating the time marks the list as stale, but keeps the value, which limits the keys that a new device is
         // given.
         let again = "UPDATE encryption_users SET looked_at_ms = -abs(looked_at_ms) WHERE user_id = ?1";
@@ -149,7 +149,7 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn looked_at(
+    pub fn store_device_lists(
         &self,
         connection: &mut Connection,
         users: &[UserId],
@@ -166,7 +166,7 @@ impl Encryption {
                     current.insert(keys.device_id, keys);
                 }
             }
-            if look(&transaction, *user, &current, now_ms)? {
+            if store_device_list(&transaction, *user, &current, now_ms)? {
                 changes.users.insert(*user);
             }
         }
@@ -179,7 +179,7 @@ impl Encryption {
 }
 
 /// Stores one user's device list. Returns whether it has changed.
-fn look(
+fn store_device_list(
     transaction: &Transaction<'_>,
     user: UserId,
     named: &BTreeMap<KeyDeviceId, &DeviceKeys>,
@@ -195,7 +195,7 @@ fn look(
         let state = match before.get(device) {
             Some(known) if known.state == DeviceState::Refused => continue,
             Some(known) if !is_same(known, keys) => DeviceState::Refused,
-            None if !is_sound(keys) => DeviceState::Refused,
+            None if !is_valid(keys) => DeviceState::Refused,
             _ => DeviceState::Known,
         };
         is_changed |= before.get(device).is_none_or(|known| known.state != state);
@@ -237,7 +237,7 @@ fn is_same(known: &KnownDevice, keys: &DeviceKeys) -> bool {
 }
 
 /// Whether the keys are well-formed and signed by the device itself.
-fn is_sound(keys: &DeviceKeys) -> bool {
+fn is_valid(keys: &DeviceKeys) -> bool {
     let signed = sign::device(keys.address(), &keys.identity_key, &keys.signing_key);
     Curve25519PublicKey::from_base64(&keys.identity_key).is_ok()
         && sign::is_signed(&signed, &keys.signing_key, &keys.signature)

@@ -29,7 +29,6 @@ mod disclose;
 mod exchange;
 mod file_cipher;
 mod files;
-mod gone_back;
 mod inbound;
 mod missing;
 mod olm;
@@ -39,12 +38,13 @@ mod pickle;
 mod queue;
 mod receive;
 mod recipients;
+mod rollback;
 mod safety;
 mod schema;
 mod sign;
 mod sql;
+mod statement_sync;
 mod statements;
-mod telling;
 #[cfg(test)]
 mod tests;
 mod trust;
@@ -105,7 +105,7 @@ pub struct DeviceAddress {
 /// A request to the server that must come before an operation can continue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Need {
-    /// Fetch these users' devices, and pass the response to [`Encryption::looked_at`].
+    /// Fetch these users' devices, and pass the response to [`Encryption::store_device_lists`].
     Devices(Vec<UserId>),
     /// Claim a key from each of these devices, and pass the response to [`Encryption::begin_sessions`].
     Keys(Vec<DeviceAddress>),

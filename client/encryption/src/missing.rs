@@ -15,7 +15,7 @@ const GRACE_MS: i64 = 2_000;
 /// The delays between further requests. After the last one, the session is not requested again.
 const PAUSES_MS: [i64; 5] = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
 /// The most session requests that are sent or answered in one turn.
-const ASKED_MAX: u32 = 50;
+const BATCH_MAX: u32 = 50;
 /// The shortest time before the same session is sent to the same device again.
 const ANSWER_AGAIN_MS: i64 = 10_000;
 /// Selects up to `?2` missing sessions whose request is due at the time `?1`.
@@ -52,10 +52,10 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn to_be_asked(&self, connection: &Connection, now_ms: i64) -> Result<Vec<UserId>, EncryptionError> {
+    pub fn users_to_request_from(&self, connection: &Connection, now_ms: i64) -> Result<Vec<UserId>, EncryptionError> {
         let due = format!("SELECT DISTINCT user_id FROM (SELECT user_id FROM encryption_missing {DUE})");
         let mut due = connection.prepare_cached(&due)?;
-        let users = due.query_map((now_ms, ASKED_MAX), |row| row.get::<_, Id<UserId>>(0))?;
+        let users = due.query_map((now_ms, BATCH_MAX), |row| row.get::<_, Id<UserId>>(0))?;
         users.map(|user| Ok(user?.0)).collect()
     }
 
@@ -63,13 +63,13 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn ask(&self, connection: &mut Connection, now_ms: i64) -> Result<(), EncryptionError> {
+    pub fn request_sessions(&self, connection: &mut Connection, now_ms: i64) -> Result<(), EncryptionError> {
         let transaction = begin(connection)?;
         let due =
             format!("SELECT session_id, user_id, device_id, conversation_id, times FROM encryption_missing {DUE}");
         let due: Vec<(String, DeviceAddress, ConversationId, usize)> = transaction
             .prepare_cached(&due)?
-            .query_map((now_ms, ASKED_MAX), |row| {
+            .query_map((now_ms, BATCH_MAX), |row| {
                 let (Id(user), Id(device), Id(conversation)) = (row.get(1)?, row.get(2)?, row.get(3)?);
                 Ok((row.get(0)?, DeviceAddress { user, device }, conversation, row.get::<_, u32>(4)? as usize))
             })?
@@ -95,7 +95,7 @@ impl Encryption {
         let list =
             "SELECT user_id, device_id, session_id, conversation_id FROM encryption_requests ORDER BY at_ms LIMIT ?1";
         let mut list = connection.prepare_cached(list)?;
-        let requests = list.query_map([ASKED_MAX], |row| {
+        let requests = list.query_map([BATCH_MAX], |row| {
             let (Id(user), Id(device), Id(conversation)) = (row.get(0)?, row.get(1)?, row.get(3)?);
             Ok(Request { from: DeviceAddress { user, device }, session_id: row.get(2)?, conversation })
         })?;
@@ -139,7 +139,7 @@ impl Encryption {
             let values = (&request.session_id, Id(user), Id(device), now_ms, now_ms - ANSWER_AGAIN_MS + 1);
             let may: Option<i64> = transaction.prepare_cached(again)?.query_row(values, |row| row.get(0)).optional()?;
             if may.is_some() {
-                self.give(&transaction, &request.session_id, request.conversation, now_ms)?;
+                self.share_session(&transaction, &request.session_id, request.conversation, now_ms)?;
             }
         }
         transaction.commit()?;

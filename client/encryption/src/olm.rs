@@ -8,7 +8,7 @@ use vodozemac::{
 
 use crate::{
     ClaimedKey, DeviceAddress, DeviceState, Encryption, EncryptionError, KnownDevice, WaitingMessage,
-    body::{Body, Letter, Party, from_text, to_text},
+    body::{Body, Envelope, Party, from_text, to_text},
     queue::enqueue,
     sign::{self, KeyKind},
     sql::{Id, begin},
@@ -94,8 +94,8 @@ impl Encryption {
                 continue;
             };
             self.keep_olm(&transaction, *address, &session, now_ms)?;
-            mend(&transaction, *address)?;
-            tell_again(&transaction, *address)?;
+            mark_working(&transaction, *address)?;
+            resend_statements(&transaction, *address)?;
         }
         drop(tried);
         transaction.commit()?;
@@ -130,13 +130,13 @@ impl Encryption {
             return Ok(false);
         };
         let signing_key = self.account(transaction)?.ed25519_key().to_base64();
-        let letter = Letter {
+        let envelope = Envelope {
             from: Party { user_id: self.user(), device_id: self.device(), signing_key },
             to: Party { user_id: to.user, device_id: to.device, signing_key: device.signing_key },
             body: body.clone(),
             statements,
         };
-        let plaintext = serde_json::to_vec(&letter).expect("plain data encodes");
+        let plaintext = serde_json::to_vec(&envelope).expect("plain data encodes");
         let Ok(message) = session.encrypt(plaintext) else { return Ok(false) };
         let pickle = session.pickle().encrypt(self.key.bytes());
         // Any device that writes to this one is sent the statements, so they do not turn a stranger into a contact.
@@ -152,7 +152,7 @@ impl Encryption {
         transaction: &Transaction<'_>,
         message: &WaitingMessage,
         now_ms: i64,
-    ) -> Result<Option<Letter>, EncryptionError> {
+    ) -> Result<Option<Envelope>, EncryptionError> {
         let device = KnownDevice::find(transaction, message.sender())?.filter(|it| it.state != DeviceState::Refused);
         let (Some(device), Some(sealed)) = (device, from_text(&message.body)) else { return Ok(None) };
         if is_removed(transaction, device.address.user, &device.signing_key)? {
@@ -192,19 +192,19 @@ impl Encryption {
         };
         self.keep_olm(transaction, device.address, &session, now_ms)?;
         if is_begun {
-            tell_again(transaction, device.address)?;
+            resend_statements(transaction, device.address)?;
         }
         if is_begun && device.address.user != self.user() {
             transaction.prepare_cached(IS_STRANGERS)?.execute([session.session_id()])?;
             transaction.prepare_cached(PRUNE_STRANGERS)?.execute([STRANGERS_MAX])?;
         }
-        mend(transaction, device.address)?;
-        let Ok(letter) = serde_json::from_slice::<Letter>(&plaintext) else { return Ok(None) };
+        mark_working(transaction, device.address)?;
+        let Ok(envelope) = serde_json::from_slice::<Envelope>(&plaintext) else { return Ok(None) };
         let signing_key = self.account(transaction)?.ed25519_key().to_base64();
         let me = Party { user_id: self.user(), device_id: self.device(), signing_key };
         let sender =
             Party { user_id: device.address.user, device_id: device.address.device, signing_key: device.signing_key };
-        Ok((letter.from == sender && letter.to == me).then_some(letter))
+        Ok((envelope.from == sender && envelope.to == me).then_some(envelope))
     }
 
     fn open_with(&self, sessions: Vec<Session>, sealed: &OlmMessage) -> Option<(Session, Vec<u8>)> {
@@ -234,14 +234,14 @@ fn is_of(device: &KnownDevice, key: &ClaimedKey) -> bool {
 }
 
 /// A new session may replace one that lost messages, so the statements are sent again.
-fn tell_again(transaction: &Transaction<'_>, to: DeviceAddress) -> Result<(), EncryptionError> {
+fn resend_statements(transaction: &Transaction<'_>, to: DeviceAddress) -> Result<(), EncryptionError> {
     let again = "UPDATE encryption_devices SET told = 0 WHERE user_id = ?1 AND device_id = ?2 AND told > 0";
     transaction.prepare_cached(again)?.execute((Id(to.user), Id(to.device)))?;
     Ok(())
 }
 
 /// Records that there is a working session with the device.
-fn mend(transaction: &Transaction<'_>, of: DeviceAddress) -> Result<(), EncryptionError> {
+fn mark_working(transaction: &Transaction<'_>, of: DeviceAddress) -> Result<(), EncryptionError> {
     let mended = "UPDATE encryption_devices SET is_broken = 0 WHERE user_id = ?1 AND device_id = ?2";
     transaction.prepare_cached(mended)?.execute((Id(of.user), Id(of.device)))?;
     Ok(())

@@ -81,7 +81,7 @@ impl Encryption {
             let share = (&session_id, Id(device.user), Id(device.device), index);
             transaction.prepare_cached(SHARE)?.execute(share)?;
         }
-        self.give(&transaction, &session_id, conversation, now_ms)?;
+        self.share_session(&transaction, &session_id, conversation, now_ms)?;
         let disclosure = Disclosure::new(random(), plaintext.content.clone(), plaintext.files.clone());
         let nonce = disclosure.commit(Context { conversation, sender: self.user() }, &index.to_string());
         let nonce = nonce.map_err(|_| SealError::TooLong)?;
@@ -178,7 +178,7 @@ impl Encryption {
     }
 
     /// Sends the session to the entitled devices that lack it, provided that there is an Olm session with them.
-    pub(crate) fn give(
+    pub(crate) fn share_session(
         &self,
         transaction: &Transaction<'_>,
         session_id: &str,

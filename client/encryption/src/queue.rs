@@ -17,8 +17,8 @@ const SENT_BYTES: usize = 48 * 1024;
 /// The attempts after which a message to a device is dropped. If the device returns, it requests the keys that it
 /// lacks.
 const ATTEMPTS_MAX: u32 = 40;
-const AGAIN_FIRST_MS: i64 = 2_000;
-const AGAIN_MOST_MS: i64 = 10 * 60 * 1_000;
+const RETRY_FIRST_MS: i64 = 2_000;
+const RETRY_MAX_MS: i64 = 10 * 60 * 1_000;
 
 pub fn enqueue(
     transaction: &Transaction<'_>,
@@ -76,7 +76,7 @@ impl Encryption {
                     let of = "SELECT user_id FROM encryption_queue WHERE message_id = ?1";
                     for user in transaction.prepare_cached(of)?.query_map([Id(result.id)], |row| row.get(0))? {
                         let Id(user) = user?;
-                        self.look_again(&transaction, user)?;
+                        self.expire_device_list(&transaction, user)?;
                     }
                     forget(&transaction, result.id)?;
                 }
@@ -127,7 +127,7 @@ fn forget(transaction: &Transaction<'_>, id: DeviceMessageId) -> Result<(), Encr
 fn delay(transaction: &Transaction<'_>, id: DeviceMessageId, now_ms: i64) -> Result<(), EncryptionError> {
     let tried = "UPDATE encryption_queue SET attempts = attempts + 1, since_ms = ?2, \
                  wait_ms = min(?4, ?3 << min(attempts, 16)) WHERE message_id = ?1";
-    transaction.prepare_cached(tried)?.execute((Id(id), now_ms, AGAIN_FIRST_MS, AGAIN_MOST_MS))?;
+    transaction.prepare_cached(tried)?.execute((Id(id), now_ms, RETRY_FIRST_MS, RETRY_MAX_MS))?;
     let given_up = "DELETE FROM encryption_queue WHERE message_id = ?1 AND attempts >= ?2";
     transaction.prepare_cached(given_up)?.execute((Id(id), ATTEMPTS_MAX))?;
     Ok(())

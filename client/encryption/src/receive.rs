@@ -66,11 +66,11 @@ impl Encryption {
                 continue;
             }
             let sender = message.sender();
-            let Some(letter) = self.read(&transaction, message, now_ms)? else { continue };
-            if self.take_statements(&transaction, sender.user, &letter.statements)? {
+            let Some(envelope) = self.read(&transaction, message, now_ms)? else { continue };
+            if self.take_statements(&transaction, sender.user, &envelope.statements)? {
                 received.changes.users.insert(sender.user);
             }
-            match letter.body {
+            match envelope.body {
                 Body::Session { conversation_id, session_key, conversation_key } => {
                     // Only a direct conversation's sender can be checked here, because a group's members are not known.
                     if conversation_id.is_direct()

@@ -26,7 +26,7 @@ pub struct Recipients {
 const JOINED: &str = "INSERT INTO encryption_members (conversation_id, user_id) VALUES (?1, ?2) ON CONFLICT DO NOTHING";
 const LEFT: &str = "DELETE FROM encryption_members WHERE conversation_id = ?1 AND user_id = ?2";
 const MEMBERS: &str = "SELECT user_id, is_told FROM encryption_members WHERE conversation_id = ?1";
-const TOLD: &str = "UPDATE encryption_members SET is_told = 1 WHERE conversation_id = ?1 AND user_id = ?2";
+const MARK_ANNOUNCED: &str = "UPDATE encryption_members SET is_told = 1 WHERE conversation_id = ?1 AND user_id = ?2";
 const READ: &str = "INSERT INTO encryption_groups (conversation_id, read_seq) VALUES (?1, ?2) \
                     ON CONFLICT (conversation_id) DO UPDATE SET read_seq = excluded.read_seq";
 
@@ -53,7 +53,7 @@ impl Encryption {
             recipients.users.push(user);
             if !is_told {
                 recipients.new.push(user);
-                transaction.prepare_cached(TOLD)?.execute((Id(group), Id(user)))?;
+                transaction.prepare_cached(MARK_ANNOUNCED)?.execute((Id(group), Id(user)))?;
             }
         }
         transaction.commit()?;

@@ -51,8 +51,8 @@ impl SafetyNumber {
     }
 
     /// Compares the number with a text, ignoring whitespace.
-    pub(crate) fn matches(&self, said: &str) -> bool {
-        said.chars().filter(|letter| !letter.is_whitespace()).eq(self.0.chars())
+    pub(crate) fn matches(&self, text: &str) -> bool {
+        text.chars().filter(|letter| !letter.is_whitespace()).eq(self.0.chars())
     }
 }
 

@@ -43,7 +43,7 @@ impl Statement {
         self.keeps.is_some()
     }
 
-    fn is_sound(&self, user: UserId) -> bool {
+    fn is_valid(&self, user: UserId) -> bool {
         let keeps = self.keeps.as_deref();
         let mut keys = keeps.into_iter().flatten().chain([&self.of]);
         keeps.is_none_or(|keeps| keeps.len() <= KEEPS_MAX)
@@ -56,7 +56,7 @@ impl Statement {
         let name = (Id(user), &self.of, self.is_removal(), &self.by);
         let is_held =
             "SELECT 1 FROM encryption_statements WHERE (user_id, of_key, is_removal, by_key) = (?1, ?2, ?3, ?4)";
-        if transaction.prepare_cached(is_held)?.exists(name)? || !self.is_sound(user) {
+        if transaction.prepare_cached(is_held)?.exists(name)? || !self.is_valid(user) {
             return Ok(false);
         }
         let is_effective = self.is_removal() && remove(transaction, user, &self.of)?;

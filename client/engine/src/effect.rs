@@ -24,7 +24,7 @@ pub enum Effect {
     Send(CommandId, Command),
     /// Make an outbox command ready to send, by uploading its files and encrypting it as needed.
     Seal(Order),
-    Tell(Notice),
+    Notify(Notice),
 }
 
 /// A change to the store. Each is idempotent.
@@ -104,12 +104,12 @@ pub struct TakenEvents {
     pub events: Vec<Event>,
     /// The events already include changes up to this seq. With `None`, each is as of its own seq.
     pub as_of: Option<Seq>,
-    pub place: Place,
+    pub place: WindowEnd,
 }
 
 /// The end of a conversation's window at which events are added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Place {
+pub enum WindowEnd {
     /// After the window's last event, or as its start if it is empty.
     After,
     /// Directly before the window's first event.
@@ -131,7 +131,7 @@ pub enum Notice {
     Streams(ConversationId),
     Answered {
         ticket: Ticket,
-        answer: Result<Reply, AskFailure>,
+        answer: Result<Reply, RequestFailure>,
     },
     OwnProfile(Profile),
     Block(BlockChanged),
@@ -167,7 +167,7 @@ pub enum StopReason {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-pub enum AskFailure {
+pub enum RequestFailure {
     /// There was no connection, or it was lost before the reply.
     Offline,
     Refused(ErrorReply),

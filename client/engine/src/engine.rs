@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, Level, UserId};
 use tertulia_wire::client::{ClientInfo, Command, CommandId, ErrorReply, Event, Outbound, Push, Reply};
 
 use crate::{
-    Change, Dice, Effect, Input, Loaded, Moment, Notice, Ticket,
+    Change, Effect, Input, Loaded, Moment, Notice, Rng, Ticket,
     inbox::Inbox,
     link::Link,
     marks::Marks,
@@ -38,7 +38,7 @@ pub struct Permissions {
 
 /// The purpose of a command in flight, which decides how its reply is handled.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub(crate) enum InFlight {
     Hello,
     Probe,
     /// A renewal of the session, with the new token.
@@ -62,9 +62,9 @@ pub(crate) enum Asked {
 pub struct Engine {
     pub(crate) client: ClientInfo,
     pub(crate) user: UserId,
-    pub(crate) dice: Dice,
+    pub(crate) rng: Rng,
     pub(crate) link: Link,
-    pub(crate) asked: BTreeMap<CommandId, Asked>,
+    pub(crate) in_flight: BTreeMap<CommandId, InFlight>,
     next_id: CommandId,
     pub(crate) windows: BTreeMap<ConversationId, Window>,
     pub(crate) inbox: Inbox,
@@ -91,8 +91,8 @@ pub(crate) struct Step<'a> {
 }
 
 impl Step<'_> {
-    pub fn tell(&mut self, notice: Notice) {
-        self.effects.push(Effect::Tell(notice));
+    pub fn notify(&mut self, notice: Notice) {
+        self.effects.push(Effect::Notify(notice));
     }
 }
 
@@ -104,9 +104,9 @@ impl Engine {
         let mut engine = Self {
             client: settings.client,
             user: loaded.user,
-            dice: Dice::new(settings.seed),
+            rng: Rng::new(settings.seed),
             link: Link::default(),
-            asked: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             next_id: 1,
             inbox: Inbox::load(&loaded),
             repair: Repair::default(),
@@ -125,7 +125,7 @@ impl Engine {
         for window in engine.windows.values() {
             engine.repair.consider(window);
             engine.marks.consider(window);
-            engine.people.meets(window.peer);
+            engine.people.need_profile(window.peer);
         }
         engine
     }
@@ -159,11 +159,11 @@ impl Engine {
             && self.people.is_settled()
             && self.refresh.is_settled()
             && !self.keys_underway
-            && self.pages_asked() == 0
-            && !self.asked.values().any(|asked| matches!(asked, Asked::Mark(_)))
+            && self.pages_in_flight() == 0
+            && !self.in_flight.values().any(|in_flight| matches!(in_flight, InFlight::Mark(_)))
     }
 
-    /// When [`Input::Woken`] is due.
+    /// When [`Input::Tick`] is due.
     pub fn wakes_at(&self) -> Option<Moment> {
         let waits = if self.link.is_online() {
             [
@@ -184,42 +184,42 @@ impl Engine {
     pub fn step(&mut self, now: Moment, input: Input, effects: &mut Vec<Effect>) {
         let start = effects.len();
         let mut step = Step { now, changes: Vec::new(), effects };
-        self.takes(input, &mut step);
-        self.goes_on(&mut step);
+        self.handle_input(input, &mut step);
+        self.run_due_work(&mut step);
         let changes = std::mem::take(&mut step.changes);
         if !changes.is_empty() {
             effects.insert(start, Effect::Commit(changes));
         }
     }
 
-    fn takes(&mut self, input: Input, step: &mut Step<'_>) {
+    fn handle_input(&mut self, input: Input, step: &mut Step<'_>) {
         match input {
-            Input::Heard(Outbound::Reply { id, reply }) => {
+            Input::Received(Outbound::Reply { id, reply }) => {
                 self.link.alive(step.now);
-                match id.and_then(|id| self.asked.remove(&id)) {
-                    Some(asked) => self.answered(asked, reply, step),
+                match id.and_then(|id| self.in_flight.remove(&id)) {
+                    Some(in_flight) => self.answered(in_flight, reply, step),
                     // The reply is to an abandoned command, or has no id and concerns the session itself.
-                    None => self.unasked(&reply),
+                    None => self.on_unmatched_reply(&reply),
                 }
             }
-            Input::Heard(Outbound::Push(push)) => {
+            Input::Received(Outbound::Push(push)) => {
                 self.link.alive(step.now);
                 self.pushed(push, step);
             }
             Input::Alive => self.link.alive(step.now),
             Input::Token(token) if self.link.is_online() => self.renew_with(token, step),
-            Input::Token(token) => self.has_token(token, step),
+            Input::Token(token) => self.on_token(token, step),
             Input::Opened => self.opened(step),
             Input::NotOpened { retry_after_ms } => self.lost(retry_after_ms, step),
             Input::Closed { code } => self.closed(code, step),
-            Input::Woken => {}
+            Input::Tick => {}
             Input::Network(reachability) => self.network(reachability, step),
             Input::Stage(stage) => {
                 self.marks.resume_all();
-                self.staged(stage, step);
+                self.on_stage(stage, step);
             }
             Input::Idle(is_idle) => self.marks.set_idle(is_idle),
-            Input::Said(command) => self.queue(command, step),
+            Input::Enqueued(command) => self.enqueue(command, step),
             Input::Sealed { order, command } => self.outbox.sealed(order, command),
             Input::NotSealed { order, failure } => self.not_sealed(order, &failure, step),
             Input::KeysUnderway(keys_underway) => self.keys_underway = keys_underway,
@@ -232,37 +232,37 @@ impl Engine {
             Input::WantsOlder(conversation) => self.wants_older(conversation),
             Input::Seen { conversation, seq } => self.seen(conversation, seq),
             Input::Typing { conversation, is_typing } => self.typing(conversation, is_typing, step),
-            Input::Met(users) => users.into_iter().for_each(|user| self.people.meets(Some(user))),
+            Input::Met(users) => users.into_iter().for_each(|user| self.people.need_profile(Some(user))),
             Input::Watch(users) => self.watch(users, step),
             Input::Unwatch(users) => self.unwatch(users, step),
-            Input::Ask { ticket, command } => self.ask_for_app(ticket, command, step),
+            Input::Request { ticket, command } => self.send_app_request(ticket, command, step),
         }
     }
 
     /// Runs all work that is due.
-    fn goes_on(&mut self, step: &mut Step<'_>) {
-        self.keep_link(step);
+    fn run_due_work(&mut self, step: &mut Step<'_>) {
+        self.run_link_timers(step);
         if self.link.is_online() {
             self.renew_if_due(step);
             self.sync_if_due(step);
-            self.say_what_is_due(step);
-            self.fetch_what_is_due(step);
-            self.mark_what_is_due(step);
-            self.learn_names(step);
-            self.refresh_what_is_due(step);
-            self.keep_streams(step);
+            self.send_due_commands(step);
+            self.fetch_due_history(step);
+            self.send_due_receipts(step);
+            self.fetch_profiles(step);
+            self.refresh_due_settings(step);
+            self.maintain_streams(step);
         }
     }
 
     pub(crate) fn has_room(&self) -> bool {
-        self.asked.len() < IN_FLIGHT_MAX
+        self.in_flight.len() < IN_FLIGHT_MAX
     }
 
-    pub(crate) fn ask(&mut self, command: Command, asked: Asked, step: &mut Step<'_>) {
+    pub(crate) fn send_command(&mut self, command: Command, in_flight: InFlight, step: &mut Step<'_>) {
         let id = self.next_id;
         self.next_id += 1;
-        self.asked.insert(id, asked);
-        self.link.asked(step.now);
+        self.in_flight.insert(id, in_flight);
+        self.link.on_command_sent(step.now);
         step.effects.push(Effect::Send(id, command.lowered_to(self.level)));
     }
 
@@ -271,30 +271,30 @@ impl Engine {
         self.level
     }
 
-    fn answered(&mut self, asked: Asked, reply: Reply, step: &mut Step<'_>) {
-        self.link.answered(step.now, self.asked.is_empty());
+    fn answered(&mut self, in_flight: InFlight, reply: Reply, step: &mut Step<'_>) {
+        self.link.answered(step.now, self.in_flight.is_empty());
         if matches!(reply, Reply::HistoryPage(_) | Reply::HistoryPages(_)) {
             self.repair.answered();
         }
-        match asked {
-            Asked::Hello => self.greeted(reply, step),
-            Asked::Renewal(token) => self.renewed(token, &reply, step),
-            Asked::Sync => self.synced(reply, step),
-            Asked::History(conversation, query) => self.fetched(conversation, query, reply, step),
-            Asked::HistoryBatch(conversations) => self.fetched_batch(conversations, reply, step),
-            Asked::Outbox(order) => self.said(order, reply, step),
-            Asked::Mark(conversation) => self.marked(conversation, reply, step),
-            Asked::Profiles => self.learned(reply, step),
-            Asked::OwnProfile => self.own_profile(reply, step),
-            Asked::Settings => self.refreshed(reply, step),
-            Asked::Presence => Self::present(reply, step),
-            Asked::Streams => self.streams.listed(reply, step),
-            Asked::Probe | Asked::Ephemeral => {}
-            Asked::App(ticket) => Self::answered_app(ticket, reply, step),
+        match in_flight {
+            InFlight::Hello => self.on_hello_reply(reply, step),
+            InFlight::Renewal(token) => self.renewed(token, &reply, step),
+            InFlight::Sync => self.synced(reply, step),
+            InFlight::History(conversation, query) => self.fetched(conversation, query, reply, step),
+            InFlight::HistoryBatch(conversations) => self.fetched_batch(conversations, reply, step),
+            InFlight::Outbox(order) => self.on_outbox_reply(order, reply, step),
+            InFlight::Mark(conversation) => self.marked(conversation, reply, step),
+            InFlight::Profiles => self.on_profiles(reply, step),
+            InFlight::OwnProfile => self.own_profile(reply, step),
+            InFlight::Settings => self.refreshed(reply, step),
+            InFlight::Presence => Self::on_presence(reply, step),
+            InFlight::Streams => self.streams.listed(reply, step),
+            InFlight::Probe | InFlight::Ephemeral => {}
+            InFlight::App(ticket) => Self::on_app_reply(ticket, reply, step),
         }
     }
 
-    fn unasked(&mut self, reply: &Reply) {
+    fn on_unmatched_reply(&mut self, reply: &Reply) {
         if let Reply::Error(error) = reply {
             self.link.warned(error);
         }
@@ -307,20 +307,20 @@ impl Engine {
                 self.take(&it.event, step);
             }
             Push::Receipt(receipt) => self.receipt(receipt, step),
-            Push::Typing(typing) => step.tell(Notice::Typing(typing)),
-            Push::Presence(presence) => step.tell(Notice::Presence(presence)),
+            Push::Typing(typing) => step.notify(Notice::Typing(typing)),
+            Push::Presence(presence) => step.notify(Notice::Presence(presence)),
             Push::ProfileChanged(profile) => {
                 step.changes.push(Change::Profiles(vec![profile.clone()]));
-                step.tell(Notice::OwnProfile(profile));
+                step.notify(Notice::OwnProfile(profile));
             }
-            Push::BlockChanged(block) => step.tell(Notice::Block(block)),
+            Push::BlockChanged(block) => step.notify(Notice::Block(block)),
             Push::Kept(kept) => self.kept(kept, step),
-            Push::Signal(signal) => step.tell(Notice::Signal(signal)),
+            Push::Signal(signal) => step.notify(Notice::Signal(signal)),
             Push::StreamDelta(delta) => self.streams.take(delta, step),
-            Push::KeysWaiting(_) => step.tell(Notice::KeysWaiting),
+            Push::KeysWaiting(_) => step.notify(Notice::KeysWaiting),
             Push::Resync(resync) => self.resync(resync.reason, step),
             Push::GoAway(goaway) => {
-                let wait = self.dice.up_to(goaway.retry_after_ms);
+                let wait = self.rng.up_to(goaway.retry_after_ms);
                 self.link.leave_at(step.now + wait);
             }
         }
@@ -333,16 +333,17 @@ impl Engine {
         }
         self.streams.end(|it| it.is(event.conversation_id, event.sender_id, &event.temp_id), step);
         let user = self.user;
-        let is_known = self.windows.get(&event.conversation_id).is_some_and(|it| !it.is_doubted && !it.is_deleted());
+        let is_known =
+            self.windows.get(&event.conversation_id).is_some_and(|it| !it.is_unconfirmed && !it.is_deleted());
         let window = self.windows.entry(event.conversation_id).or_insert_with(|| Window::new(event.conversation_id));
-        window.begin_anew_if_doubted(&mut step.changes);
+        window.reset_if_unconfirmed(&mut step.changes);
         let is_about_me = event.members.iter().any(|member| member.user_id == user);
         if is_about_me && matches!(event.kind, tertulia_wire::client::ClientEventKind::Joined) {
             window.joined_at(event, &mut step.changes);
         }
         window.last_at_ms = window.last_at_ms.max(event.created_at_ms);
         window.take(event, user, &mut step.changes);
-        self.repair.wait_for_overtaken(window, step.now);
+        self.repair.wait_for_reordered(window, step.now);
         self.marks.consider(window);
         if event.sender_id != user && self.repair.on_screen().any(|id| id == event.conversation_id) {
             self.marks.expect_read(event.conversation_id, step.now);
@@ -356,7 +357,7 @@ impl Engine {
         {
             step.changes.push(Change::Acked { order, event: Box::new(event.clone()) });
         }
-        self.people.meets_all_of(event);
+        self.people.need_profiles_of(event);
         // The conversation is new or the user's membership has changed, so its row must be synced.
         if !is_known {
             self.inbox.misses_row(event.conversation_id, step.now);
@@ -366,25 +367,25 @@ impl Engine {
     }
 
     /// Abandons all commands in flight, because their connection has ended.
-    pub(crate) fn forget_asked(&mut self, step: &mut Step<'_>) {
-        for asked in std::mem::take(&mut self.asked).into_values() {
-            if let Asked::App(ticket) = asked {
-                step.tell(Notice::Answered { ticket, answer: Err(crate::AskFailure::Offline) });
+    pub(crate) fn abandon_in_flight(&mut self, step: &mut Step<'_>) {
+        for in_flight in std::mem::take(&mut self.in_flight).into_values() {
+            if let InFlight::App(ticket) = in_flight {
+                step.notify(Notice::Answered { ticket, answer: Err(crate::RequestFailure::Offline) });
             }
         }
-        self.inbox.unanswered();
-        self.outbox.unanswered();
-        self.marks.unanswered(&self.windows);
-        self.repair.unanswered(&self.windows);
-        self.people.unanswered();
-        self.refresh.unanswered();
+        self.inbox.reset_in_flight();
+        self.outbox.reset_in_flight();
+        self.marks.reset_in_flight(&self.windows);
+        self.repair.reset_in_flight(&self.windows);
+        self.people.reset_in_flight();
+        self.refresh.reset_in_flight();
         self.streams.end(|_| true, step);
     }
 }
 
 /// The delay before a command is resent after a retryable error.
-pub(crate) fn pause_ms(error: &ErrorReply, dice: &mut Dice, attempt: u32) -> u64 {
+pub(crate) fn retry_delay_ms(error: &ErrorReply, rng: &mut Rng, attempt: u32) -> u64 {
     const FIRST_MS: u64 = 500;
-    const MOST_MS: u64 = 30_000;
-    error.retry_after_ms.unwrap_or(0).min(10 * 60_000) + dice.backoff(FIRST_MS, MOST_MS, attempt)
+    const MAX_MS: u64 = 30_000;
+    error.retry_after_ms.unwrap_or(0).min(10 * 60_000) + rng.backoff(FIRST_MS, MAX_MS, attempt)
 }

@@ -9,17 +9,17 @@ use tertulia_wire::{
 };
 
 use crate::{
-    Change, Dice, Loaded, Moment, Notice,
-    engine::{Asked, Engine, Step, pause_ms},
+    Change, Loaded, Moment, Notice, Rng,
+    engine::{Engine, InFlight, Step, retry_delay_ms},
     window::Window,
 };
 
 /// The delay from an event to the sync that it triggers. The server writes the conversation's row after the event.
-const SOON_MS: u64 = 100;
+const SYNC_DELAY_MS: u64 = 100;
 /// The most retries of a sync that waits for a missing row.
 const ROW_ATTEMPTS_MAX: u32 = 6;
 const ROW_FIRST_MS: u64 = 400;
-const ROW_MOST_MS: u64 = 5_000;
+const ROW_MAX_MS: u64 = 5_000;
 /// Spreads the syncs after an owner change, which all users of a slot learn of at once.
 const OWNER_CHANGED_MS: u64 = 2_000;
 
@@ -29,7 +29,7 @@ pub struct Inbox {
     /// Whether all changes from before this connection have been synced.
     is_current: bool,
     due: Option<Moment>,
-    is_asked: bool,
+    is_in_flight: bool,
     attempt: u32,
     /// Conversations whose events have arrived before their row.
     rowless: BTreeSet<ConversationId>,
@@ -45,7 +45,7 @@ impl Inbox {
             rereads: loaded.rereads,
             is_current: false,
             due: None,
-            is_asked: false,
+            is_in_flight: false,
             attempt: 0,
             rowless: BTreeSet::new(),
             row_attempt: 0,
@@ -53,7 +53,7 @@ impl Inbox {
     }
 
     pub const fn is_settled(&self) -> bool {
-        self.due.is_none() && !self.is_asked
+        self.due.is_none() && !self.is_in_flight
     }
 
     pub const fn is_current(&self) -> bool {
@@ -61,12 +61,12 @@ impl Inbox {
     }
 
     /// Whether a page is in flight. The most recent changes arrive last.
-    pub const fn is_asked(&self) -> bool {
-        self.is_asked
+    pub const fn is_in_flight(&self) -> bool {
+        self.is_in_flight
     }
 
     pub const fn due_at(&self) -> Option<Moment> {
-        if self.is_asked { None } else { self.due }
+        if self.is_in_flight { None } else { self.due }
     }
 
     pub fn rev_for_hello(&self) -> Option<Rev> {
@@ -82,7 +82,7 @@ impl Inbox {
     }
 
     pub fn sync_soon(&mut self, now: Moment) {
-        self.sync_at(now + SOON_MS);
+        self.sync_at(now + SYNC_DELAY_MS);
     }
 
     /// Schedules a sync for a conversation without a row. It is delayed, because the row may not exist yet.
@@ -93,14 +93,14 @@ impl Inbox {
     }
 
     /// After the last page of a sync, schedules another sync if rows are still missing.
-    fn wait_for_rows(&mut self, now: Moment, dice: &mut Dice) {
+    fn wait_for_rows(&mut self, now: Moment, rng: &mut Rng) {
         if self.row_attempt >= ROW_ATTEMPTS_MAX {
             self.rowless.clear();
         }
         if self.rowless.is_empty() {
             self.row_attempt = 0;
         } else {
-            let wait = ROW_FIRST_MS / 4 + dice.backoff(ROW_FIRST_MS, ROW_MOST_MS, self.row_attempt);
+            let wait = ROW_FIRST_MS / 4 + rng.backoff(ROW_FIRST_MS, ROW_MAX_MS, self.row_attempt);
             self.row_attempt += 1;
             self.sync_at(now + wait);
         }
@@ -111,8 +111,8 @@ impl Inbox {
     }
 
     /// Forgets the request in flight, which is repeated after the next `welcome`.
-    pub fn unanswered(&mut self) {
-        if std::mem::take(&mut self.is_asked) {
+    pub fn reset_in_flight(&mut self) {
+        if std::mem::take(&mut self.is_in_flight) {
             self.due = Some(Moment::default());
         }
     }
@@ -125,16 +125,16 @@ impl Engine {
             (self.inbox.rev, self.inbox.due) = (Rev::ZERO, Some(step.now));
         }
         if self.inbox.due_at().is_some_and(|due| due <= step.now) {
-            (self.inbox.due, self.inbox.is_asked) = (None, true);
+            (self.inbox.due, self.inbox.is_in_flight) = (None, true);
             // Previews are needed only to catch up. Afterwards, pushes bring the messages.
             let previews = self.has_app_rules && !self.inbox.is_current;
             let query = SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX), previews };
-            self.ask(Command::Sync(query), Asked::Sync, step);
+            self.send_command(Command::Sync(query), InFlight::Sync, step);
         }
     }
 
     pub(crate) fn synced(&mut self, reply: Reply, step: &mut Step<'_>) {
-        self.inbox.is_asked = false;
+        self.inbox.is_in_flight = false;
         let mut page = match reply {
             Reply::SyncPage(page) => page,
             Reply::Error(error) => return self.sync_failed(&error, step),
@@ -143,7 +143,7 @@ impl Engine {
         if page.reset {
             // A reset makes no sense at `rev` 0. If the server sends one anyway, wait, to avoid a busy loop.
             let pause = if self.inbox.rev == Rev::ZERO { OWNER_CHANGED_MS } else { 0 };
-            self.doubt(step);
+            self.mark_unconfirmed(step);
             return self.inbox.sync_at(step.now + pause);
         }
         self.inbox.attempt = 0;
@@ -160,7 +160,7 @@ impl Engine {
             self.inbox.rowless.remove(&id);
             self.repair.consider(window);
             self.marks.consider(window);
-            self.people.meets_again(row.peer_id);
+            self.people.need_member_profile(row.peer_id);
             self.refresh.consider(row);
             self.clear(id, row.kept.as_ref().map(|it| it.cleared_seq).unwrap_or_default(), step);
             previewed.extend(self.only_missing(row).cloned());
@@ -172,8 +172,8 @@ impl Engine {
             self.inbox.sync_at(step.now);
         } else {
             self.inbox.is_current = true;
-            self.drop_what_is_lost(step);
-            self.inbox.wait_for_rows(step.now, &mut self.dice);
+            self.drop_unconfirmed_windows(step);
+            self.inbox.wait_for_rows(step.now, &mut self.rng);
         }
     }
 
@@ -189,9 +189,9 @@ impl Engine {
 
     /// After a full sync, discards the windows that no row has confirmed: the server has lost their events.
     /// Conversations that the user has left are kept, because they could not be fetched again.
-    fn drop_what_is_lost(&mut self, step: &mut Step<'_>) {
-        for window in self.windows.values_mut().filter(|window| window.is_doubted && window.is_member) {
-            window.begin_anew_if_doubted(&mut step.changes);
+    fn drop_unconfirmed_windows(&mut self, step: &mut Step<'_>) {
+        for window in self.windows.values_mut().filter(|window| window.is_unconfirmed && window.is_member) {
+            window.reset_if_unconfirmed(&mut step.changes);
             self.marks.consider(window);
         }
     }
@@ -200,26 +200,26 @@ impl Engine {
     /// `rev` that it sends. Without a `rev` it cannot, so stored events are unconfirmed until their row arrives.
     pub(crate) fn owner_may_have_changed(&mut self, step: &mut Step<'_>) {
         if self.inbox.rev == Rev::ZERO && self.windows.values().any(|window| !window.is_empty()) {
-            self.doubt(step);
+            self.mark_unconfirmed(step);
         }
     }
 
     /// Handles a server that was restored to an earlier state. History requests in flight are abandoned, because they
     /// continue from events that the server may have lost.
-    fn doubt(&mut self, step: &mut Step<'_>) {
+    fn mark_unconfirmed(&mut self, step: &mut Step<'_>) {
         self.inbox.rev = Rev::ZERO;
         step.changes.push(Change::ForgetRows);
         self.refresh.forget();
-        self.asked.retain(|_, asked| !matches!(asked, Asked::History(..) | Asked::HistoryBatch(_)));
-        self.windows.values_mut().for_each(Window::doubt);
-        self.repair.unanswered(&self.windows);
+        self.in_flight.retain(|_, in_flight| !matches!(in_flight, InFlight::History(..) | InFlight::HistoryBatch(_)));
+        self.windows.values_mut().for_each(Window::mark_unconfirmed);
+        self.repair.reset_in_flight(&self.windows);
         for window in self.windows.values() {
             self.repair.consider(window);
         }
     }
 
     fn sync_failed(&mut self, error: &ErrorReply, step: &mut Step<'_>) {
-        let pause = pause_ms(error, &mut self.dice, self.inbox.attempt);
+        let pause = retry_delay_ms(error, &mut self.rng, self.inbox.attempt);
         self.inbox.attempt += 1;
         self.inbox.sync_at(step.now + pause);
     }
@@ -229,10 +229,10 @@ impl Engine {
         if is_moved {
             self.owner_may_have_changed(step);
         }
-        let wait = self.dice.up_to(if is_moved { OWNER_CHANGED_MS } else { 0 });
+        let wait = self.rng.up_to(if is_moved { OWNER_CHANGED_MS } else { 0 });
         self.inbox.sync_at(step.now + wait);
         self.refresh_people(step);
         self.want_shown_streams();
-        step.tell(Notice::Resync);
+        step.notify(Notice::Resync);
     }
 }

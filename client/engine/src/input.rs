@@ -17,7 +17,7 @@ pub enum Input {
     NotOpened {
         retry_after_ms: Option<u64>,
     },
-    Heard(Outbound),
+    Received(Outbound),
     /// A WebSocket ping or pong arrived, which shows that the server is alive.
     Alive,
     Closed {
@@ -26,7 +26,7 @@ pub enum Input {
 
     // --- the device ---
     /// A timer tick. It is due at [`Engine::wakes_at`](crate::Engine::wakes_at), and harmless at other times.
-    Woken,
+    Tick,
     Network(Reachability),
     Stage(Stage),
     /// Whether nobody is using the app, although it stays connected.
@@ -34,7 +34,7 @@ pub enum Input {
 
     // --- the app ---
     /// A command was added to the stored outbox.
-    Said(OutboxCommand),
+    Enqueued(OutboxCommand),
     /// An outbox command is encrypted, and that form is committed.
     Sealed {
         order: Order,
@@ -68,7 +68,7 @@ pub enum Input {
     Watch(Vec<UserId>),
     Unwatch(Vec<UserId>),
     /// A request whose result is not stored. A [`Notice::Answered`](crate::Notice::Answered) follows.
-    Ask {
+    Request {
         ticket: Ticket,
         command: Command,
     },

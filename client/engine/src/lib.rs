@@ -15,8 +15,7 @@
 //!
 //! Not here: message content, including edits, encryption and display.
 
-mod asks;
-mod dice;
+mod app_requests;
 mod effect;
 mod engine;
 mod inbox;
@@ -30,17 +29,18 @@ mod refresh;
 mod removal;
 mod renewal;
 mod repair;
+mod rng;
 mod streams;
 #[cfg(test)]
 mod tests;
 mod time;
 mod window;
 
-pub use dice::Dice;
-pub use effect::{AskFailure, Change, Connection, Effect, Notice, Place, StopReason, TakenEvents, Ticket};
+pub use effect::{Change, Connection, Effect, Notice, RequestFailure, StopReason, TakenEvents, Ticket, WindowEnd};
 pub use engine::{Engine, Permissions, Settings};
 pub use input::{Input, Reachability, Stage};
 pub use loaded::{Loaded, LoadedConversation, LoadedEntry};
 pub use outbox::{Order, OutboxCommand, Payload, SealFailure};
+pub use rng::Rng;
 pub use streams::StreamedMessage;
 pub use time::Moment;

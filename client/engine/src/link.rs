@@ -7,17 +7,17 @@ use tertulia_wire::{
 
 use crate::{
     Change, Connection, Effect, Moment, Notice, Permissions, Reachability, Stage, StopReason,
-    engine::{Asked, Engine, Step, pause_ms},
+    engine::{Engine, InFlight, Step, retry_delay_ms},
 };
 
 const RECONNECT_FIRST_MS: u64 = 400;
-const RECONNECT_MOST_MS: u64 = 15_000;
+const RECONNECT_MAX_MS: u64 = 15_000;
 /// The timeout for getting a token, and again for the handshake and `welcome` together.
-const OPENING_MS: u64 = 15_000;
+const CONNECT_TIMEOUT_MS: u64 = 15_000;
 /// The timeout of a ping that checks whether the server is alive.
-const PROBE_MS: u64 = 5_000;
+const PROBE_TIMEOUT_MS: u64 = 5_000;
 /// The connection is dropped if commands are in flight and no reply arrives for this long.
-const ANSWER_MS: u64 = 20_000;
+const REPLY_TIMEOUT_MS: u64 = 20_000;
 /// The reconnect delay when the device reports no network. That report may be wrong.
 const NO_NETWORK_MS: u64 = 60_000;
 const PING_INTERVAL_DEFAULT_MS: u64 = 25_000;
@@ -58,7 +58,7 @@ pub struct Link {
     warning: Option<ErrorCode>,
     /// The server's message about a ban from signing in. The next `hello` clears it.
     ban: Option<String>,
-    heard_at: Moment,
+    received_at: Moment,
     probed_at: Option<Moment>,
     /// When the reply timeout started: at the last reply, or at the first command after an idle period.
     waits_since: Option<Moment>,
@@ -77,7 +77,7 @@ impl Default for Link {
             renew: false,
             warning: None,
             ban: None,
-            heard_at: Moment::default(),
+            received_at: Moment::default(),
             probed_at: None,
             waits_since: None,
             ping_interval_ms: PING_INTERVAL_DEFAULT_MS,
@@ -104,10 +104,10 @@ impl Link {
     }
 
     pub fn alive(&mut self, now: Moment) {
-        (self.heard_at, self.probed_at) = (now, None);
+        (self.received_at, self.probed_at) = (now, None);
     }
 
-    pub fn asked(&mut self, now: Moment) {
+    pub fn on_command_sent(&mut self, now: Moment) {
         self.waits_since.get_or_insert(now);
     }
 
@@ -129,13 +129,13 @@ impl Link {
         let own = match self.state {
             State::Off | State::Stopped(_) => None,
             State::Waiting { until } => Some(until),
-            State::WantsToken { since } | State::Opening { since } => Some(since + OPENING_MS),
+            State::WantsToken { since } | State::Opening { since } => Some(since + CONNECT_TIMEOUT_MS),
             State::Greeting { since, again_at } => {
-                Some(again_at.map_or(since + OPENING_MS, |again| again.min(since + OPENING_MS)))
+                Some(again_at.map_or(since + CONNECT_TIMEOUT_MS, |again| again.min(since + CONNECT_TIMEOUT_MS)))
             }
             State::Online => {
-                let silence = self.probed_at.map_or(self.silent_at(), |at| at + PROBE_MS);
-                let others = [self.waits_since.map(|since| since + ANSWER_MS), self.leave_at];
+                let silence = self.probed_at.map_or(self.silent_at(), |at| at + PROBE_TIMEOUT_MS);
+                let others = [self.waits_since.map(|since| since + REPLY_TIMEOUT_MS), self.leave_at];
                 others.into_iter().flatten().chain([silence]).min()
             }
         };
@@ -143,7 +143,7 @@ impl Link {
     }
 
     fn silent_at(&self) -> Moment {
-        self.heard_at + self.ping_interval_ms.saturating_mul(3) / 2
+        self.received_at + self.ping_interval_ms.saturating_mul(3) / 2
     }
 
     const fn connection(&self) -> Connection {
@@ -163,16 +163,16 @@ impl Link {
 }
 
 impl Engine {
-    fn goes_to(&mut self, state: State, step: &mut Step<'_>) {
+    fn set_link_state(&mut self, state: State, step: &mut Step<'_>) {
         let before = self.link.connection();
         self.link.state = state;
         let after = self.link.connection();
         if before != after {
-            step.tell(Notice::Connection(after));
+            step.notify(Notice::Connection(after));
         }
     }
 
-    pub(crate) fn keep_link(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn run_link_timers(&mut self, step: &mut Step<'_>) {
         let now = step.now;
         if self.link.flush_until.is_some() && self.is_settled() {
             return self.flushed(true, step);
@@ -184,19 +184,21 @@ impl Engine {
         }
         match self.link.state {
             State::Waiting { until } if until <= now => self.connect(step),
-            State::WantsToken { since } | State::Opening { since } if since + OPENING_MS <= now => {
+            State::WantsToken { since } | State::Opening { since } if since + CONNECT_TIMEOUT_MS <= now => {
                 self.drop_link(None, step);
             }
-            State::Greeting { since, .. } if since + OPENING_MS <= now => self.drop_link(None, step),
-            State::Greeting { since, again_at: Some(again) } if again <= now => self.greet(since, step),
+            State::Greeting { since, .. } if since + CONNECT_TIMEOUT_MS <= now => self.drop_link(None, step),
+            State::Greeting { since, again_at: Some(again) } if again <= now => self.send_hello(since, step),
             State::Online if self.link.leave_at.is_some_and(|at| at <= now) => {
                 self.close(step);
                 self.connect(step);
             }
-            State::Online if self.link.waits_since.is_some_and(|since| since + ANSWER_MS <= now) => {
+            State::Online if self.link.waits_since.is_some_and(|since| since + REPLY_TIMEOUT_MS <= now) => {
                 self.drop_link(None, step);
             }
-            State::Online if self.link.probed_at.is_some_and(|at| at + PROBE_MS <= now) => self.drop_link(None, step),
+            State::Online if self.link.probed_at.is_some_and(|at| at + PROBE_TIMEOUT_MS <= now) => {
+                self.drop_link(None, step)
+            }
             State::Online if self.link.probed_at.is_none() && self.link.silent_at() <= now => self.probe(step),
             _ => {}
         }
@@ -205,23 +207,23 @@ impl Engine {
     /// Sends a ping to check that the connection is alive.
     fn probe(&mut self, step: &mut Step<'_>) {
         self.link.probed_at = Some(step.now);
-        self.ask(Command::Ping, Asked::Probe, step);
+        self.send_command(Command::Ping, InFlight::Probe, step);
     }
 
     fn connect(&mut self, step: &mut Step<'_>) {
         match (&self.link.token, self.link.renew) {
             (Some(_), false) => {
-                self.goes_to(State::Opening { since: step.now }, step);
+                self.set_link_state(State::Opening { since: step.now }, step);
                 step.effects.push(Effect::Open);
             }
             (_, renew) => {
-                self.goes_to(State::WantsToken { since: step.now }, step);
+                self.set_link_state(State::WantsToken { since: step.now }, step);
                 step.effects.push(Effect::GetToken { renew });
             }
         }
     }
 
-    pub(crate) fn has_token(&mut self, token: Option<String>, step: &mut Step<'_>) {
+    pub(crate) fn on_token(&mut self, token: Option<String>, step: &mut Step<'_>) {
         if !matches!(self.link.state, State::WantsToken { .. }) {
             return;
         }
@@ -235,18 +237,18 @@ impl Engine {
     pub(crate) fn opened(&mut self, step: &mut Step<'_>) {
         if let State::Opening { since } = self.link.state {
             (self.link.warning, self.link.leave_at, self.link.probed_at) = (None, None, None);
-            self.greet(since, step);
+            self.send_hello(since, step);
         }
     }
 
-    fn greet(&mut self, since: Moment, step: &mut Step<'_>) {
+    fn send_hello(&mut self, since: Moment, step: &mut Step<'_>) {
         self.link.ban = None;
-        self.goes_to(State::Greeting { since, again_at: None }, step);
+        self.set_link_state(State::Greeting { since, again_at: None }, step);
         let (token, client, rev) = (self.link.token.clone(), self.client.clone(), self.inbox.rev_for_hello());
-        self.ask(Command::Hello(Hello { token, client, rev }), Asked::Hello, step);
+        self.send_command(Command::Hello(Hello { token, client, rev }), InFlight::Hello, step);
     }
 
-    pub(crate) fn greeted(&mut self, reply: Reply, step: &mut Step<'_>) {
+    pub(crate) fn on_hello_reply(&mut self, reply: Reply, step: &mut Step<'_>) {
         let State::Greeting { since, .. } = self.link.state else { return };
         match reply {
             Reply::Welcome(welcome) if welcome.user.user_id == self.user => {
@@ -254,9 +256,9 @@ impl Engine {
                 self.link.ping_interval_ms = welcome.ping_interval_ms.clamp(1_000, 10 * 60_000);
                 self.link.alive(step.now);
                 self.renewal.start(welcome.token_expires_in_ms, step.now);
-                self.goes_to(State::Online, step);
+                self.set_link_state(State::Online, step);
                 step.changes.push(Change::Profiles(vec![welcome.user.clone()]));
-                self.repair.groups_by(welcome.slots);
+                self.repair.set_slots(welcome.slots);
                 self.owner_may_have_changed(step);
                 self.inbox.welcomed(welcome.rev, welcome.in_large_group, step.now);
                 self.watch_again(step);
@@ -270,7 +272,7 @@ impl Engine {
             }
             Reply::Welcome(_) => self.stop(StopReason::WrongUser, step),
             Reply::Error(error) if error.retryable => {
-                let pause = pause_ms(&error, &mut self.dice, self.link.attempt);
+                let pause = retry_delay_ms(&error, &mut self.rng, self.link.attempt);
                 self.link.attempt += 1;
                 self.link.state = State::Greeting { since, again_at: Some(step.now + pause) };
             }
@@ -304,31 +306,31 @@ impl Engine {
             return;
         }
         if self.link.leave_at.is_none() {
-            self.repair.asks_for_less();
+            self.repair.shrink_requests();
         }
-        self.landed(step);
+        self.clear_connection(step);
         match self.link.warning.take() {
-            Some(ErrorCode::ClientOutdated) => return self.goes_to(State::Stopped(StopReason::Outdated), step),
-            Some(ErrorCode::Forbidden) => return self.goes_to(State::Stopped(StopReason::Disabled), step),
+            Some(ErrorCode::ClientOutdated) => return self.set_link_state(State::Stopped(StopReason::Outdated), step),
+            Some(ErrorCode::Forbidden) => return self.set_link_state(State::Stopped(StopReason::Disabled), step),
             Some(ErrorCode::Unauthorized | ErrorCode::TokenExpired) => self.link.renew = true,
             _ => {}
         }
-        let jitter = self.dice.backoff(RECONNECT_FIRST_MS, RECONNECT_MOST_MS, self.link.attempt);
+        let jitter = self.rng.backoff(RECONNECT_FIRST_MS, RECONNECT_MAX_MS, self.link.attempt);
         self.link.attempt = self.link.attempt.saturating_add(1);
         let until = step.now + (retry_after_ms.unwrap_or(0).min(10 * 60_000) + jitter);
-        self.goes_to(State::Waiting { until }, step);
+        self.set_link_state(State::Waiting { until }, step);
     }
 
-    fn landed(&mut self, step: &mut Step<'_>) {
+    fn clear_connection(&mut self, step: &mut Step<'_>) {
         (self.link.leave_at, self.link.probed_at, self.link.waits_since) = (None, None, None);
-        self.forget_asked(step);
+        self.abandon_in_flight(step);
     }
 
     fn close(&mut self, step: &mut Step<'_>) {
         if self.link.has_socket() {
             step.effects.push(Effect::Close);
         }
-        self.landed(step);
+        self.clear_connection(step);
     }
 
     fn drop_link(&mut self, retry_after_ms: Option<u64>, step: &mut Step<'_>) {
@@ -340,19 +342,19 @@ impl Engine {
 
     fn stop(&mut self, reason: StopReason, step: &mut Step<'_>) {
         self.close(step);
-        self.goes_to(State::Stopped(reason), step);
+        self.set_link_state(State::Stopped(reason), step);
     }
 
     fn flushed(&mut self, settled: bool, step: &mut Step<'_>) {
         (self.link.flush_until, self.link.stage) = (None, Stage::Offline);
         self.close(step);
         if !matches!(self.link.state, State::Stopped(_)) {
-            self.goes_to(State::Off, step);
+            self.set_link_state(State::Off, step);
         }
-        step.tell(Notice::Flushed { settled });
+        step.notify(Notice::Flushed { settled });
     }
 
-    pub(crate) fn staged(&mut self, stage: Stage, step: &mut Step<'_>) {
+    pub(crate) fn on_stage(&mut self, stage: Stage, step: &mut Step<'_>) {
         self.link.stage = stage;
         self.link.flush_until = match stage {
             Stage::Background { flush_ms } => Some(step.now + flush_ms),
@@ -360,7 +362,7 @@ impl Engine {
         };
         if stage == Stage::Offline {
             self.close(step);
-            return self.goes_to(State::Off, step);
+            return self.set_link_state(State::Off, step);
         }
         match self.link.state {
             State::Off | State::Stopped(_) | State::Waiting { .. } => {
@@ -382,7 +384,7 @@ impl Engine {
             (Reachability::Up, State::Online) => self.probe(step),
             (Reachability::Down, State::Opening { .. } | State::Greeting { .. } | State::Online) => {
                 self.close(step);
-                self.goes_to(State::Waiting { until: step.now + NO_NETWORK_MS }, step);
+                self.set_link_state(State::Waiting { until: step.now + NO_NETWORK_MS }, step);
             }
             _ => {}
         }

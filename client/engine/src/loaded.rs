@@ -30,9 +30,9 @@ pub struct LoadedConversation {
     pub first: Seq,
     pub last: Seq,
     /// The newest event according to the last row.
-    pub told: Option<(Seq, EventId)>,
+    pub row_newest: Option<(Seq, EventId)>,
     /// Whether the held events are unconfirmed since [`Change::ForgetRows`](crate::Change::ForgetRows).
-    pub is_doubted: bool,
+    pub is_unconfirmed: bool,
     /// The user's delivery and read marks, as confirmed by the server.
     pub delivered: Seq,
     pub read: Seq,
@@ -40,7 +40,7 @@ pub struct LoadedConversation {
     pub seen: Seq,
     /// The `seq` of the stored settings. The next field is that of the server's settings, according to the last row.
     pub settings: Seq,
-    pub told_settings: Seq,
+    pub row_settings: Seq,
     /// No event up to here is stored.
     pub cleared: Seq,
     /// The last event that deleted the conversation.

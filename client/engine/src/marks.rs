@@ -9,7 +9,7 @@ use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Mark, Receipt, Reply
 
 use crate::{
     Change, Moment,
-    engine::{Asked, Engine, Step, pause_ms},
+    engine::{Engine, InFlight, Step, retry_delay_ms},
     window::Window,
 };
 
@@ -25,7 +25,7 @@ const HELD_DOUBLINGS_MAX: u32 = 6;
 pub struct Marks {
     read: BTreeSet<ConversationId>,
     arrived: BTreeSet<ConversationId>,
-    asked: BTreeSet<ConversationId>,
+    in_flight: BTreeSet<ConversationId>,
     /// For each paused conversation, the earliest time of its next receipt.
     paused: BTreeMap<ConversationId, Moment>,
     not_before: Option<Moment>,
@@ -39,7 +39,7 @@ pub struct Marks {
 
 impl Marks {
     pub fn is_empty(&self) -> bool {
-        self.read.is_empty() && self.arrived.is_empty() && self.asked.is_empty()
+        self.read.is_empty() && self.arrived.is_empty() && self.in_flight.is_empty()
     }
 
     pub fn due_at(&self) -> Option<Moment> {
@@ -70,7 +70,7 @@ impl Marks {
         let id = window.conversation;
         self.read.remove(&id);
         self.arrived.remove(&id);
-        if self.asked.contains(&id) {
+        if self.in_flight.contains(&id) {
             return;
         }
         match window.next_mark() {
@@ -88,10 +88,10 @@ impl Marks {
     }
 
     /// Queues the receipts in flight again after a lost connection.
-    pub fn unanswered(&mut self, windows: &BTreeMap<ConversationId, Window>) {
+    pub fn reset_in_flight(&mut self, windows: &BTreeMap<ConversationId, Window>) {
         self.is_session_idle = false;
         self.resume_all();
-        for id in std::mem::take(&mut self.asked) {
+        for id in std::mem::take(&mut self.in_flight) {
             if let Some(window) = windows.get(&id) {
                 self.consider(window);
             }
@@ -107,7 +107,7 @@ impl Window {
             None
         } else if self.seen > self.read {
             Some(Command::Read(mark(self.seen)))
-        } else if self.heard > self.delivered.max(self.read) && !self.is_large {
+        } else if self.newest_incoming > self.delivered.max(self.read) && !self.is_large {
             Some(Command::Delivered(mark(self.last())))
         } else {
             None
@@ -123,10 +123,14 @@ impl Engine {
         }
     }
 
-    pub(crate) fn mark_what_is_due(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn send_due_receipts(&mut self, step: &mut Step<'_>) {
         #[cfg(feature = "v0_4")]
         if std::mem::replace(&mut self.marks.is_session_idle, self.marks.is_idle) != self.marks.is_idle {
-            self.ask(Command::Idle(tertulia_wire::client::SetIdle::new(self.marks.is_idle)), Asked::Ephemeral, step);
+            self.send_command(
+                Command::Idle(tertulia_wire::client::SetIdle::new(self.marks.is_idle)),
+                InFlight::Ephemeral,
+                step,
+            );
         }
         self.marks.not_before = self.marks.not_before.filter(|at| *at > step.now);
         self.marks.paused.retain(|_, until| *until > step.now);
@@ -134,7 +138,7 @@ impl Engine {
         if self.marks.not_before.is_some() || !self.inbox.is_settled() {
             return;
         }
-        while self.marks.asked.len() < MARKS_MAX
+        while self.marks.in_flight.len() < MARKS_MAX
             && self.has_room()
             && let Some(id) = self.next_to_mark()
         {
@@ -143,8 +147,8 @@ impl Engine {
             {
                 let interval_ms = if window.is_large { LARGE_GROUP_INTERVAL_MS } else { INTERVAL_MS };
                 self.marks.paused.insert(id, step.now + interval_ms);
-                self.marks.asked.insert(id);
-                self.ask(command, Asked::Mark(id), step);
+                self.marks.in_flight.insert(id);
+                self.send_command(command, InFlight::Mark(id), step);
             }
         }
     }
@@ -160,7 +164,7 @@ impl Engine {
     }
 
     pub(crate) fn marked(&mut self, id: ConversationId, reply: Reply, step: &mut Step<'_>) {
-        self.marks.asked.remove(&id);
+        self.marks.in_flight.remove(&id);
         let Some(window) = self.windows.get_mut(&id) else { return };
         match reply {
             Reply::Marked(marked) => {
@@ -169,7 +173,7 @@ impl Engine {
                 window.read = window.read.max(marked.read_seq);
                 let (delivered, read) = (window.delivered, window.read);
                 step.changes.push(Change::Marked { conversation: id, delivered, read });
-                if self.marks.is_idle && window.heard > delivered {
+                if self.marks.is_idle && window.newest_incoming > delivered {
                     self.marks.not_before = Some(step.now + (HELD_PAUSE_MS << self.marks.held.min(HELD_DOUBLINGS_MAX)));
                     self.marks.held += 1;
                 } else {
@@ -193,7 +197,7 @@ impl Engine {
     }
 
     fn marks_wait(&mut self, error: &ErrorReply, step: &mut Step<'_>) {
-        let pause = pause_ms(error, &mut self.dice, self.marks.attempt);
+        let pause = retry_delay_ms(error, &mut self.rng, self.marks.attempt);
         self.marks.attempt += 1;
         self.marks.not_before = Some(step.now + pause);
     }

@@ -10,7 +10,7 @@ use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 
 use crate::{
     Change, Effect, LoadedEntry, Moment,
-    engine::{Asked, Engine, Step, pause_ms},
+    engine::{Engine, InFlight, Step, retry_delay_ms},
     window::Window,
 };
 
@@ -53,23 +53,23 @@ struct Entry {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Way {
-    Rests,
+enum HeadState {
+    Idle,
     /// This command is being sealed, or waits for its reply.
     Underway(Order),
-    Waits(Moment),
+    RetryAt(Moment),
 }
 
 #[derive(Debug, Clone)]
-struct Lane {
-    queue: VecDeque<Order>,
-    way: Way,
+struct ConversationQueue {
+    orders: VecDeque<Order>,
+    head_state: HeadState,
 }
 
 #[derive(Debug, Clone, Default)]
 pub struct Outbox {
     entries: BTreeMap<Order, Entry>,
-    lanes: BTreeMap<ConversationId, Lane>,
+    queues: BTreeMap<ConversationId, ConversationQueue>,
     /// The conversations whose oldest command can be sent now.
     ready: BTreeSet<(Order, ConversationId)>,
     waiting: BTreeSet<(Moment, ConversationId)>,
@@ -111,41 +111,44 @@ impl Outbox {
         let (order, conversation) = (command.order, command.conversation);
         self.by_temp_id.insert((conversation, command.temp_id.clone()), order);
         self.entries.insert(order, Entry { command, attempts });
-        let lane = self.lanes.entry(conversation).or_insert_with(|| Lane { queue: VecDeque::new(), way: Way::Rests });
+        let queue = self
+            .queues
+            .entry(conversation)
+            .or_insert_with(|| ConversationQueue { orders: VecDeque::new(), head_state: HeadState::Idle });
         // Insert in order: a failed command that is retried may be older than the queued ones.
-        let place = lane.queue.partition_point(|other| *other < order);
-        lane.queue.insert(place, order);
+        let index = queue.orders.partition_point(|other| *other < order);
+        queue.orders.insert(index, order);
         self.offer(conversation);
     }
 
     /// Files a conversation under `ready` or `waiting` according to its state, or removes its empty queue.
     fn offer(&mut self, conversation: ConversationId) {
         self.ready.retain(|(_, of)| *of != conversation);
-        let Some(lane) = self.lanes.get(&conversation) else { return };
-        match (lane.way, lane.queue.front()) {
+        let Some(queue) = self.queues.get(&conversation) else { return };
+        match (queue.head_state, queue.orders.front()) {
             (_, None) => {
-                self.lanes.remove(&conversation);
+                self.queues.remove(&conversation);
             }
-            (Way::Rests, Some(head)) => {
+            (HeadState::Idle, Some(head)) => {
                 self.ready.insert((*head, conversation));
             }
-            (Way::Waits(at), Some(_)) => {
+            (HeadState::RetryAt(at), Some(_)) => {
                 self.waiting.insert((at, conversation));
             }
-            (Way::Underway(_), Some(_)) => {}
+            (HeadState::Underway(_), Some(_)) => {}
         }
     }
 
-    fn set_way(&mut self, conversation: ConversationId, way: Way) {
-        if let Some(lane) = self.lanes.get_mut(&conversation) {
-            if matches!(lane.way, Way::Underway(_)) {
+    fn set_head_state(&mut self, conversation: ConversationId, head_state: HeadState) {
+        if let Some(queue) = self.queues.get_mut(&conversation) {
+            if matches!(queue.head_state, HeadState::Underway(_)) {
                 self.sent = self.sent.saturating_sub(1);
             }
-            if let Way::Waits(at) = lane.way {
+            if let HeadState::RetryAt(at) = queue.head_state {
                 self.waiting.remove(&(at, conversation));
             }
-            lane.way = way;
-            if matches!(way, Way::Underway(_)) {
+            queue.head_state = head_state;
+            if matches!(head_state, HeadState::Underway(_)) {
                 self.sent += 1;
             }
             self.offer(conversation);
@@ -157,7 +160,7 @@ impl Outbox {
             && at <= now
         {
             self.waiting.remove(&(at, conversation));
-            self.set_way(conversation, Way::Rests);
+            self.set_head_state(conversation, HeadState::Idle);
         }
         self.not_before = self.not_before.filter(|at| *at > now);
     }
@@ -191,13 +194,13 @@ impl Outbox {
         entry.command.payload = Payload::Ready(Box::new(command));
         let conversation = entry.command.conversation;
         if self.is_underway(order) {
-            self.set_way(conversation, Way::Rests);
+            self.set_head_state(conversation, HeadState::Idle);
         }
     }
 
     fn is_underway(&self, order: Order) -> bool {
-        let lane = self.entries.get(&order).and_then(|entry| self.lanes.get(&entry.command.conversation));
-        lane.is_some_and(|lane| lane.way == Way::Underway(order))
+        let queue = self.entries.get(&order).and_then(|entry| self.queues.get(&entry.command.conversation));
+        queue.is_some_and(|queue| queue.head_state == HeadState::Underway(order))
     }
 
     /// Completes a command whose event has arrived, without waiting for its reply.
@@ -211,21 +214,23 @@ impl Outbox {
         let was_underway = self.is_underway(order);
         let Some(Entry { command, .. }) = self.entries.remove(&order) else { return };
         self.by_temp_id.remove(&(command.conversation, command.temp_id));
-        if let Some(lane) = self.lanes.get_mut(&command.conversation) {
-            lane.queue.retain(|other| *other != order);
+        if let Some(queue) = self.queues.get_mut(&command.conversation) {
+            queue.orders.retain(|other| *other != order);
         }
-        let is_head_waiting =
-            self.lanes.get(&command.conversation).is_some_and(|lane| matches!(lane.way, Way::Waits(_)));
+        let is_head_waiting = self
+            .queues
+            .get(&command.conversation)
+            .is_some_and(|queue| matches!(queue.head_state, HeadState::RetryAt(_)));
         if was_underway || is_head_waiting {
-            self.set_way(command.conversation, Way::Rests);
+            self.set_head_state(command.conversation, HeadState::Idle);
         } else {
             self.offer(command.conversation);
         }
     }
 
     pub fn withdraw_all(&mut self, conversation: ConversationId) {
-        let queue = self.lanes.get(&conversation).map(|lane| lane.queue.clone()).unwrap_or_default();
-        queue.into_iter().for_each(|order| self.withdraw(order));
+        let orders = self.queues.get(&conversation).map(|queue| queue.orders.clone()).unwrap_or_default();
+        orders.into_iter().for_each(|order| self.withdraw(order));
     }
 
     fn is_group_message(&self, order: Order) -> bool {
@@ -236,23 +241,23 @@ impl Outbox {
     }
 
     /// Marks all commands for resending after a lost connection.
-    pub fn unanswered(&mut self) {
-        let underway = self.lanes.iter().filter_map(|(conversation, lane)| match lane.way {
-            Way::Underway(order) => Some((*conversation, order)),
-            Way::Rests | Way::Waits(_) => None,
+    pub fn reset_in_flight(&mut self) {
+        let underway = self.queues.iter().filter_map(|(conversation, queue)| match queue.head_state {
+            HeadState::Underway(order) => Some((*conversation, order)),
+            HeadState::Idle | HeadState::RetryAt(_) => None,
         });
         // Commands that are being sealed are left alone: the driver will report their result.
-        let said: Vec<ConversationId> =
+        let interrupted: Vec<ConversationId> =
             underway.filter(|(_, order)| !self.is_unsealed(*order)).map(|(id, _)| id).collect();
-        said.into_iter().for_each(|conversation| self.set_way(conversation, Way::Rests));
+        interrupted.into_iter().for_each(|conversation| self.set_head_state(conversation, HeadState::Idle));
     }
 
-    fn again(&mut self, order: Order, at: Moment) -> Option<u32> {
+    fn schedule_retry(&mut self, order: Order, at: Moment) -> Option<u32> {
         let entry = self.entries.get_mut(&order)?;
         entry.attempts = entry.attempts.saturating_add(1);
         let (attempts, conversation) = (entry.attempts, entry.command.conversation);
         if self.is_underway(order) {
-            self.set_way(conversation, Way::Waits(at));
+            self.set_head_state(conversation, HeadState::RetryAt(at));
         }
         Some(attempts)
     }
@@ -263,7 +268,7 @@ impl Outbox {
 }
 
 impl Engine {
-    pub(crate) fn queue(&mut self, command: OutboxCommand, step: &mut Step<'_>) {
+    pub(crate) fn enqueue(&mut self, command: OutboxCommand, step: &mut Step<'_>) {
         if let Payload::Ready(ready) = &command.payload
             && let Command::Keep(keep) = &**ready
         {
@@ -279,16 +284,16 @@ impl Engine {
         self.inbox.is_current() && !self.windows.get(&conversation).is_some_and(is_behind)
     }
 
-    pub(crate) fn say_what_is_due(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn send_due_commands(&mut self, step: &mut Step<'_>) {
         self.outbox.wake(step.now);
         while self.has_room()
             && let Some((order, conversation)) = self.outbox.next(|conversation| self.is_current(conversation))
         {
-            self.outbox.set_way(conversation, Way::Underway(order));
+            self.outbox.set_head_state(conversation, HeadState::Underway(order));
             match self.outbox.entries.get(&order).map(|entry| &entry.command.payload) {
                 Some(Payload::Ready(command)) => {
                     let command = command.as_ref().clone();
-                    self.ask(command, Asked::Outbox(order), step);
+                    self.send_command(command, InFlight::Outbox(order), step);
                 }
                 Some(Payload::Unsealed) => step.effects.push(Effect::Seal(order)),
                 None => self.outbox.withdraw(order),
@@ -296,7 +301,7 @@ impl Engine {
         }
     }
 
-    pub(crate) fn said(&mut self, order: Order, reply: Reply, step: &mut Step<'_>) {
+    pub(crate) fn on_outbox_reply(&mut self, order: Order, reply: Reply, step: &mut Step<'_>) {
         match reply {
             Reply::Ack(ack) => {
                 // Handling the event also removes its command from the outbox.
@@ -312,7 +317,7 @@ impl Engine {
                 self.kept(kept, step);
                 step.changes.push(Change::Settled { order });
             }
-            Reply::Error(error) if error.retryable => self.say_again(order, error, step),
+            Reply::Error(error) if error.retryable => self.retry_later(order, error, step),
             Reply::Error(error) if error.code == ErrorCode::NoChange => {
                 self.outbox.withdraw(order);
                 step.changes.push(Change::Settled { order });
@@ -320,20 +325,20 @@ impl Engine {
             Reply::Error(error) => {
                 let entry = self.outbox.entries.get(&order);
                 if let Some(cancel) = entry.and_then(|it| self.streams.cancel(&it.command.temp_id)) {
-                    self.ask(cancel, Asked::Ephemeral, step);
+                    self.send_command(cancel, InFlight::Ephemeral, step);
                 }
                 self.outbox.withdraw(order);
                 step.changes.push(Change::Failed { order, error });
             }
             other => {
                 let message = format!("unexpected response: {}", other.type_name());
-                self.say_again(order, ErrorReply::new(ErrorCode::Internal, message), step);
+                self.retry_later(order, ErrorReply::new(ErrorCode::Internal, message), step);
             }
         }
     }
 
-    fn say_again(&mut self, order: Order, error: ErrorReply, step: &mut Step<'_>) {
-        let pause = pause_ms(&error, &mut self.dice, self.outbox.attempts(order));
+    fn retry_later(&mut self, order: Order, error: ErrorReply, step: &mut Step<'_>) {
+        let pause = retry_delay_ms(&error, &mut self.rng, self.outbox.attempts(order));
         let at = step.now + pause;
         // A group's slow mode also gives `rate_limited`, and must not pause other conversations. If the cause was the
         // user's own limit, they get the error themselves.
@@ -342,14 +347,14 @@ impl Engine {
             // The limit applies to all of the user's commands.
             self.outbox.not_before = self.outbox.not_before.max(Some(at));
         }
-        if let Some(attempts) = self.outbox.again(order, at) {
+        if let Some(attempts) = self.outbox.schedule_retry(order, at) {
             step.changes.push(Change::Attempted { order, attempts, error: Some(error) });
         }
     }
 
     pub(crate) fn not_sealed(&mut self, order: Order, failure: &SealFailure, step: &mut Step<'_>) {
         match failure {
-            SealFailure::Later(error) => self.say_again(order, error.clone(), step),
+            SealFailure::Later(error) => self.retry_later(order, error.clone(), step),
             SealFailure::Never(error) => {
                 self.outbox.withdraw(order);
                 step.changes.push(Change::Failed { order, error: error.clone() });

@@ -11,14 +11,14 @@ use tertulia_wire::{
 use crate::{
     Change, Notice,
     effect::Users,
-    engine::{Asked, Engine, Step},
+    engine::{Engine, InFlight, Step},
 };
 
 #[derive(Debug, Clone, Default)]
 pub struct People {
     known: Users,
     unknown: Users,
-    asked: Users,
+    in_flight: Users,
     /// Those of `known` for whom the server gave no profile.
     withheld: Users,
     /// Those of `known` who had no profile, and have sent nothing since.
@@ -35,33 +35,33 @@ impl People {
     }
 
     /// Notes a user whose name may need fetching. The all-zero id is the app itself.
-    pub fn meets(&mut self, user: Option<UserId>) {
+    pub fn need_profile(&mut self, user: Option<UserId>) {
         if let Some(user) = user.filter(|user| user.to_u128() != 0)
             && !self.known.contains(&user)
-            && !self.asked.contains(&user)
+            && !self.in_flight.contains(&user)
         {
             self.unknown.insert(user);
         }
     }
 
     /// Notes a member of a conversation. The server may have withheld the profile while the user was a stranger.
-    pub fn meets_again(&mut self, user: Option<UserId>) {
+    pub fn need_member_profile(&mut self, user: Option<UserId>) {
         if let Some(user) = user.filter(|user| self.withheld.remove(user)) {
             self.known.remove(&user);
         }
-        self.meets(user);
+        self.need_profile(user);
     }
 
     /// Notes the users that an event displays. For a large membership change, only the first ones.
-    pub fn meets_all_of(&mut self, event: &Event) {
+    pub fn need_profiles_of(&mut self, event: &Event) {
         // A user gets a profile by signing in. An app can also send for one who never does, so the retry happens once.
         if self.absent.remove(&event.sender_id) && self.retried.insert(event.sender_id) {
             self.refresh(Some(event.sender_id));
         }
-        self.meets(Some(event.sender_id));
+        self.need_profile(Some(event.sender_id));
         // A merged user takes the other's name.
         self.refresh(event.merged.as_ref().map(|it| it.from));
-        event.members.iter().take(PROFILES_MAX).for_each(|member| self.meets_again(Some(member.user_id)));
+        event.members.iter().take(PROFILES_MAX).for_each(|member| self.need_member_profile(Some(member.user_id)));
     }
 
     /// Fetches a name again, because name changes are not pushed.
@@ -71,36 +71,40 @@ impl People {
 
     /// Whether no profile request is pending or in flight.
     pub fn is_settled(&self) -> bool {
-        self.unknown.is_empty() && self.asked.is_empty()
+        self.unknown.is_empty() && self.in_flight.is_empty()
     }
 
-    pub fn unanswered(&mut self) {
-        self.unknown.append(&mut self.asked);
+    pub fn reset_in_flight(&mut self) {
+        self.unknown.append(&mut self.in_flight);
     }
 }
 
 impl Engine {
-    pub(crate) fn learn_names(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn fetch_profiles(&mut self, step: &mut Step<'_>) {
         if std::mem::take(&mut self.people.wants_own) {
-            self.ask(Command::Profiles(ProfileQuery { user_ids: vec![self.user] }), Asked::OwnProfile, step);
+            self.send_command(
+                Command::Profiles(ProfileQuery { user_ids: vec![self.user] }),
+                InFlight::OwnProfile,
+                step,
+            );
         }
-        if self.people.unknown.is_empty() || !self.people.asked.is_empty() || !self.has_room() {
+        if self.people.unknown.is_empty() || !self.people.in_flight.is_empty() || !self.has_room() {
             return;
         }
         let user_ids: Vec<UserId> = self.people.unknown.iter().take(PROFILES_MAX).copied().collect();
         for user in &user_ids {
             self.people.unknown.remove(user);
-            self.people.asked.insert(*user);
+            self.people.in_flight.insert(*user);
         }
-        self.ask(Command::Profiles(ProfileQuery { user_ids }), Asked::Profiles, step);
+        self.send_command(Command::Profiles(ProfileQuery { user_ids }), InFlight::Profiles, step);
     }
 
-    pub(crate) fn learned(&mut self, reply: Reply, step: &mut Step<'_>) {
+    pub(crate) fn on_profiles(&mut self, reply: Reply, step: &mut Step<'_>) {
         // Users without a profile count as known too, or they would be requested again and again.
-        let asked = std::mem::take(&mut self.people.asked);
-        self.people.known.extend(&asked);
+        let in_flight = std::mem::take(&mut self.people.in_flight);
+        self.people.known.extend(&in_flight);
         if let Reply::Profiles(list) = reply {
-            let absent = asked.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user));
+            let absent = in_flight.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user));
             if self.permissions.is_some_and(|it| !it.users_open_direct || !it.users_create_groups) {
                 self.people.withheld.extend(absent.clone());
             }
@@ -111,7 +115,7 @@ impl Engine {
 
     pub(crate) fn own_profile(&mut self, reply: Reply, step: &mut Step<'_>) {
         if let Reply::Profiles(list) = reply {
-            list.users.iter().cloned().for_each(|profile| step.tell(Notice::OwnProfile(profile)));
+            list.users.iter().cloned().for_each(|profile| step.notify(Notice::OwnProfile(profile)));
             step.changes.push(Change::Profiles(list.users));
         }
     }
@@ -125,7 +129,7 @@ impl Engine {
     pub(crate) fn typing(&mut self, conversation_id: ConversationId, typing: bool, step: &mut Step<'_>) {
         // A typing indicator is useless later, so it is never queued.
         if self.link.is_online() && self.has_room() {
-            self.ask(Command::Typing(SetTyping { conversation_id, typing }), Asked::Ephemeral, step);
+            self.send_command(Command::Typing(SetTyping { conversation_id, typing }), InFlight::Ephemeral, step);
         }
     }
 
@@ -140,7 +144,7 @@ impl Engine {
     pub(crate) fn unwatch(&mut self, users: Vec<UserId>, step: &mut Step<'_>) {
         let user_ids: Vec<UserId> = users.into_iter().filter(|user| self.people.watched.remove(user)).collect();
         if self.link.is_online() && !user_ids.is_empty() {
-            self.ask(Command::UnsubscribePresence(PresenceQuery { user_ids }), Asked::Ephemeral, step);
+            self.send_command(Command::UnsubscribePresence(PresenceQuery { user_ids }), InFlight::Ephemeral, step);
         }
     }
 
@@ -151,13 +155,13 @@ impl Engine {
     fn subscribe(&mut self, users: Users, step: &mut Step<'_>) {
         if self.link.is_online() && !users.is_empty() {
             let user_ids = users.into_iter().collect();
-            self.ask(Command::SubscribePresence(PresenceQuery { user_ids }), Asked::Presence, step);
+            self.send_command(Command::SubscribePresence(PresenceQuery { user_ids }), InFlight::Presence, step);
         }
     }
 
-    pub(crate) fn present(reply: Reply, step: &mut Step<'_>) {
+    pub(crate) fn on_presence(reply: Reply, step: &mut Step<'_>) {
         if let Reply::Presence(list) = reply {
-            list.users.into_iter().for_each(|state| step.tell(Notice::Presence(state)));
+            list.users.into_iter().for_each(|state| step.notify(Notice::Presence(state)));
         }
     }
 }

@@ -8,7 +8,7 @@ use tertulia_wire::client::{Command, ConversationQuery, ConversationRow, Reply};
 
 use crate::{
     Change, LoadedConversation, Moment,
-    engine::{Asked, Engine, Step, pause_ms},
+    engine::{Engine, InFlight, Step, retry_delay_ms},
 };
 
 /// Tracks stale settings, which are fetched one conversation at a time.
@@ -16,7 +16,7 @@ use crate::{
 pub struct Refresh {
     held: BTreeMap<ConversationId, Seq>,
     wanted: BTreeSet<ConversationId>,
-    asked: Option<ConversationId>,
+    in_flight: Option<ConversationId>,
     not_before: Option<Moment>,
     attempt: u32,
 }
@@ -24,7 +24,7 @@ pub struct Refresh {
 impl Refresh {
     pub fn load(conversations: &[LoadedConversation]) -> Self {
         let held = conversations.iter().filter(|it| it.settings > Seq::ZERO).map(|it| (it.conversation, it.settings));
-        let wanted = conversations.iter().filter(|it| it.is_member && it.told_settings > it.settings);
+        let wanted = conversations.iter().filter(|it| it.is_member && it.row_settings > it.settings);
         Self { held: held.collect(), wanted: wanted.map(|it| it.conversation).collect(), ..Self::default() }
     }
 
@@ -40,36 +40,36 @@ impl Refresh {
     }
 
     pub fn is_settled(&self) -> bool {
-        self.wanted.is_empty() && self.asked.is_none()
+        self.wanted.is_empty() && self.in_flight.is_none()
     }
 
     pub const fn due_at(&self) -> Option<Moment> {
         self.not_before
     }
 
-    pub fn unanswered(&mut self) {
-        self.wanted.extend(self.asked.take());
+    pub fn reset_in_flight(&mut self) {
+        self.wanted.extend(self.in_flight.take());
     }
 }
 
 impl Engine {
-    pub(crate) fn refresh_what_is_due(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn refresh_due_settings(&mut self, step: &mut Step<'_>) {
         self.refresh.not_before.take_if(|at| *at <= step.now);
-        if self.refresh.asked.is_some() || self.refresh.not_before.is_some() || !self.has_room() {
+        if self.refresh.in_flight.is_some() || self.refresh.not_before.is_some() || !self.has_room() {
             return;
         }
-        self.refresh.asked = self.refresh.wanted.pop_first();
-        if let Some(conversation_id) = self.refresh.asked {
-            self.ask(Command::Conversation(ConversationQuery { conversation_id }), Asked::Settings, step);
+        self.refresh.in_flight = self.refresh.wanted.pop_first();
+        if let Some(conversation_id) = self.refresh.in_flight {
+            self.send_command(Command::Conversation(ConversationQuery { conversation_id }), InFlight::Settings, step);
         }
     }
 
     pub(crate) fn refreshed(&mut self, reply: Reply, step: &mut Step<'_>) {
         match reply {
             Reply::Error(error) if error.retryable => {
-                self.refresh.not_before = Some(step.now + pause_ms(&error, &mut self.dice, self.refresh.attempt));
+                self.refresh.not_before = Some(step.now + retry_delay_ms(&error, &mut self.rng, self.refresh.attempt));
                 self.refresh.attempt += 1;
-                return self.refresh.unanswered();
+                return self.refresh.reset_in_flight();
             }
             Reply::Conversation(info) => {
                 let (conversation, settings) = (info.conversation_id, Box::new(info.settings.unwrap_or_default()));
@@ -78,6 +78,6 @@ impl Engine {
             }
             _ => {}
         }
-        (self.refresh.asked, self.refresh.attempt) = (None, 0);
+        (self.refresh.in_flight, self.refresh.attempt) = (None, 0);
     }
 }

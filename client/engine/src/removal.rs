@@ -39,7 +39,7 @@ impl Engine {
         }
         let had_begun = window.has_begun();
         if newest == seq {
-            window.begin_anew_if_doubted(&mut step.changes);
+            window.reset_if_unconfirmed(&mut step.changes);
         }
         (window.deleted, window.is_member) = (seq, true);
         window.knows_of(newest);

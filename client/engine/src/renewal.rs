@@ -5,7 +5,7 @@ use tertulia_wire::client::{Command, RenewSession, Reply};
 
 use crate::{
     Effect, Moment, Notice,
-    engine::{Asked, Engine, Step},
+    engine::{Engine, InFlight, Step},
 };
 
 /// Renewal starts after three quarters of the token's remaining time, but at most this long before it expires.
@@ -49,7 +49,9 @@ impl Engine {
             return;
         }
         match token.filter(|token| self.link.token() != Some(token.as_str())) {
-            Some(token) => self.ask(Command::Renew(RenewSession { token: token.clone() }), Asked::Renewal(token), step),
+            Some(token) => {
+                self.send_command(Command::Renew(RenewSession { token: token.clone() }), InFlight::Renewal(token), step)
+            }
             None => self.renewal.schedule(step.now),
         }
     }
@@ -58,6 +60,6 @@ impl Engine {
         let Reply::Renewed(renewed) = reply else { return self.renewal.schedule(step.now) };
         self.link.set_token(token);
         self.renewal.start(Some(renewed.token_expires_in_ms), step.now);
-        step.tell(Notice::TokenRenewed);
+        step.notify(Notice::TokenRenewed);
     }
 }

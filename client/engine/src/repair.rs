@@ -16,7 +16,7 @@ use tertulia_wire::{
 
 use crate::{
     Moment,
-    engine::{Asked, Engine, Step, pause_ms},
+    engine::{Engine, InFlight, Step, retry_delay_ms},
     window::Window,
 };
 
@@ -25,7 +25,7 @@ const PAGES_MAX: usize = 16;
 /// The most times that the size of a request is halved.
 const HALVINGS_MAX: u32 = 5;
 /// How long to wait before fetching a gap, which a reordered push or ack may still fill.
-const OVERTAKEN_MS: u64 = 100;
+const REORDER_WAIT_MS: u64 = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Query {
@@ -36,21 +36,21 @@ pub(crate) enum Query {
 }
 
 /// The order of fetching: conversations on screen first, then the most recently active.
-type Place = (bool, Reverse<i64>, ConversationId);
+type Priority = (bool, Reverse<i64>, ConversationId);
 
 #[derive(Debug, Clone, Default)]
 pub struct Repair {
-    due: BTreeSet<Place>,
-    places: BTreeMap<ConversationId, Place>,
+    due: BTreeSet<Priority>,
+    priorities: BTreeMap<ConversationId, Priority>,
     /// The cluster's number of slots, if the server has sent it.
     slots: Option<SlotCount>,
     /// The due conversations that are not on screen, grouped for batch requests.
-    by_slot: BTreeMap<Slot, BTreeSet<Place>>,
+    by_slot: BTreeMap<Slot, BTreeSet<Priority>>,
     /// Conversations that the server left out of a batch reply. Each is requested separately.
     alone: BTreeSet<ConversationId>,
     /// Conversations that become due at the given time.
     later: BTreeSet<(Moment, ConversationId)>,
-    asked: BTreeSet<ConversationId>,
+    in_flight: BTreeSet<ConversationId>,
     shown: BTreeSet<ConversationId>,
     older: BTreeSet<ConversationId>,
     attempts: BTreeMap<ConversationId, u32>,
@@ -63,12 +63,12 @@ pub struct Repair {
 
 impl Repair {
     pub fn is_empty(&self) -> bool {
-        self.due.is_empty() && self.later.is_empty() && self.asked.is_empty() && self.older.is_empty()
+        self.due.is_empty() && self.later.is_empty() && self.in_flight.is_empty() && self.older.is_empty()
     }
 
     /// Whether a page is in flight or about to be. Requests that wait for a retry do not count.
     pub fn is_fetching(&self) -> bool {
-        !self.due.is_empty() || !self.asked.is_empty()
+        !self.due.is_empty() || !self.in_flight.is_empty()
     }
 
     pub fn due_at(&self) -> Option<Moment> {
@@ -79,7 +79,7 @@ impl Repair {
     pub fn consider(&mut self, window: &Window) {
         let id = window.conversation;
         self.remove(id);
-        if !window.is_behind() || self.asked.contains(&id) {
+        if !window.is_behind() || self.in_flight.contains(&id) {
             return;
         }
         match window.not_before {
@@ -87,43 +87,43 @@ impl Repair {
                 self.later.insert((at, id));
             }
             None => {
-                let place = (!self.shown.contains(&id), Reverse(window.last_at_ms), id);
-                self.due.insert(place);
-                self.places.insert(id, place);
-                self.group(place);
+                let priority = (!self.shown.contains(&id), Reverse(window.last_at_ms), id);
+                self.due.insert(priority);
+                self.priorities.insert(id, priority);
+                self.group(priority);
             }
         }
     }
 
-    pub fn groups_by(&mut self, slots: Option<SlotCount>) {
+    pub fn set_slots(&mut self, slots: Option<SlotCount>) {
         self.slots = slots;
         self.by_slot.clear();
-        self.due.clone().into_iter().for_each(|place| self.group(place));
+        self.due.clone().into_iter().for_each(|priority| self.group(priority));
     }
 
-    fn group(&mut self, place: Place) {
-        let (is_hidden, _, id) = place;
+    fn group(&mut self, priority: Priority) {
+        let (is_hidden, _, id) = priority;
         if let Some(slots) = self.slots
             && is_hidden
             && !self.alone.contains(&id)
         {
-            self.by_slot.entry(slots.of_conversation(id)).or_default().insert(place);
+            self.by_slot.entry(slots.of_conversation(id)).or_default().insert(priority);
         }
     }
 
     /// Returns the conversations to fetch in one request with this one, itself included.
-    fn with_others(&self, id: ConversationId) -> Vec<ConversationId> {
+    fn batch_with(&self, id: ConversationId) -> Vec<ConversationId> {
         let group = self.slots.and_then(|slots| self.by_slot.get(&slots.of_conversation(id)));
-        match group.filter(|group| self.places.get(&id).is_some_and(|place| group.contains(place))) {
+        match group.filter(|group| self.priorities.get(&id).is_some_and(|priority| group.contains(priority))) {
             Some(group) => group.iter().take(HISTORY_BATCH_MAX >> self.halvings).map(|(.., id)| *id).collect(),
             None => vec![id],
         }
     }
 
     /// Delays fetching a gap after a live event, because the missing event may only be reordered.
-    pub fn wait_for_overtaken(&mut self, window: &mut Window, now: Moment) {
-        if window.is_behind() && !self.places.contains_key(&window.conversation) {
-            window.not_before.get_or_insert(now + OVERTAKEN_MS);
+    pub fn wait_for_reordered(&mut self, window: &mut Window, now: Moment) {
+        if window.is_behind() && !self.priorities.contains_key(&window.conversation) {
+            window.not_before.get_or_insert(now + REORDER_WAIT_MS);
         } else if !window.is_behind() {
             window.not_before = None;
         }
@@ -139,12 +139,12 @@ impl Repair {
     }
 
     fn remove(&mut self, id: ConversationId) {
-        if let Some(place) = self.places.remove(&id) {
-            self.due.remove(&place);
+        if let Some(priority) = self.priorities.remove(&id) {
+            self.due.remove(&priority);
             if let Some(slot) = self.slots.map(|slots| slots.of_conversation(id))
                 && let Some(group) = self.by_slot.get_mut(&slot)
             {
-                group.remove(&place);
+                group.remove(&priority);
                 if group.is_empty() {
                     self.by_slot.remove(&slot);
                 }
@@ -158,8 +158,8 @@ impl Repair {
     }
 
     /// Shrinks requests after a lost connection, which their size may have caused.
-    pub fn asks_for_less(&mut self) {
-        if !self.asked.is_empty() {
+    pub fn shrink_requests(&mut self) {
+        if !self.in_flight.is_empty() {
             (self.halvings, self.answered) = ((self.halvings + 1).min(HALVINGS_MAX), 0);
         }
     }
@@ -172,8 +172,8 @@ impl Repair {
         }
     }
 
-    pub fn unanswered(&mut self, windows: &BTreeMap<ConversationId, Window>) {
-        for id in std::mem::take(&mut self.asked) {
+    pub fn reset_in_flight(&mut self, windows: &BTreeMap<ConversationId, Window>) {
+        for id in std::mem::take(&mut self.in_flight) {
             if let Some(window) = windows.get(&id) {
                 self.consider(window);
             }
@@ -197,7 +197,7 @@ impl Engine {
         }
     }
 
-    pub(crate) fn fetch_what_is_due(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn fetch_due_history(&mut self, step: &mut Step<'_>) {
         while let Some(&(at, id)) = self.repair.later.first()
             && at <= step.now
         {
@@ -207,11 +207,11 @@ impl Engine {
                 self.repair.consider(window);
             }
         }
-        while self.pages_asked() < PAGES_MAX && self.has_room() {
+        while self.pages_in_flight() < PAGES_MAX && self.has_room() {
             if let Some(id) = self.next_older() {
                 self.fetch_older(id, step);
             } else if let Some((is_hidden, _, id)) = self.repair.due.first().copied()
-                && !(is_hidden && self.inbox.is_asked())
+                && !(is_hidden && self.inbox.is_in_flight())
             {
                 self.fetch_newer(id, step);
             } else {
@@ -220,26 +220,29 @@ impl Engine {
         }
     }
 
-    pub(crate) fn pages_asked(&self) -> usize {
-        self.asked.values().filter(|asked| matches!(asked, Asked::History(..) | Asked::HistoryBatch(_))).count()
+    pub(crate) fn pages_in_flight(&self) -> usize {
+        self.in_flight
+            .values()
+            .filter(|in_flight| matches!(in_flight, InFlight::History(..) | InFlight::HistoryBatch(_)))
+            .count()
     }
 
     fn next_older(&self) -> Option<ConversationId> {
-        self.repair.older.iter().find(|id| !self.repair.asked.contains(id)).copied()
+        self.repair.older.iter().find(|id| !self.repair.in_flight.contains(id)).copied()
     }
 
     fn fetch_older(&mut self, id: ConversationId, step: &mut Step<'_>) {
         self.repair.older.remove(&id);
         let Some(before) = self.windows.get(&id).filter(|window| window.has_older()).map(Window::first) else { return };
         self.repair.remove(id);
-        self.repair.asked.insert(id);
+        self.repair.in_flight.insert(id);
         let limit = Some(self.repair.limit(HISTORY_PAGE_DEFAULT));
         let query = HistoryQuery { conversation_id: id, after_seq: None, before_seq: Some(before), limit };
-        self.ask(Command::History(query), Asked::History(id, Query::Older { before }), step);
+        self.send_command(Command::History(query), InFlight::History(id, Query::Older { before }), step);
     }
 
     fn fetch_newer(&mut self, id: ConversationId, step: &mut Step<'_>) {
-        let together = self.repair.with_others(id);
+        let together = self.repair.batch_with(id);
         if together.len() > 1 {
             return self.fetch_batch(together, step);
         }
@@ -247,22 +250,22 @@ impl Engine {
         let Some(window) = self.windows.get(&id) else { return };
         let (after_seq, limit) =
             if window.is_empty() { (None, HISTORY_PAGE_DEFAULT) } else { (Some(window.last()), HISTORY_PAGE_MAX) };
-        self.repair.asked.insert(id);
+        self.repair.in_flight.insert(id);
         let query =
             HistoryQuery { conversation_id: id, after_seq, before_seq: None, limit: Some(self.repair.limit(limit)) };
-        self.ask(Command::History(query), Asked::History(id, Query::Newer), step);
+        self.send_command(Command::History(query), InFlight::History(id, Query::Newer), step);
     }
 
     fn fetch_batch(&mut self, ids: Vec<ConversationId>, step: &mut Step<'_>) {
         let mut conversations = Vec::with_capacity(ids.len());
         for &id in &ids {
             self.repair.remove(id);
-            self.repair.asked.insert(id);
+            self.repair.in_flight.insert(id);
             let after_seq = self.windows.get(&id).filter(|window| !window.is_empty()).map(Window::last);
             conversations.push(HistoryFrom { conversation_id: id, after_seq });
         }
         let batch = HistoryBatch { conversations, limit: Some(self.repair.limit(HISTORY_PAGE_DEFAULT)) };
-        self.ask(Command::HistoryBatch(batch), Asked::HistoryBatch(ids), step);
+        self.send_command(Command::HistoryBatch(batch), InFlight::HistoryBatch(ids), step);
     }
 
     pub(crate) fn fetched_batch(&mut self, ids: Vec<ConversationId>, reply: Reply, step: &mut Step<'_>) {
@@ -275,7 +278,7 @@ impl Engine {
                     }
                 }
                 for id in left_out {
-                    self.repair.asked.remove(&id);
+                    self.repair.in_flight.remove(&id);
                     self.repair.alone.insert(id);
                     if let Some(window) = self.windows.get(&id) {
                         self.repair.consider(window);
@@ -287,14 +290,14 @@ impl Engine {
     }
 
     pub(crate) fn fetched(&mut self, id: ConversationId, query: Query, reply: Reply, step: &mut Step<'_>) {
-        self.repair.asked.remove(&id);
+        self.repair.in_flight.remove(&id);
         let Some(window) = self.windows.get_mut(&id) else { return };
         match reply {
             Reply::HistoryPage(page) => {
                 self.repair.attempts.remove(&id);
                 self.repair.alone.remove(&id);
                 for event in &page.events {
-                    self.people.meets_all_of(event);
+                    self.people.need_profiles_of(event);
                     if event.sender_id == self.user
                         && let Some(order) = self.outbox.seen(id, &event.temp_id)
                     {
@@ -314,8 +317,8 @@ impl Engine {
             reply => {
                 let attempt = self.repair.attempts.entry(id).or_default();
                 let pause = match &reply {
-                    Reply::Error(error) => pause_ms(error, &mut self.dice, *attempt),
-                    _ => self.dice.backoff(1_000, 60_000, *attempt),
+                    Reply::Error(error) => retry_delay_ms(error, &mut self.rng, *attempt),
+                    _ => self.rng.backoff(1_000, 60_000, *attempt),
                 };
                 *attempt += 1;
                 window.not_before = Some(step.now + pause);
@@ -333,11 +336,11 @@ mod tests {
     #[test]
     fn who_has_answers_again_asks_for_more_again() {
         let mut repair = Repair::default();
-        repair.asks_for_less();
+        repair.shrink_requests();
         assert_eq!(repair.limit(50), 50, "nothing was lost with it");
-        repair.asked.insert(ConversationId::from_u128(1));
-        repair.asks_for_less();
-        repair.asks_for_less();
+        repair.in_flight.insert(ConversationId::from_u128(1));
+        repair.shrink_requests();
+        repair.shrink_requests();
         assert_eq!(repair.limit(50), 12);
         for limit in [25, 50, 50] {
             (0..PAGES_MAX).for_each(|_| repair.answered());

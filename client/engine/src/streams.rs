@@ -10,7 +10,7 @@ use tertulia_wire::{
 
 use crate::{
     Moment, Notice,
-    engine::{Asked, Engine, Step},
+    engine::{Engine, InFlight, Step},
 };
 
 /// The most incoming streams that are tracked, and also the most outgoing ones. Further incoming streams appear only as
@@ -58,7 +58,7 @@ impl Streams {
 
     pub(crate) fn end(&mut self, is_over: impl Fn(&StreamedMessage) -> bool, step: &mut Step<'_>) {
         for (ended, _) in self.open.extract_if(.., |(it, _)| is_over(it)) {
-            step.tell(Notice::Streams(ended.conversation));
+            step.notify(Notice::Streams(ended.conversation));
         }
     }
 
@@ -67,11 +67,11 @@ impl Streams {
         if delta.expires_in_ms == 0 {
             return self.end(|it| it.is(conversation, sender, &temp_id), step);
         }
-        let place = self.open.iter().position(|(it, _)| it.is(conversation, sender, &temp_id));
-        if place.is_none() && self.open.len() >= STREAMS_MAX {
+        let index = self.open.iter().position(|(it, _)| it.is(conversation, sender, &temp_id));
+        if index.is_none() && self.open.len() >= STREAMS_MAX {
             return;
         }
-        let held = place.map_or("", |place| self.open[place].0.text.as_str());
+        let held = index.map_or("", |index| self.open[index].0.text.as_str());
         let Some(at) = held.char_indices().map(|(at, _)| at).chain([held.len()]).nth(delta.offset as usize) else {
             return self.want(conversation);
         };
@@ -82,11 +82,11 @@ impl Streams {
             return;
         }
         let stream = (StreamedMessage { conversation, sender, temp_id, text, thread }, step.now + delta.expires_in_ms);
-        match place {
-            Some(place) => self.open[place] = stream,
+        match index {
+            Some(index) => self.open[index] = stream,
             None => self.open.push(stream),
         }
-        step.tell(Notice::Streams(conversation));
+        step.notify(Notice::Streams(conversation));
     }
 
     pub(crate) fn listed(&mut self, reply: Reply, step: &mut Step<'_>) {
@@ -120,18 +120,18 @@ impl Engine {
         self.repair.on_screen().for_each(|conversation| self.streams.want(conversation));
     }
 
-    pub(crate) fn keep_streams(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn maintain_streams(&mut self, step: &mut Step<'_>) {
         let now = step.now;
         for (expired, _) in self.streams.open.extract_if(.., |(_, until)| *until <= now) {
-            step.tell(Notice::Streams(expired.conversation));
+            step.notify(Notice::Streams(expired.conversation));
         }
         if self.has_app_rules
             && !self.streams.wanted.is_empty()
             && self.has_room()
-            && !self.asked.values().any(|asked| *asked == Asked::Streams)
+            && !self.in_flight.values().any(|in_flight| *in_flight == InFlight::Streams)
             && let Some(conversation_id) = self.streams.wanted.pop_first()
         {
-            self.ask(Command::Streams(ConversationQuery { conversation_id }), Asked::Streams, step);
+            self.send_command(Command::Streams(ConversationQuery { conversation_id }), InFlight::Streams, step);
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Tests of the engine, with scripted replies in place of a server.
 
 mod app_rules;
-mod gone_back;
 mod marks;
 mod outbox;
 mod renewal;
+mod restored_server;
 mod samples;
 
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Rev, Seq, SessionId, SlotCount, UserId};
@@ -64,11 +64,11 @@ impl Rig {
     fn online(rev: u64) -> Self {
         let mut rig = Self::new();
         rig.take(Input::Stage(Stage::Foreground));
-        rig.greet(rev);
+        rig.send_hello(rev);
         rig
     }
 
-    fn greet(&mut self, rev: u64) {
+    fn send_hello(&mut self, rev: u64) {
         if matches!(self.done.last(), Some(Effect::GetToken { .. })) {
             self.take(Input::Token(Some("token".into())));
         }
@@ -87,18 +87,18 @@ impl Rig {
             match effect {
                 Effect::Send(id, command) => self.sent.push((id, command)),
                 Effect::Commit(changes) => self.changes.extend(changes),
-                Effect::Tell(notice) => self.notices.push(notice),
+                Effect::Notify(notice) => self.notices.push(notice),
                 other => self.done.push(other),
             }
         }
     }
 
     fn answer(&mut self, id: CommandId, reply: Reply) {
-        self.take(Input::Heard(Outbound::Reply { id: Some(id), reply }));
+        self.take(Input::Received(Outbound::Reply { id: Some(id), reply }));
     }
 
     fn push(&mut self, push: Push) {
-        self.take(Input::Heard(Outbound::Push(push)));
+        self.take(Input::Received(Outbound::Push(push)));
     }
 
     /// Advances the clock to the engine's next deadline, `times` times.
@@ -106,11 +106,11 @@ impl Rig {
         for _ in 0..times {
             let Some(at) = self.engine.wakes_at() else { return };
             self.now = self.now.max(at);
-            self.take(Input::Woken);
+            self.take(Input::Tick);
         }
     }
 
-    fn say(&mut self, order: i64, text: &str) {
+    fn enqueue(&mut self, order: i64, text: &str) {
         let message = SendMessage {
             to: Some(BEA),
             temp_id: format!("t{order}"),
@@ -120,16 +120,16 @@ impl Rig {
         let payload = Payload::Ready(Box::new(Command::Send(message)));
         let command =
             OutboxCommand { order: Order(order), conversation: conversation(), temp_id: format!("t{order}"), payload };
-        self.take(Input::Said(command));
+        self.take(Input::Enqueued(command));
     }
 
     /// Takes the outbox messages that were sent since the last call.
-    fn said(&mut self) -> Vec<(CommandId, String)> {
-        let said = std::mem::take(&mut self.sent).into_iter().filter_map(|(id, command)| match command {
+    fn take_messages(&mut self) -> Vec<(CommandId, String)> {
+        let messages = std::mem::take(&mut self.sent).into_iter().filter_map(|(id, command)| match command {
             Command::Send(message) => Some((id, message.content.unwrap_or_default())),
             _ => None,
         });
-        said.collect()
+        messages.collect()
     }
 }
 
@@ -142,11 +142,11 @@ fn a_silent_server_is_asked_for_a_sign_of_life_and_then_left() {
     rig.wait(1);
     assert_eq!(rig.done.pop(), Some(Effect::Close));
     rig.wait(1);
-    rig.greet(0);
+    rig.send_hello(0);
 
     // A server that is alive, but never replies to a command.
-    rig.say(1, "1");
-    assert_eq!(rig.said().len(), 1);
+    rig.enqueue(1, "1");
+    assert_eq!(rig.take_messages().len(), 1);
     for _ in 0..40 {
         rig.now = rig.now + 1_000;
         rig.take(Input::Alive);
@@ -160,14 +160,14 @@ fn a_token_that_is_refused_is_renewed_and_a_user_who_is_disabled_or_outdated_sta
     rig.take(Input::Closed { code: Some(4401) });
     rig.wait(1);
     assert_eq!(rig.done.last(), Some(&Effect::GetToken { renew: true }));
-    rig.greet(0);
-    rig.take(Input::Heard(Outbound::Reply { id: None, reply: error(ErrorCode::Forbidden) }));
+    rig.send_hello(0);
+    rig.take(Input::Received(Outbound::Reply { id: None, reply: error(ErrorCode::Forbidden) }));
     rig.take(Input::Closed { code: Some(4401) });
     assert_eq!(rig.notices.last(), Some(&Notice::Connection(Connection::Stopped(StopReason::Disabled))));
     assert_eq!(rig.engine.wakes_at(), None);
     rig.done.clear();
     rig.take(Input::Stage(Stage::Foreground));
-    rig.greet(0);
+    rig.send_hello(0);
     rig.take(Input::Closed { code: Some(4426) });
     assert_eq!(rig.notices.last(), Some(&Notice::Connection(Connection::Stopped(StopReason::Outdated))));
 }
@@ -197,7 +197,7 @@ fn a_router_that_stops_is_left_in_time_and_another_is_greeted() {
     rig.wait(1);
     assert!(rig.now <= Moment::from_ms(5_000));
     assert_eq!(rig.done[rig.done.len() - 2..], [Effect::Close, Effect::Open]);
-    rig.greet(0);
+    rig.send_hello(0);
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn after_an_absence_conversations_of_one_slot_are_asked_for_together_and_who_is_
 }
 
 #[test]
-fn sync_goes_on_to_its_end_and_begins_anew_where_the_server_says_so() {
+fn sync_reads_all_pages_and_restarts_on_a_reset() {
     let mut rig = Rig::online(5);
     let page = |rev, has_more, reset| {
         let rev = Rev::new(rev);
@@ -279,11 +279,11 @@ fn sync_goes_on_to_its_end_and_begins_anew_where_the_server_says_so() {
 #[test]
 fn in_the_background_what_waits_is_sent_and_then_the_connection_goes() {
     let mut rig = Rig::new();
-    rig.say(1, "1");
+    rig.enqueue(1, "1");
     rig.take(Input::Stage(Stage::Background { flush_ms: 10_000 }));
-    rig.greet(0);
-    let said = rig.said();
-    rig.answer(said[0].0, ack(1, "t1"));
+    rig.send_hello(0);
+    let messages = rig.take_messages();
+    rig.answer(messages[0].0, ack(1, "t1"));
     // The flush waits for the new conversation's row.
     while !rig.notices.contains(&Notice::Flushed { settled: true }) && rig.engine.wakes_at().is_some() {
         rig.wait(1);
@@ -322,7 +322,7 @@ fn in_the_background_keys_are_waited_for_and_who_is_not_let_in_is_done_at_once()
     let mut rig = Rig::new();
     rig.take(Input::KeysUnderway(true));
     rig.take(Input::Stage(Stage::Background { flush_ms: 10_000 }));
-    rig.greet(0);
+    rig.send_hello(0);
     assert!(!rig.notices.contains(&Notice::Flushed { settled: true }));
     rig.take(Input::KeysUnderway(false));
     assert_eq!(rig.notices.last(), Some(&Notice::Flushed { settled: true }));
@@ -363,7 +363,7 @@ fn what_a_slow_network_does_not_bring_in_time_is_asked_for_in_smaller_pages() {
         limits.extend(asked);
         rig.take(Input::Closed { code: None });
         rig.wait(1);
-        rig.greet(5);
+        rig.send_hello(5);
     }
     assert_eq!(limits, [50, 25, 12]);
 }
@@ -374,7 +374,7 @@ fn a_network_that_comes_back_is_used_at_once() {
     rig.take(Input::Network(Reachability::Down));
     assert_eq!(rig.done.pop(), Some(Effect::Close));
     rig.take(Input::Network(Reachability::Up));
-    rig.greet(0);
+    rig.send_hello(0);
 }
 
 #[test]
@@ -405,7 +405,7 @@ fn whoever_is_named_in_an_event_is_asked_for_by_name() {
 fn a_user_without_a_profile_is_asked_for_once_more_after_writing() {
     let mut rig = Rig::with(Loaded { profiles: vec![ANA], ..loaded() });
     rig.take(Input::Stage(Stage::Foreground));
-    rig.greet(0);
+    rig.send_hello(0);
     let answer_without_profile = |rig: &mut Rig| {
         let query = std::mem::take(&mut rig.sent).into_iter().find(|(_, it)| matches!(it, Command::Profiles(_)));
         query.map(|(id, _)| rig.answer(id, Reply::Profiles(ProfileList { users: Vec::new() }))).is_some()
@@ -444,7 +444,7 @@ fn a_row_that_does_not_follow_at_once_is_asked_for_again() {
 }
 
 #[test]
-fn what_was_read_is_said_at_once_and_what_has_arrived_when_all_is_fetched() {
+fn read_receipts_are_sent_at_once_and_delivery_receipts_after_fetching() {
     let mut rig = Rig::online(1);
     let other = DirectPair::new(ANA, UserId::from_u128(3)).conversation_id();
     let answer = |rig: &mut Rig, wanted: fn(&Command) -> bool, reply: Reply| {

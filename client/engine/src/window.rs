@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::client::{ConversationKind, ConversationRow, Event, HistoryPage};
 
-use crate::{Change, LoadedConversation, Moment, Place, TakenEvents};
+use crate::{Change, LoadedConversation, Moment, TakenEvents, WindowEnd};
 
 /// The most events that a conversation buffers above a gap. Further ones are dropped and fetched later.
 const ASIDE_MAX: usize = 128;
@@ -25,14 +25,14 @@ pub struct Window {
     last: Seq,
     /// The newest event according to the last row. Only this can confirm the window after a server restore: an event
     /// that was pushed since proves nothing about earlier ones.
-    told: Option<(Seq, EventId)>,
+    row_newest: Option<(Seq, EventId)>,
     /// The server was restored to an earlier state. The next row shows whether it still has the held events.
-    pub is_doubted: bool,
+    pub is_unconfirmed: bool,
     aside: BTreeMap<Seq, Event>,
     /// No fetch before this time, to let reordered events arrive or to back off after a failure.
     pub not_before: Option<Moment>,
     /// The newest held event from other users; after a start, from any user.
-    pub heard: Seq,
+    pub newest_incoming: Seq,
     pub delivered: Seq,
     pub read: Seq,
     pub seen: Seq,
@@ -56,11 +56,11 @@ impl Window {
             last_at_ms: 0,
             first: Seq::ZERO,
             last: Seq::ZERO,
-            told: None,
-            is_doubted: false,
+            row_newest: None,
+            is_unconfirmed: false,
             aside: BTreeMap::new(),
             not_before: None,
-            heard: Seq::ZERO,
+            newest_incoming: Seq::ZERO,
             delivered: Seq::ZERO,
             read: Seq::ZERO,
             seen: Seq::ZERO,
@@ -79,9 +79,9 @@ impl Window {
             last_at_ms: it.last_at_ms,
             first: it.first,
             last: it.last,
-            told: it.told,
-            is_doubted: it.is_doubted,
-            heard: it.last,
+            row_newest: it.row_newest,
+            is_unconfirmed: it.is_unconfirmed,
+            newest_incoming: it.last,
             delivered: it.delivered,
             read: it.read,
             seen: it.seen,
@@ -153,10 +153,10 @@ impl Window {
         self.is_large = row.kind == ConversationKind::LargeGroup;
         self.last_at_ms = row.last_at_ms;
         self.not_before = None;
-        if self.is_doubted && !self.is_confirmed_by(row) {
-            self.begin_anew(changes);
+        if self.is_unconfirmed && !self.is_confirmed_by(row) {
+            self.reset(changes);
         }
-        (self.is_doubted, self.told) = (false, Some((row.last_seq, row.last_event_id)));
+        (self.is_unconfirmed, self.row_newest) = (false, Some((row.last_seq, row.last_event_id)));
         if !self.is_member {
             // A former member cannot fetch history, so the gap below these events will never be filled.
             self.aside.clear();
@@ -170,10 +170,10 @@ impl Window {
     }
 
     /// Marks the row as invalid, and the held events as unconfirmed.
-    pub fn doubt(&mut self) {
+    pub fn mark_unconfirmed(&mut self) {
         self.newest = self.last;
         self.aside.clear();
-        self.is_doubted = true;
+        self.is_unconfirmed = true;
         // A restored server may use these positions again. The row brings them back if they still hold.
         (self.cleared, self.deleted) = (Seq::ZERO, Seq::ZERO);
     }
@@ -181,12 +181,12 @@ impl Window {
     /// Whether the row confirms the stored events: it names the same newest event as the previous row, and none beyond
     /// it is stored. A former member keeps the events even if that event differs, being unable to fetch them again.
     fn is_confirmed_by(&self, row: &ConversationRow) -> bool {
-        let is_same = self.told == Some((row.last_seq, row.last_event_id));
+        let is_same = self.row_newest == Some((row.last_seq, row.last_event_id));
         self.last <= row.last_seq && (is_same || !self.is_member)
     }
 
     /// Discards the held events and their receipts.
-    fn begin_anew(&mut self, changes: &mut Vec<Change>) {
+    fn reset(&mut self, changes: &mut Vec<Change>) {
         *self = Self {
             peer: self.peer,
             joined: self.joined,
@@ -201,9 +201,9 @@ impl Window {
     }
 
     /// Discards unconfirmed events if a new event arrives before the row, because it may not follow them.
-    pub fn begin_anew_if_doubted(&mut self, changes: &mut Vec<Change>) {
-        if self.is_doubted {
-            self.begin_anew(changes);
+    pub fn reset_if_unconfirmed(&mut self, changes: &mut Vec<Change>) {
+        if self.is_unconfirmed {
+            self.reset(changes);
         }
     }
 
@@ -255,12 +255,12 @@ impl Window {
             self.first = first.seq;
         }
         self.last = last.seq;
-        self.hear(&events, user);
+        self.note_incoming(&events, user);
         changes.push(Change::Take(TakenEvents {
             conversation: self.conversation,
             events,
             as_of: Some(last_seq),
-            place: Place::After,
+            place: WindowEnd::After,
         }));
         self.append_aside(user, changes);
     }
@@ -283,7 +283,7 @@ impl Window {
             conversation: self.conversation,
             events,
             as_of: Some(last_seq),
-            place: Place::Before,
+            place: WindowEnd::Before,
         }));
     }
 
@@ -298,15 +298,15 @@ impl Window {
             events.push(event);
         }
         if !events.is_empty() {
-            self.hear(&events, user);
+            self.note_incoming(&events, user);
             let conversation = self.conversation;
-            changes.push(Change::Take(TakenEvents { conversation, events, as_of: None, place: Place::After }));
+            changes.push(Change::Take(TakenEvents { conversation, events, as_of: None, place: WindowEnd::After }));
         }
     }
 
-    fn hear(&mut self, events: &[Event], user: UserId) {
+    fn note_incoming(&mut self, events: &[Event], user: UserId) {
         let others = events.iter().filter(|event| event.sender_id != user).map(|event| event.seq);
-        self.heard = others.max().map_or(self.heard, |seq| self.heard.max(seq));
+        self.newest_incoming = others.max().map_or(self.newest_incoming, |seq| self.newest_incoming.max(seq));
     }
 
     fn newest_aside(&self) -> Seq {

@@ -68,7 +68,7 @@ impl Announcer {
         Self(Arc::new(Mutex::new(Some(broadcast::Sender::new(BEHIND_MAX)))))
     }
 
-    pub fn tell(&self, event: ClientEvent) {
+    pub fn notify(&self, event: ClientEvent) {
         if let Some(observers) = &*self.channel() {
             // Sending fails only if there are no observers.
             let _ = observers.send(event);

@@ -1,15 +1,15 @@
-//! The app's handle to the client, which is cheap to clone. Its methods are in [`reads`], [`says`], [`asks`],
-//! [`schedule`] and `keys`.
+//! The app's handle to the client, which is cheap to clone. Its methods are in [`reads`], [`actions`],
+//! [`server_requests`], [`schedule`] and `keys`.
 
-mod asks;
+mod actions;
 mod error;
 mod files;
 mod live;
 mod push;
 mod reads;
 mod reports;
-mod says;
 mod schedule;
+mod server_requests;
 mod sessions;
 mod uploads;
 
@@ -36,11 +36,11 @@ use crate::{
     tls::{self, Trust},
 };
 
-pub use asks::{ASK_LIMIT, GroupMember};
 pub use error::ClientError;
 pub use files::{FILE_BYTES_MAX, MessageFile, THUMBNAIL_BYTES_MAX};
 pub use live::StreamWriter;
 pub use push::DeviceRegistration;
+pub use server_requests::{ASK_LIMIT, GroupMember};
 pub use uploads::Upload;
 
 /// Supplies the user's tokens. It is called on a thread that may block.
@@ -228,19 +228,19 @@ impl Client {
     /// Sets whether the app is in the foreground. Only then does the client stay connected. In the background it sends
     /// and fetches pending data once, within the time allowed.
     pub fn set_stage(&self, stage: Stage) {
-        self.0.requests.tell(Input::Stage(stage));
+        self.0.requests.send_input(Input::Stage(stage));
     }
 
     /// Sets whether nobody is using the app, as when its window is hidden or has had no input for minutes. What arrives meanwhile
     /// is still notified on the user's devices.
     #[cfg(feature = "v0_4")]
     pub fn set_idle(&self, is_idle: bool) {
-        self.0.requests.tell(Input::Idle(is_idle));
+        self.0.requests.send_input(Input::Idle(is_idle));
     }
 
     /// Reports the device's network status.
     pub fn network_changed(&self, reachability: Reachability) {
-        self.0.requests.tell(Input::Network(reachability));
+        self.0.requests.send_input(Input::Network(reachability));
     }
 
     fn write<T>(&self, request: impl FnOnce(mpsc::SyncSender<T>) -> Request) -> Result<T, ClientError> {
@@ -254,21 +254,21 @@ impl Client {
 
     /// Reports that a conversation is on screen. It is fetched first, together with the other user's name.
     pub fn show(&self, conversation: ConversationId) {
-        self.0.requests.tell(Input::Shown(conversation));
+        self.0.requests.send_input(Input::Shown(conversation));
     }
 
     /// Fetches the names of these users, if unknown. [`ClientEvent::List`](crate::ClientEvent) follows.
     pub fn meet(&self, users: Vec<UserId>) {
-        self.0.requests.tell(Input::Met(users));
+        self.0.requests.send_input(Input::Met(users));
     }
 
     pub fn hide(&self, conversation: ConversationId) {
-        self.0.requests.tell(Input::Hidden(conversation));
+        self.0.requests.send_input(Input::Hidden(conversation));
     }
 
     /// Fetches the events before the oldest stored one. [`ClientEvent::Conversation`](crate::ClientEvent) follows.
     pub fn load_older(&self, conversation: ConversationId) {
-        self.0.requests.tell(Input::WantsOlder(conversation));
+        self.0.requests.send_input(Input::WantsOlder(conversation));
     }
 
     /// Marks all events up to `seq` as read.
@@ -281,16 +281,16 @@ impl Client {
 
     /// Starts or stops the typing indicator. Repeat it every few seconds while the user types.
     pub fn typing(&self, conversation: ConversationId, is_typing: bool) {
-        self.0.requests.tell(Input::Typing { conversation, is_typing });
+        self.0.requests.send_input(Input::Typing { conversation, is_typing });
     }
 
     /// Subscribes to the presence of these users, which arrives as [`ClientEvent::Presence`](crate::ClientEvent).
     pub fn watch(&self, users: Vec<UserId>) {
-        self.0.requests.tell(Input::Watch(users));
+        self.0.requests.send_input(Input::Watch(users));
     }
 
     pub fn unwatch(&self, users: Vec<UserId>) {
-        self.0.requests.tell(Input::Unwatch(users));
+        self.0.requests.send_input(Input::Unwatch(users));
     }
 }
 

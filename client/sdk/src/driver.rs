@@ -23,7 +23,9 @@ use std::{
 
 use futures_util::FutureExt as _;
 use rustls::ClientConfig;
-use tertulia_client_engine::{AskFailure, Connection, Effect, Engine, Input, Loaded, Moment, Notice, Settings, Ticket};
+use tertulia_client_engine::{
+    Connection, Effect, Engine, Input, Loaded, Moment, Notice, RequestFailure, Settings, Ticket,
+};
 use tertulia_client_store::{Store, StoreError, Touched};
 use tertulia_wire::client::{ClientInfo, Command, Reply};
 use tokio::{
@@ -33,14 +35,14 @@ use tokio::{
 };
 
 use crate::{
+    app_state::AppState,
+    backoff::FailureBackoff,
     changes::{Announcer, ClientEvent},
     client::{ClientError, TokenSource},
-    encryption::{Came, Encrypter},
+    encryption::{Encrypter, TaskResult},
     fault,
     live::Live,
-    patience::Patience,
     socket::{self, Events, Generation, SocketEvent},
-    wishes::Wishes,
 };
 
 pub use requests::{Request, Requests};
@@ -93,7 +95,7 @@ pub fn start(
             let mut driver = Driver::new(store, setup, loaded, tokens, encrypter, announcer);
             // It is safe to continue after a panic, because the interrupted turn's transaction is rolled back.
             while let Err(panic) = AssertUnwindSafe(driver.run(&mut requests)).catch_unwind().await {
-                driver.go_on_after(&*panic);
+                driver.recover_from_panic(&*panic);
             }
         });
         runtime.shutdown_background();
@@ -112,15 +114,15 @@ struct Driver {
     registrar: push::Registrar,
     began: Instant,
     starts: u64,
-    wishes: Wishes,
+    app_state: AppState,
     /// Set after a database failure: the engine is invalid, and a new one is loaded at this time.
     loads_at: Option<Instant>,
-    patience: Patience,
+    backoff: FailureBackoff,
     /// When the timers of disappearing messages run next.
     timers_at: Option<Instant>,
     // The connection.
     events: Events,
-    heard: mpsc::Receiver<(Generation, SocketEvent)>,
+    socket_events: mpsc::Receiver<(Generation, SocketEvent)>,
     generation: Generation,
     frames: Option<mpsc::Sender<Vec<u8>>>,
     connections: JoinSet<()>,
@@ -131,7 +133,7 @@ struct Driver {
     tokens_coming: JoinSet<Option<String>>,
     // The app's requests in flight.
     next_ticket: u64,
-    asked: HashMap<Ticket, reply::SyncSender<Result<Reply, AskFailure>>>,
+    in_flight: HashMap<Ticket, reply::SyncSender<Result<Reply, RequestFailure>>>,
     touched: Touched,
     /// The value last reported to the engine.
     keys_underway: bool,
@@ -150,7 +152,7 @@ impl Driver {
         encrypter: Encrypter,
         announcer: Announcer,
     ) -> Self {
-        let (events, heard) = socket::events();
+        let (events, socket_events) = socket::events();
         let next_router = (setup.seed % setup.routers.len().max(1) as u64) as usize;
         Self {
             engine: Engine::new(settings(&setup, 0), loaded),
@@ -163,12 +165,12 @@ impl Driver {
             registrar: push::Registrar::default(),
             began: Instant::now(),
             starts: 0,
-            wishes: Wishes::default(),
+            app_state: AppState::default(),
             loads_at: None,
-            patience: Patience::default(),
+            backoff: FailureBackoff::default(),
             timers_at: Some(Instant::now()),
             events,
-            heard,
+            socket_events,
             generation: Generation::default(),
             frames: None,
             connections: JoinSet::new(),
@@ -177,7 +179,7 @@ impl Driver {
             router: String::new(),
             tokens_coming: JoinSet::new(),
             next_ticket: 0,
-            asked: HashMap::new(),
+            in_flight: HashMap::new(),
             touched: Touched::default(),
             keys_underway: false,
         }
@@ -202,32 +204,32 @@ impl Driver {
                     Some(Request::Close) | None => return self.end().await,
                     Some(request) => self.requested(request, &mut effects),
                 },
-                Some((generation, event)) = self.heard.recv() => self.happened(generation, event, &mut effects),
+                Some((generation, event)) = self.socket_events.recv() => self.on_socket_event(generation, event, &mut effects),
                 Some(token) = self.tokens_coming.join_next() => {
                     self.step(Input::Token(token.ok().flatten()), &mut effects);
                 }
-                Some(came) = self.encrypter.came_next() => self.came(came),
-                Some(ended) = self.connections.join_next() => drop(fault::passed_on(ended)),
-                Some(ended) = self.uploads.tasks.join_next_with_id() => self.upload_ended(fault::passed_on(ended)),
-                Some(ended) = self.registrar.task.join_next() => self.push_answered(fault::passed_on(ended).flatten()),
+                Some(result) = self.encrypter.next_result() => self.on_task_result(result),
+                Some(ended) = self.connections.join_next() => drop(fault::resume_panic(ended)),
+                Some(ended) = self.uploads.tasks.join_next_with_id() => self.upload_ended(fault::resume_panic(ended)),
+                Some(ended) = self.registrar.task.join_next() => self.push_answered(fault::resume_panic(ended).flatten()),
                 () = sleep => self.woken(&mut effects),
             }
             // Handle the inputs that are already queued in the same turn.
             for _ in 0..TURN_MAX {
-                if let Ok((generation, event)) = self.heard.try_recv() {
-                    self.happened(generation, event, &mut effects);
+                if let Ok((generation, event)) = self.socket_events.try_recv() {
+                    self.on_socket_event(generation, event, &mut effects);
                 } else {
                     break;
                 }
             }
-            self.carry_out(effects);
-            self.go_on();
+            self.perform_all(effects);
+            self.run_turn();
         }
     }
 
     fn wakes_at(&mut self) -> Option<Instant> {
         if let Some(at) = self.loads_at {
-            return Some(self.wishes.flush_until().map_or(at, |until| until.min(at)));
+            return Some(self.app_state.flush_until().map_or(at, |until| until.min(at)));
         }
         let engine = self.engine.wakes_at().map(|at| self.began + Duration::from_millis(at.as_ms()));
         let keys = self.encrypter.wakes_in(&mut self.store).map(|wait| Instant::now() + wait);
@@ -235,31 +237,31 @@ impl Driver {
     }
 
     fn woken(&mut self, effects: &mut Vec<Effect>) {
-        let Some(at) = self.loads_at else { return self.step(Input::Woken, effects) };
+        let Some(at) = self.loads_at else { return self.step(Input::Tick, effects) };
         let now = Instant::now();
-        if self.wishes.flushes_no_more(now) {
-            self.announcer.tell(ClientEvent::Flushed { settled: false });
+        if self.app_state.flush_timed_out(now) {
+            self.announcer.notify(ClientEvent::Flushed { settled: false });
         }
         if at <= now {
             self.load_again(effects);
         }
     }
 
-    fn came(&mut self, came: Came) {
-        if let Err(error) = self.encrypter.came(came, &mut self.store) {
+    fn on_task_result(&mut self, result: TaskResult) {
+        if let Err(error) = self.encrypter.on_task_result(result, &mut self.store) {
             self.keys_failed(&error);
         }
     }
 
     /// Runs a turn of uploads, push registration and encryption, and passes the results to the engine.
-    fn go_on(&mut self) {
+    fn run_turn(&mut self) {
         loop {
             if self.loads_at.is_some() {
                 return self.announce();
             }
-            let mut inputs = self.go_on_with_uploads();
-            self.go_on_with_push();
-            if let Err(error) = self.encrypter.go_on(&mut self.store) {
+            let mut inputs = self.advance_uploads();
+            self.advance_push();
+            if let Err(error) = self.encrypter.run_turn(&mut self.store) {
                 self.keys_failed(&error);
             }
             let (sealed, touched) = self.encrypter.take();
@@ -276,21 +278,21 @@ impl Driver {
             }
             let mut effects = Vec::new();
             inputs.into_iter().for_each(|input| self.step(input, &mut effects));
-            self.carry_out(effects);
+            self.perform_all(effects);
         }
     }
 
     fn keys_failed(&mut self, error: &dyn std::error::Error) {
         tracing::error!(error = explain(error), "keys cannot be read or written");
-        self.announcer.tell(ClientEvent::StorageFailed { reason: explain(error) });
-        self.encrypter.rest();
+        self.announcer.notify(ClientEvent::StorageFailed { reason: explain(error) });
+        self.encrypter.pause();
     }
 
-    fn go_on_after(&mut self, panic: &(dyn Any + Send)) {
-        self.announcer.tell(ClientEvent::StorageFailed { reason: fault::text_of(panic) });
+    fn recover_from_panic(&mut self, panic: &(dyn Any + Send)) {
+        self.announcer.notify(ClientEvent::StorageFailed { reason: fault::text_of(panic) });
         self.touched = Touched::default();
         self.start_over();
-        self.encrypter.rest();
+        self.encrypter.pause();
     }
 
     async fn end(&mut self) {
@@ -309,7 +311,7 @@ impl Driver {
     }
 
     /// Performs the effects in order, commits first.
-    fn carry_out(&mut self, effects: Vec<Effect>) {
+    fn perform_all(&mut self, effects: Vec<Effect>) {
         let (mut changes, mut rest) = (Vec::new(), Vec::new());
         for effect in effects {
             match effect {
@@ -320,16 +322,16 @@ impl Driver {
         if !changes.is_empty() {
             match self.store.commit(&changes) {
                 Ok(touched) => self.touched.merge(touched),
-                Err(error) => return self.begin_again(&error),
+                Err(error) => return self.recover(&error),
             }
-            self.encrypter.heard(&changes);
+            self.encrypter.observe(&changes);
             // Decrypt before the app is notified of new messages.
             if let Err(error) = self.encrypter.decrypt(&mut self.store) {
                 self.keys_failed(&error);
             }
         }
         if let Err(error) = self.withhold_drafts(&mut rest) {
-            return self.begin_again(&error);
+            return self.recover(&error);
         }
         self.announce();
         let mut commands = Vec::new();
@@ -367,10 +369,10 @@ impl Driver {
         }
         let touched = std::mem::take(&mut self.touched);
         for conversation in touched.conversations {
-            self.announcer.tell(ClientEvent::Conversation(conversation));
+            self.announcer.notify(ClientEvent::Conversation(conversation));
         }
         if touched.list {
-            self.announcer.tell(ClientEvent::List);
+            self.announcer.notify(ClientEvent::List);
         }
     }
 
@@ -381,14 +383,14 @@ impl Driver {
                 self.tokens_coming.spawn_blocking(move || tokens.token(renew));
             }
             Effect::Open => self.open(),
-            Effect::Close => self.hang_up(),
+            Effect::Close => self.disconnect(),
             Effect::Seal(order) => self.prepare(order),
-            Effect::Tell(notice) => self.tell(notice),
+            Effect::Notify(notice) => self.notify(notice),
             Effect::Commit(_) | Effect::Send(..) => {}
         }
     }
 
-    fn tell(&mut self, notice: Notice) {
+    fn notify(&mut self, notice: Notice) {
         let event = match notice {
             Notice::Connection(connection) => {
                 self.connection = connection;
@@ -418,11 +420,11 @@ impl Driver {
                 ClientEvent::Conversation(conversation)
             }
             Notice::Presence(presence) => ClientEvent::Presence(presence),
-            Notice::Answered { ticket, answer } if Encrypter::is_theirs(ticket) => {
+            Notice::Answered { ticket, answer } if Encrypter::owns_ticket(ticket) => {
                 return self.encrypter.answered(ticket, answer);
             }
             Notice::Answered { ticket, answer } => {
-                if let Some(waiting) = self.asked.remove(&ticket) {
+                if let Some(waiting) = self.in_flight.remove(&ticket) {
                     let _ = waiting.send(answer);
                 }
                 return;
@@ -430,14 +432,14 @@ impl Driver {
             Notice::OwnProfile(profile) => ClientEvent::OwnProfile(profile),
             Notice::Block(block) => ClientEvent::Block(block),
             Notice::Flushed { settled } => {
-                self.wishes.flushed();
+                self.app_state.flushed();
                 ClientEvent::Flushed { settled }
             }
             Notice::TokenRenewed => return self.encrypter.set_token(self.engine.token().unwrap_or_default()),
             // The pushes that were lost before a resync may have announced waiting keys.
             Notice::Resync | Notice::KeysWaiting => return self.encrypter.keys_waiting(),
         };
-        self.announcer.tell(event);
+        self.announcer.notify(event);
     }
 }
 

@@ -5,7 +5,7 @@ use std::{any::Any, panic::resume_unwind};
 use tokio::task::JoinError;
 
 /// Returns a task's result, or `None` if it was cancelled. A task's panic is resumed here, so that it is not lost.
-pub fn passed_on<T>(ended: Result<T, JoinError>) -> Option<T> {
+pub fn resume_panic<T>(ended: Result<T, JoinError>) -> Option<T> {
     match ended.map_err(JoinError::try_into_panic) {
         Ok(result) => Some(result),
         Err(Ok(panic)) => resume_unwind(panic),

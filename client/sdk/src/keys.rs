@@ -13,9 +13,9 @@ use crate::{
 };
 
 /// The timeout of a call that needs the server.
-const SERVER_LIMIT: Duration = Duration::from_secs(60);
+const SERVER_TIMEOUT: Duration = Duration::from_secs(60);
 /// A restore gets longer, because a backup can have many pages.
-const RESTORE_LIMIT: Duration = Duration::from_secs(15 * 60);
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 impl Client {
     pub(crate) fn keys<T>(
@@ -37,7 +37,7 @@ impl Client {
         &self,
         work: impl FnOnce(&mut Encrypter, &mut Store) -> Result<T, ClientError> + Send + 'static,
     ) -> Result<T, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| {
+        self.keys(SERVER_TIMEOUT, |answer| {
             KeysRequest::Run(Box::new(move |keys, store| drop(answer.send(work(keys, store)))))
         })
     }
@@ -52,7 +52,7 @@ impl Client {
     pub fn set_encrypted(&self, conversation: ConversationId, encrypted: bool) -> Result<(), ClientError> {
         let is_own = DirectPair::new(self.user(), self.user()).conversation_id() == conversation;
         let peer = is_own.then(|| self.user());
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::SetEncrypted { conversation, peer, encrypted, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::SetEncrypted { conversation, peer, encrypted, answer })
     }
 
     /// Turns encryption on or off in the direct conversation with a user, which need not exist yet.
@@ -61,7 +61,7 @@ impl Client {
     /// If the database cannot be written.
     pub fn set_encrypted_with(&self, user: UserId, encrypted: bool) -> Result<ConversationId, ClientError> {
         let (conversation, peer) = (self.direct(user), Some(user));
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::SetEncrypted { conversation, peer, encrypted, answer })?;
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::SetEncrypted { conversation, peer, encrypted, answer })?;
         Ok(conversation)
     }
 
@@ -71,7 +71,7 @@ impl Client {
     /// # Errors
     /// If the database cannot be read.
     pub fn devices(&self, user: UserId) -> Result<Vec<KnownDevice>, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::Devices { user, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Devices { user, answer })
     }
 
     /// Checks that the server has this device's keys, so that others can encrypt for it.
@@ -82,7 +82,7 @@ impl Client {
     /// [`devices`](Self::devices) and [`forget_device`](Self::forget_device) still work, and this device is added once
     /// another is removed.
     pub fn keys_published(&self) -> Result<(), ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::Published { answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Published { answer })
     }
 
     /// Returns the 60-digit safety number with a user. Both users get the same number if each sees the other's real
@@ -92,7 +92,7 @@ impl Client {
     /// # Errors
     /// If the user has no device with keys, or the database cannot be read.
     pub fn safety_number(&self, user: UserId) -> Result<SafetyNumber, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::SafetyNumber { user, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::SafetyNumber { user, answer })
     }
 
     /// Marks a user as verified, given the safety number that they read out.
@@ -101,7 +101,7 @@ impl Client {
     /// If the number does not match, or the database cannot be written.
     pub fn verify(&self, user: UserId, number: &str) -> Result<(), ClientError> {
         let number = number.to_owned();
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::Verify { user, number, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Verify { user, number, answer })
     }
 
     /// Whether the safety number was verified, and verified devices have signed every change since.
@@ -118,7 +118,7 @@ impl Client {
     /// # Errors
     /// If the database cannot be read.
     pub fn verification(&self, user: UserId) -> Result<Verification, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::Verification { user, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Verification { user, answer })
     }
 
     /// Clears a user's verification, and any warning that the safety number changed.
@@ -126,7 +126,7 @@ impl Client {
     /// # Errors
     /// If the database cannot be written.
     pub fn unverify(&self, user: UserId) -> Result<(), ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::Unverify { user, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::Unverify { user, answer })
     }
 
     /// Creates a key backup, replacing any existing one, and backs up all keys from now on. Returns the recovery key.
@@ -135,7 +135,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn create_backup(&self) -> Result<RecoveryKey, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::CreateBackup { answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::CreateBackup { answer })
     }
 
     /// Whether the server has a backup for this user, which [`create_backup`](Self::create_backup) would replace.
@@ -143,7 +143,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn has_backup(&self) -> Result<bool, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::HasBackup { answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::HasBackup { answer })
     }
 
     /// Returns how many of this device's keys are not backed up yet, or `None` if it uses no backup.
@@ -151,7 +151,7 @@ impl Client {
     /// # Errors
     /// If the database cannot be read.
     pub fn not_in_backup(&self) -> Result<Option<u64>, ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::NotInBackup { answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::NotInBackup { answer })
     }
 
     /// Restores keys from the backup, and backs up new keys to it from now on. Returns how many keys were new to this
@@ -161,7 +161,7 @@ impl Client {
     /// If the recovery key is invalid or belongs to another backup, there is no backup, or there is no connection.
     pub fn restore_backup(&self, recovery_key: &str) -> Result<u64, ClientError> {
         let recovery: RecoveryKey = recovery_key.parse()?;
-        self.keys(RESTORE_LIMIT, |answer| KeysRequest::RestoreBackup { recovery, answer })
+        self.keys(RESTORE_TIMEOUT, |answer| KeysRequest::RestoreBackup { recovery, answer })
     }
 
     /// Removes one of the user's devices, which then receives no more keys. This device signs the removal of any that
@@ -171,6 +171,6 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn forget_device(&self, device: KeyDeviceId) -> Result<(), ClientError> {
-        self.keys(SERVER_LIMIT, |answer| KeysRequest::ForgetDevice { device, answer })
+        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::ForgetDevice { device, answer })
     }
 }

@@ -24,6 +24,8 @@
 //! Left to the app: showing files and making their thumbnails, showing notifications, and user accounts.
 
 mod address;
+mod app_state;
+mod backoff;
 mod changes;
 mod client;
 mod driver;
@@ -31,13 +33,11 @@ mod encryption;
 mod fault;
 mod keys;
 mod live;
-mod patience;
 mod socket;
 #[cfg(test)]
 mod tests;
 mod tls;
 mod trust;
-mod wishes;
 
 pub use changes::{Changes, ClientEvent};
 pub use client::{ASK_LIMIT, Client, ClientError, GroupMember, Options, TokenSource};

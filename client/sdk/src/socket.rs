@@ -28,9 +28,9 @@ use tokio_tungstenite::{
 use crate::address;
 
 /// The timeout for name resolution, connecting, TLS and the handshake together.
-const OPEN_LIMIT: Duration = Duration::from_secs(12);
+const OPEN_TIMEOUT: Duration = Duration::from_secs(12);
 /// A connection that does not accept a frame within this time is dead.
-const WRITE_LIMIT: Duration = Duration::from_secs(15);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The capacity of the queues of outgoing and incoming frames.
 const FRAMES_MAX: usize = 256;
 
@@ -42,7 +42,7 @@ pub struct Generation(pub u64);
 pub enum SocketEvent {
     Opened(mpsc::Sender<Vec<u8>>),
     NotOpened { retry_after_ms: Option<u64>, why: String },
-    Heard(Vec<Outbound>),
+    Received(Vec<Outbound>),
     Alive,
     Closed { code: Option<u16> },
 }
@@ -57,22 +57,22 @@ pub fn events() -> (Events, mpsc::Receiver<(Generation, SocketEvent)>) {
 /// frames ends it, with a close frame if possible.
 pub async fn serve(url: String, tls: Arc<ClientConfig>, generation: Generation, events: Events) {
     let listener = Listener { generation, events };
-    match timeout(OPEN_LIMIT, open(&url, tls)).await {
+    match timeout(OPEN_TIMEOUT, open(&url, tls)).await {
         Ok(Ok(socket)) => {
             let (frames, waiting) = mpsc::channel(FRAMES_MAX);
-            if listener.tell(SocketEvent::Opened(frames)).await {
-                let code = talk(socket, waiting, &listener).await;
-                listener.tell(SocketEvent::Closed { code }).await;
+            if listener.notify(SocketEvent::Opened(frames)).await {
+                let code = run_connection(socket, waiting, &listener).await;
+                listener.notify(SocketEvent::Closed { code }).await;
             }
         }
         Ok(Err(error)) => {
             tracing::debug!(url, %error, "not connected");
             let (retry_after_ms, why) = (retry_after_ms(&error), explain(&error));
-            listener.tell(SocketEvent::NotOpened { retry_after_ms, why }).await;
+            listener.notify(SocketEvent::NotOpened { retry_after_ms, why }).await;
         }
         Err(_) => {
-            let why = format!("connecting to the router timed out after {} s", OPEN_LIMIT.as_secs());
-            listener.tell(SocketEvent::NotOpened { retry_after_ms: None, why }).await;
+            let why = format!("connecting to the router timed out after {} s", OPEN_TIMEOUT.as_secs());
+            listener.notify(SocketEvent::NotOpened { retry_after_ms: None, why }).await;
         }
     }
 }
@@ -85,7 +85,7 @@ struct Listener {
 
 impl Listener {
     /// Sends an event, and returns whether the receiver still exists.
-    async fn tell(&self, event: SocketEvent) -> bool {
+    async fn notify(&self, event: SocketEvent) -> bool {
         self.events.send((self.generation, event)).await.is_ok()
     }
 }
@@ -139,7 +139,7 @@ fn retry_after_ms(error: &tungstenite::Error) -> Option<u64> {
 }
 
 /// Runs the connection until it ends. Returns the close code, if a close frame arrived.
-async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &Listener) -> Option<u16> {
+async fn run_connection(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &Listener) -> Option<u16> {
     let (mut sink, mut stream) = socket.split();
     loop {
         tokio::select! {
@@ -150,9 +150,9 @@ async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &L
                     return None;
                 }
             },
-            heard = stream.next() => match heard {
+            received = stream.next() => match received {
                 Some(Ok(Message::Binary(frame))) => match decode_outbound(Format::MessagePack, &frame) {
-                    Ok(envelopes) => if !listener.tell(SocketEvent::Heard(envelopes)).await { return None },
+                    Ok(envelopes) => if !listener.notify(SocketEvent::Received(envelopes)).await { return None },
                     Err(error) => {
                         tracing::warn!(%error, "received an invalid frame");
                         return None;
@@ -160,10 +160,10 @@ async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &L
                 },
                 // The library queues the pong for the next write. Flushing sends it now.
                 Some(Ok(Message::Ping(_))) => {
-                    timeout(WRITE_LIMIT, sink.flush()).await.ok()?.ok()?;
-                    if !listener.tell(SocketEvent::Alive).await { return None }
+                    timeout(WRITE_TIMEOUT, sink.flush()).await.ok()?.ok()?;
+                    if !listener.notify(SocketEvent::Alive).await { return None }
                 }
-                Some(Ok(Message::Pong(_))) => if !listener.tell(SocketEvent::Alive).await { return None },
+                Some(Ok(Message::Pong(_))) => if !listener.notify(SocketEvent::Alive).await { return None },
                 Some(Ok(Message::Close(frame))) => return frame.map(|frame| frame.code.into()),
                 Some(Ok(Message::Text(_) | Message::Frame(_)) | Err(_)) | None => return None,
             },
@@ -172,5 +172,5 @@ async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &L
 }
 
 async fn write(sink: &mut SplitSink<Socket, Message>, message: Message) -> Option<()> {
-    timeout(WRITE_LIMIT, sink.send(message)).await.ok()?.ok()
+    timeout(WRITE_TIMEOUT, sink.send(message)).await.ok()?.ok()
 }

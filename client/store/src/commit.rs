@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rusqlite::{Transaction, TransactionBehavior, named_params};
-use tertulia_client_engine::{Change, Order, Place, TakenEvents};
+use tertulia_client_engine::{Change, Order, TakenEvents, WindowEnd};
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_wire::client::{
     ClientEventKind, ConversationKind, ConversationRow, ConversationSettings, ErrorReply, Event, KeptConversation,
@@ -64,7 +64,7 @@ impl Store {
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let mut commit = Commit { transaction: &transaction, user, touched: Touched::default() };
         for change in changes {
-            commit.carry_out(change)?;
+            commit.apply_change(change)?;
         }
         let touched = commit.touched;
         transaction.commit()?;
@@ -76,7 +76,7 @@ impl Store {
     /// Makes sure that a write that was reported as failed stays failed. If only its fsync failed, the commit is
     /// complete in SQLite's WAL, and the next process to open the file would recover it. Another write overwrites it
     /// there.
-    pub(crate) fn bury(&self) {
+    pub(crate) fn overwrite_failed_commit(&self) {
         let version = self.connection.pragma_query_value(None, "user_version", |row| row.get::<_, i64>(0));
         // Rewrite the version, because SQLite skips writing an unchanged row. If this fails too, nothing more can be
         // done.
@@ -109,7 +109,7 @@ const ROW: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, na
 const CONTRADICTED: &str = "SELECT 1 FROM messages WHERE conversation_id = ?1 AND seq = ?2 AND event_id <> ?3";
 
 /// Inserts a conversation whose events have arrived before its row.
-const MEET: &str =
+const ENSURE_CONVERSATION: &str =
     "INSERT INTO conversations (conversation_id, kind, listed) VALUES (?1, ?2, 1) ON CONFLICT DO NOTHING";
 
 const TAKEN: &str = "UPDATE conversations SET listed = 1, first_seq = :first, held_seq = :held, last_seq = max(last_seq, :held), \
@@ -133,7 +133,7 @@ struct Commit<'a> {
 }
 
 impl Commit<'_> {
-    fn carry_out(&mut self, change: &Change) -> Result<(), StoreError> {
+    fn apply_change(&mut self, change: &Change) -> Result<(), StoreError> {
         match change {
             Change::Rows { rows, rev } => self.rows(rows, *rev),
             Change::ForgetRows => self.forget_rows(),
@@ -209,7 +209,7 @@ impl Commit<'_> {
         };
         let id = *conversation;
         let kind = if id.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
-        self.transaction.prepare_cached(MEET)?.execute((Id(id), kind_column(kind)))?;
+        self.transaction.prepare_cached(ENSURE_CONVERSATION)?.execute((Id(id), kind_column(kind)))?;
         let mut window = self
             .transaction
             .prepare_cached("SELECT first_seq, held_seq FROM conversations WHERE conversation_id = ?1")?;
@@ -222,10 +222,10 @@ impl Commit<'_> {
             }
         }
         let (window_from, window_to) = match place {
-            Place::After => (if held_from == Seq::ZERO { first } else { held_from }, last.max(held)),
-            Place::Before => (first, held),
+            WindowEnd::After => (if held_from == Seq::ZERO { first } else { held_from }, last.max(held)),
+            WindowEnd::Before => (first, held),
         };
-        if let (Place::Before, Some(as_of)) = (place, as_of) {
+        if let (WindowEnd::Before, Some(as_of)) = (place, as_of) {
             catch_up(self.transaction, self.user, id, (first, last), *as_of, window_to)?;
         }
         unread::count_own(self.transaction, self.user, events)?;
@@ -246,8 +246,8 @@ impl Commit<'_> {
         self.transaction.prepare_cached(TAKEN)?.execute(named_params! {
             ":first": count(window_from), ":held": count(window_to),
             ":at_ms": events.iter().map(|event| event.created_at_ms).max(), ":message_no": newest,
-            ":name": if *place == Place::After { name } else { None },
-            ":rejoined": *place == Place::After && events.iter().any(|event| joined(&event)), ":id": Id(id),
+            ":name": if *place == WindowEnd::After { name } else { None },
+            ":rejoined": *place == WindowEnd::After && events.iter().any(|event| joined(&event)), ":id": Id(id),
         })?;
         if let Some(settings) = events.iter().rev().find_map(|event| event.settings.as_deref()) {
             self.settings(id, settings)?;
@@ -297,9 +297,9 @@ impl Commit<'_> {
     }
 
     fn marked(&mut self, id: ConversationId, delivered: Seq, read: Seq) -> Result<(), StoreError> {
-        let said = "UPDATE conversations SET said_delivered_seq = max(said_delivered_seq, ?2), said_read_seq = max(said_read_seq, ?3) \
+        let confirm = "UPDATE conversations SET said_delivered_seq = max(said_delivered_seq, ?2), said_read_seq = max(said_read_seq, ?3) \
                     WHERE conversation_id = ?1";
-        self.transaction.prepare_cached(said)?.execute((Id(id), count(delivered), count(read)))?;
+        self.transaction.prepare_cached(confirm)?.execute((Id(id), count(delivered), count(read)))?;
         Ok(())
     }
 

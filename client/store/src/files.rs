@@ -12,7 +12,7 @@ use tertulia_wire::{
 };
 
 use crate::{
-    DecryptState, MessageId, Reads, SaidError, Store, StoreError,
+    DecryptState, EnqueueError, MessageId, Reads, Store, StoreError,
     message::Extra,
     outbox::{from_text, to_text},
     sql::{Count, Id, Json},
@@ -94,12 +94,12 @@ pub fn queue(
     first: usize,
     files: &[NewFile],
     uploading: Uploading,
-) -> Result<(), SaidError> {
+) -> Result<(), EnqueueError> {
     let sum = "SELECT coalesce(sum(length(bytes) + coalesce(length(thumbnail), 0)), 0) FROM outbox_files";
     let Count(held) = transaction.query_row(sum, [], |row| row.get(0))?;
     let size = |file: &NewFile| (file.bytes.len() + file.thumbnail.as_ref().map_or(0, |it| it.bytes.len())) as u64;
     if held + files.iter().map(size).sum::<u64>() > OUTBOX_FILE_BYTES_MAX {
-        return Err(SaidError::Full);
+        return Err(EnqueueError::Full);
     }
     for (index, file) in (first..).zip(files) {
         let thumbnail = file.thumbnail.as_ref();

@@ -8,14 +8,14 @@ use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{Command, ConversationKind, ErrorCode, ErrorReply, KeepConversation, Kept, ThreadMark};
 
 use crate::{
-    SaidError, Store, StoreError,
+    EnqueueError, Store, StoreError,
     commit::kind_column,
     outbox::{from_text, to_text},
     removal,
     sql::{Id, Json},
 };
 
-const MEET: &str =
+const ENSURE_CONVERSATION: &str =
     "INSERT INTO conversations (conversation_id, kind, listed) VALUES (?1, ?2, 0) ON CONFLICT DO NOTHING";
 const OWN_DRAFT: &str = "UPDATE conversations SET own_draft = nullif(?2, '') WHERE conversation_id = ?1";
 const WAIT: &str = "INSERT INTO outbox (conversation_id, temp_id, command, sealed) VALUES (?1, '', ?2, 1)";
@@ -35,16 +35,16 @@ impl Store {
         &mut self,
         mut keep: KeepConversation,
         drafts: Drafts,
-    ) -> Result<OutboxCommand, SaidError> {
-        keep.validate().map_err(SaidError::Invalid)?;
+    ) -> Result<OutboxCommand, EnqueueError> {
+        keep.validate().map_err(EnqueueError::Invalid)?;
         let conversation = keep.conversation_id;
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        meet(&transaction, conversation)?;
+        ensure_conversation(&transaction, conversation)?;
         if let Some(seq) = keep.change.cleared_seq {
             let newest = removal::newest(&transaction, conversation)?;
             if seq > newest {
                 let reason = format!("`cleared_seq`: expected at most the newest `seq`, {newest}, got {seq}");
-                return Err(SaidError::Invalid(ErrorReply::new(ErrorCode::BadRequest, reason)));
+                return Err(EnqueueError::Invalid(ErrorReply::new(ErrorCode::BadRequest, reason)));
             }
             removal::clear(&transaction, conversation, seq)?;
         }
@@ -83,9 +83,9 @@ impl Store {
 }
 
 /// Inserts a missing conversation, without showing it in the list.
-pub fn meet(connection: &Connection, conversation: ConversationId) -> rusqlite::Result<()> {
+pub fn ensure_conversation(connection: &Connection, conversation: ConversationId) -> rusqlite::Result<()> {
     let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
-    connection.execute(MEET, (Id(conversation), kind_column(kind))).map(drop)
+    connection.execute(ENSURE_CONVERSATION, (Id(conversation), kind_column(kind))).map(drop)
 }
 
 /// Handles a refused change of kept state. It stays on this device until the server has a newer one, because the

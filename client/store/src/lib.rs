@@ -39,7 +39,7 @@ use tertulia_shard_map::UserId;
 pub use commit::Touched;
 pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Uploaded, Uploading};
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
-pub use outbox::{Draft, FailedCommand, OUTBOX_MAX, SaidError, is_encrypted_file, keep_sealed, remember_encrypted};
+pub use outbox::{Draft, EnqueueError, FailedCommand, OUTBOX_MAX, is_encrypted_file, keep_sealed, remember_encrypted};
 pub use push::{PushChange, PushStatus};
 pub use query::{ConversationSummary, PAGE_MAX, membership};
 pub use search::Hit;
@@ -47,7 +47,7 @@ pub use sql::Id;
 pub use tertulia_wire::ENCRYPTED_FILE_TYPE;
 
 /// How long a statement waits for another process's, or another connection's, lock.
-const BUSY: Duration = Duration::from_secs(5);
+const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -132,7 +132,7 @@ impl Reader {
     pub fn open(path: &Path, user: UserId) -> Result<Self, StoreError> {
         let connection =
             Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
-        schema::settle(&connection)?;
+        schema::configure(&connection)?;
         Ok(Self { connection, user })
     }
 

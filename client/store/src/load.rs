@@ -40,10 +40,10 @@ impl Reads<'_> {
                 delivered: seq(8)?,
                 read: seq(9)?,
                 seen: seq(10)?,
-                told: Some(seq(11)?).zip(row.get::<_, Option<Id<EventId>>>(12)?.map(|Id(id)| id)),
-                is_doubted: row.get(13)?,
+                row_newest: Some(seq(11)?).zip(row.get::<_, Option<Id<EventId>>>(12)?.map(|Id(id)| id)),
+                is_unconfirmed: row.get(13)?,
                 settings: seq(14)?,
-                told_settings: seq(15)?,
+                row_settings: seq(15)?,
                 cleared: seq(16)?,
                 deleted: seq(17)?,
             })

@@ -34,7 +34,7 @@ pub struct Draft {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum SaidError {
+pub enum EnqueueError {
     /// The server would refuse the command.
     #[error("{0:?}")]
     Invalid(ErrorReply),
@@ -47,7 +47,7 @@ pub enum SaidError {
     Store(#[from] StoreError),
 }
 
-impl From<rusqlite::Error> for SaidError {
+impl From<rusqlite::Error> for EnqueueError {
     fn from(error: rusqlite::Error) -> Self {
         Self::Store(error.into())
     }
@@ -66,7 +66,7 @@ pub struct FailedCommand {
     pub reason: String,
 }
 
-const SAY: &str =
+const ENQUEUE: &str =
     "INSERT INTO outbox (conversation_id, temp_id, target_id, command, sealed) VALUES (?1, ?2, ?3, ?4, ?5)";
 const SHOW: &str = "INSERT INTO messages (conversation_id, kind, sender_id, temp_id, created_at_ms, status, content, decrypt_state, \
         reply_to, extra) \
@@ -88,40 +88,40 @@ impl Store {
     ///
     /// # Errors
     /// If the server would refuse it, or the outbox or the disk is full.
-    pub fn say(
+    pub fn enqueue(
         &mut self,
         draft: Draft,
         temp_id: &str,
         now_ms: i64,
-    ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
-        self.say_with_files(draft, &[], temp_id, now_ms)
+    ) -> Result<(OutboxCommand, Option<MessageId>), EnqueueError> {
+        self.enqueue_with_files(draft, &[], temp_id, now_ms)
     }
 
-    /// Like [`say`](Self::say), for a message with files to upload. They follow the attachments that it has.
+    /// Like [`enqueue`](Self::enqueue), for a message with files to upload. They follow the attachments that it has.
     ///
     /// # Errors
-    /// As for [`say`](Self::say).
-    pub fn say_with_files(
+    /// As for [`enqueue`](Self::enqueue).
+    pub fn enqueue_with_files(
         &mut self,
         draft: Draft,
         files: &[NewFile],
         temp_id: &str,
         now_ms: i64,
-    ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
-        let said = self.keep(draft, files, temp_id, now_ms);
-        if matches!(said, Err(SaidError::Store(_))) {
-            self.bury();
+    ) -> Result<(OutboxCommand, Option<MessageId>), EnqueueError> {
+        let enqueued = self.try_enqueue(draft, files, temp_id, now_ms);
+        if matches!(enqueued, Err(EnqueueError::Store(_))) {
+            self.overwrite_failed_commit();
         }
-        said
+        enqueued
     }
 
-    fn keep(
+    fn try_enqueue(
         &mut self,
         draft: Draft,
         files: &[NewFile],
         temp_id: &str,
         now_ms: i64,
-    ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
+    ) -> Result<(OutboxCommand, Option<MessageId>), EnqueueError> {
         let Draft { conversation, mut command, encrypts } = draft;
         if let Command::Keep(keep) = command {
             let drafts = if encrypts { Drafts::ThisDevice } else { Drafts::AllDevices };
@@ -130,17 +130,20 @@ impl Store {
         if let Command::Send(message) = &mut command {
             message.attachments.extend(files.iter().map(NewFile::stand_in));
         }
-        command.name_event(temp_id).ok_or(SaidError::NotAnEvent(command.type_name()))?.map_err(SaidError::Invalid)?;
+        command
+            .name_event(temp_id)
+            .ok_or(EnqueueError::NotAnEvent(command.type_name()))?
+            .map_err(EnqueueError::Invalid)?;
         let user = self.user;
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let waiting: Count = transaction.query_row("SELECT count(*) FROM outbox", [], |row| row.get(0))?;
         if waiting.0 >= OUTBOX_MAX {
-            return Err(SaidError::Full);
+            return Err(EnqueueError::Full);
         }
         let encrypts = encrypts && (has_content(&command) || !files.is_empty()) || has_encrypted_file(&command);
         let sealed = !encrypts && files.is_empty();
         let text = to_text(&command);
-        transaction.prepare_cached(SAY)?.execute((
+        transaction.prepare_cached(ENQUEUE)?.execute((
             Id(conversation),
             temp_id,
             command.target().map(Id),
@@ -202,7 +205,7 @@ impl Store {
     pub fn retry(&mut self, order: Order) -> Result<Option<OutboxCommand>, StoreError> {
         let command = self.try_again(order);
         if command.is_err() {
-            self.bury();
+            self.overwrite_failed_commit();
         }
         command
     }
@@ -236,14 +239,14 @@ impl Store {
     /// # Errors
     /// If the database fails.
     pub fn withdraw(&mut self, order: Order) -> Result<Option<Touched>, StoreError> {
-        let withdrawn = self.take_back(order);
+        let withdrawn = self.try_withdraw(order);
         if withdrawn.is_err() {
-            self.bury();
+            self.overwrite_failed_commit();
         }
         withdrawn
     }
 
-    fn take_back(&mut self, Order(order): Order) -> Result<Option<Touched>, StoreError> {
+    fn try_withdraw(&mut self, Order(order): Order) -> Result<Option<Touched>, StoreError> {
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let take = "DELETE FROM outbox WHERE place = ?1 AND (failed OR uploading IS NOT NULL) RETURNING conversation_id, temp_id";
         let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Id<ConversationId>>(0)?.0, row.get::<_, String>(1)?));
@@ -404,13 +407,13 @@ pub fn payload(text: &str, sealed: bool) -> Result<Payload, StoreError> {
 
 /// A pending change by the user to a message.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Wish {
+pub enum PendingChange {
     Text(Option<String>),
     Gone,
     Reaction { emoji: String, change: ReactionChange },
 }
 
-impl Wish {
+impl PendingChange {
     pub fn of(command: &Command) -> Option<Self> {
         match command {
             Command::Edit(it) if it.content.is_some() => Some(Self::Text(it.content.clone())),

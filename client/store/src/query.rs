@@ -10,7 +10,7 @@ use crate::{
     apply::react,
     kept,
     message::{COLUMNS, Extra, kind_column, kind_of},
-    outbox::{Wish, from_text},
+    outbox::{PendingChange, from_text},
     sql::{Count, Id, Json, count},
 };
 
@@ -274,21 +274,23 @@ impl Reads<'_> {
     fn overlay(self, conversation: ConversationId, messages: &mut [Message]) -> Result<(), StoreError> {
         let sql = "SELECT target_id, command FROM outbox WHERE conversation_id = ?1 AND target_id IS NOT NULL AND NOT failed ORDER BY place";
         let mut statement = self.connection.prepare_cached(sql)?;
-        let mut wishes = self.acked_above_a_hole(conversation)?;
+        let mut pending_changes = self.acked_above_gap(conversation)?;
         let waiting = statement
             .query_map([Id(conversation)], |row| Ok((row.get::<_, Id<EventId>>(0)?.0, row.get::<_, String>(1)?)))?;
-        for wish in waiting {
-            let (target, text) = wish?;
-            wishes.push((target, Wish::of(&from_text(&text)?)));
+        for pending in waiting {
+            let (target, text) = pending?;
+            pending_changes.push((target, PendingChange::of(&from_text(&text)?)));
         }
-        for (target, wish) in wishes {
+        for (target, pending) in pending_changes {
             let message = messages.iter_mut().find(|message| message.event_id == Some(target));
-            if let Some((wish, message)) = wish.zip(message) {
+            if let Some((pending, message)) = pending.zip(message) {
                 message.is_changing = true;
-                match wish {
-                    Wish::Text(text) => message.content.text = text,
-                    Wish::Gone => message.content = crate::Content::default(),
-                    Wish::Reaction { emoji, change } => react(&mut message.reactions, &emoji, Some(change), true),
+                match pending {
+                    PendingChange::Text(text) => message.content.text = text,
+                    PendingChange::Gone => message.content = crate::Content::default(),
+                    PendingChange::Reaction { emoji, change } => {
+                        react(&mut message.reactions, &emoji, Some(change), true)
+                    }
                 }
             }
         }
@@ -296,14 +298,17 @@ impl Reads<'_> {
     }
 
     /// The user's acknowledged changes that cannot be applied yet, because earlier events are missing.
-    fn acked_above_a_hole(self, conversation: ConversationId) -> Result<Vec<(EventId, Option<Wish>)>, StoreError> {
+    fn acked_above_gap(
+        self,
+        conversation: ConversationId,
+    ) -> Result<Vec<(EventId, Option<PendingChange>)>, StoreError> {
         let sql = "SELECT m.target_id, m.kind, m.content, m.extra FROM messages m JOIN conversations c USING (conversation_id) \
                    WHERE m.conversation_id = ?1 AND m.seq > c.held_seq AND m.target_id IS NOT NULL ORDER BY m.seq";
         let mut statement = self.connection.prepare_cached(sql)?;
         let changes = statement.query_map([Id(conversation)], |row| {
             let extra = Extra::from_column(row.get_ref(3)?.as_str_or_null()?)?;
-            let wish = Wish::of_event(kind_of(row.get(1)?)?, row.get(2)?, extra);
-            Ok((row.get::<_, Id<EventId>>(0)?.0, wish))
+            let pending = PendingChange::of_event(kind_of(row.get(1)?)?, row.get(2)?, extra);
+            Ok((row.get::<_, Id<EventId>>(0)?.0, pending))
         })?;
         Ok(changes.collect::<Result<_, _>>()?)
     }

@@ -41,7 +41,7 @@ pub fn newest(connection: &Connection, id: ConversationId) -> Result<Seq> {
 }
 
 pub fn clear(connection: &Connection, id: ConversationId, seq: Seq) -> Result<()> {
-    kept::meet(connection, id)?;
+    kept::ensure_conversation(connection, id)?;
     unread::read_to_stored(connection, id, seq)?;
     for sql in [FLOOR, LATER_EDITS] {
         connection.execute(sql, (Id(id), count(seq)))?;

@@ -4,7 +4,7 @@ use rusqlite::{Connection, OptionalExtension, config::DbConfig, functions::Funct
 use tertulia_shard_map::UserId;
 use tertulia_wire::words::folded;
 
-use crate::{BUSY, StoreError, sql::Id};
+use crate::{BUSY_TIMEOUT, StoreError, sql::Id};
 
 /// The migration at index N upgrades a file from version N to N + 1. Released migrations never change.
 pub const MIGRATIONS: [&str; 9] = [
@@ -20,15 +20,15 @@ pub const MIGRATIONS: [&str; 9] = [
 ];
 
 /// Applies the settings that every connection needs.
-pub fn settle(connection: &Connection) -> Result<(), StoreError> {
-    connection.busy_timeout(BUSY)?;
+pub fn configure(connection: &Connection) -> Result<(), StoreError> {
+    connection.busy_timeout(BUSY_TIMEOUT)?;
     // Otherwise SQLite replans a statement whenever its parameters change, which takes longer than most queries.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
     Ok(())
 }
 
 pub fn prepare(connection: &Connection) -> Result<(), StoreError> {
-    settle(connection)?;
+    configure(connection)?;
     // A message that is shown as saved must survive a power failure.
     connection.pragma_update(None, "journal_mode", "WAL")?;
     connection.pragma_update(None, "synchronous", "FULL")?;

@@ -39,7 +39,7 @@ impl Reads<'_> {
     /// # Errors
     /// If the database fails.
     pub fn search(self, words: &str, limit: u32) -> Result<Vec<Hit>, StoreError> {
-        let wanted = Wanted::read(words);
+        let wanted = SearchTerms::read(words);
         if wanted.0.is_empty() {
             return Ok(Vec::new());
         }
@@ -54,9 +54,9 @@ impl Reads<'_> {
 }
 
 /// A parsed query. Each word is a list of tokens that must match consecutively.
-struct Wanted(Vec<Vec<String>>);
+struct SearchTerms(Vec<Vec<String>>);
 
-impl Wanted {
+impl SearchTerms {
     fn read(text: &str) -> Self {
         let parts = |word| words(word).map(|part| part.folded).take(PARTS_MAX).collect::<Vec<_>>();
         Self(text.split_whitespace().map(parts).filter(|parts| !parts.is_empty()).take(WORDS_MAX).collect())
@@ -115,20 +115,20 @@ impl Wanted {
 
 #[cfg(test)]
 mod tests {
-    use super::Wanted;
+    use super::SearchTerms;
 
     #[test]
     fn what_is_typed_is_never_an_operator() {
-        let query = |text| Wanted::read(text).to_query();
+        let query = |text| SearchTerms::read(text).to_query();
         assert_eq!(query("  ¿Qué tal? "), "\"que\" \"tal\"*");
         assert_eq!(query("a\" OR b*"), "\"a\" \"or\" \"b\"*");
         assert_eq!(query("上海 well-known"), "\"上 海\" \"well known\"*");
-        assert!(Wanted::read("-- ''").0.is_empty());
+        assert!(SearchTerms::read("-- ''").0.is_empty());
     }
 
     #[test]
     fn an_excerpt_has_what_was_found_in_brackets() {
-        let excerpt = |words, text| Wanted::read(words).excerpt(text);
+        let excerpt = |words, text| SearchTerms::read(words).excerpt(text);
         assert_eq!(excerpt("上海", "我家在上海东边。"), "我家在[上海]东边。");
         assert_eq!(excerpt("SEN", "Buenos días, señor."), "Buenos días, [señor].");
         let long: Vec<String> = (1..=40).map(|number| format!("w{number}")).collect();

@@ -8,7 +8,7 @@ mod vectors;
 
 use rusqlite::Connection;
 use serde_json::json;
-use tertulia_client_engine::{Change, Payload, Place, TakenEvents};
+use tertulia_client_engine::{Change, Payload, TakenEvents, WindowEnd};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Rev, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
@@ -17,7 +17,7 @@ use tertulia_wire::{
     },
 };
 
-use crate::{Draft, Message, MessageStatus, SaidError, Store, StoreError};
+use crate::{Draft, EnqueueError, Message, MessageStatus, Store, StoreError};
 
 const ANA: UserId = UserId::from_u128(1);
 const BEA: UserId = UserId::from_u128(2);
@@ -50,7 +50,7 @@ fn about(seq: u64, kind: &str, target: u64, more: serde_json::Value) -> Event {
     Event { message_id: Some(target_id), message_seq: Some(Seq::new(target)), ..event }
 }
 
-fn taken(events: Vec<Event>, as_of: Option<u64>, place: Place) -> Change {
+fn taken(events: Vec<Event>, as_of: Option<u64>, place: WindowEnd) -> Change {
     Change::Take(TakenEvents { conversation: conversation(), events, as_of: as_of.map(Seq::new), place })
 }
 
@@ -91,9 +91,9 @@ fn texts(store: &Store) -> Vec<String> {
 }
 
 #[test]
-fn what_is_said_is_shown_at_once_and_becomes_its_event() {
+fn a_queued_message_is_shown_at_once_and_becomes_its_event() {
     let mut store = store();
-    let (command, id) = store.say(draft("hola"), "t1", 5).expect("it is kept");
+    let (command, id) = store.enqueue(draft("hola"), "t1", 5).expect("it is kept");
     let id = id.expect("a message");
     assert!(matches!(command.payload, Payload::Ready(_)));
     let list = store.reads().conversations(None, 10).expect("it is read");
@@ -109,7 +109,7 @@ fn what_is_said_is_shown_at_once_and_becomes_its_event() {
     assert_eq!((summary.held_seq, store.reads().waiting().expect("it is read")), (Seq::ZERO, 0));
 
     let events = (1..7).map(|seq| message(seq, "b")).chain([own]).collect();
-    store.commit(&[taken(events, Some(7), Place::After)]).expect("committed");
+    store.commit(&[taken(events, Some(7), WindowEnd::After)]).expect("committed");
     assert_eq!(shown(&store).len(), 7);
     assert_eq!(store.reads().message(id).expect("it is read").map(|it| it.status), Some(MessageStatus::Sent));
     let read = Receipt {
@@ -124,9 +124,9 @@ fn what_is_said_is_shown_at_once_and_becomes_its_event() {
 }
 
 #[test]
-fn what_failed_is_said_again_or_taken_back() {
+fn a_failed_command_is_retried_or_withdrawn() {
     let mut store = store();
-    let (command, id) = store.say(draft("hola"), "t1", 5).expect("it is kept");
+    let (command, id) = store.enqueue(draft("hola"), "t1", 5).expect("it is kept");
     let failed = Change::Failed { order: command.order, error: ErrorReply::new(ErrorCode::Blocked, "because") };
     store.commit(std::slice::from_ref(&failed)).expect("committed");
     let message = store.reads().message(id.expect("a message")).expect("it is read").expect("it is there");
@@ -147,16 +147,16 @@ fn this_devices_clock_counts_only_for_what_waits() {
     let mut store = store();
     let listed_at = |store: &Store| store.reads().conversations(None, 10).expect("it is read")[0].last_at_ms;
     let in_2030 = 1_900_000_000_000;
-    let (first, _) = store.say(draft("hola"), "t1", in_2030).expect("it is kept");
+    let (first, _) = store.enqueue(draft("hola"), "t1", in_2030).expect("it is kept");
     assert_eq!(listed_at(&store), in_2030);
-    let (second, _) = store.say(draft("adiós"), "t2", 9).expect("it is kept");
+    let (second, _) = store.enqueue(draft("adiós"), "t2", 9).expect("it is kept");
     let own = |seq, temp_id: &str| Event { sender_id: ANA, temp_id: temp_id.into(), ..message(seq, "hola") };
     store.commit(&[Change::Acked { order: first.order, event: Box::new(own(7, "t1")) }]).expect("committed");
     assert_eq!(listed_at(&store), 9, "the second waits");
     store.commit(&[Change::Acked { order: second.order, event: Box::new(own(8, "t2")) }]).expect("committed");
     assert_eq!(listed_at(&store), 8, "when the server has dated it");
 
-    let (third, _) = store.say(draft("never"), "t3", in_2030).expect("it is kept");
+    let (third, _) = store.enqueue(draft("never"), "t3", in_2030).expect("it is kept");
     let error = ErrorReply::new(ErrorCode::Blocked, "because");
     store.commit(&[Change::Failed { order: third.order, error }]).expect("committed");
     assert!(store.withdraw(third.order).expect("it is kept").is_some());
@@ -167,10 +167,10 @@ fn this_devices_clock_counts_only_for_what_waits() {
 fn what_the_server_would_refuse_is_refused_and_nothing_is_kept() {
     let mut store = store();
     assert!(
-        matches!(store.say(draft(""), "t1", 5), Err(SaidError::Invalid(error)) if error.code == ErrorCode::BadRequest)
+        matches!(store.enqueue(draft(""), "t1", 5), Err(EnqueueError::Invalid(error)) if error.code == ErrorCode::BadRequest)
     );
     let ping = Draft { command: Command::Ping, ..draft("") };
-    assert!(matches!(store.say(ping, "t2", 5), Err(SaidError::NotAnEvent("ping"))));
+    assert!(matches!(store.enqueue(ping, "t2", 5), Err(EnqueueError::NotAnEvent("ping"))));
     assert!(shown(&store).is_empty());
 }
 
@@ -180,14 +180,14 @@ fn changes_are_applied_once_whether_they_came_with_the_page_or_after_it() {
     // A page as of 5, in which the edit at 4 is applied already.
     let page =
         vec![message(3, "three, new"), about(4, "edit", 3, json!({ "content": "three, new" })), message(5, "five")];
-    store.commit(&[taken(page, Some(5), Place::After)]).expect("committed");
+    store.commit(&[taken(page, Some(5), WindowEnd::After)]).expect("committed");
     let reaction = |seq, change: &str| about(seq, "reaction", 3, json!({ "emoji": "!", "change": change }));
-    store.commit(&[taken(vec![reaction(6, "add"), reaction(7, "add")], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![reaction(6, "add"), reaction(7, "add")], None, WindowEnd::After)]).expect("committed");
     // An edit is stored first. Its message then arrives in an older page, as of 4.
     store
-        .commit(&[taken(vec![about(8, "edit", 1, json!({ "content": "one, new" }))], None, Place::After)])
+        .commit(&[taken(vec![about(8, "edit", 1, json!({ "content": "one, new" }))], None, WindowEnd::After)])
         .expect("committed");
-    store.commit(&[taken(vec![message(1, "one"), message(2, "two")], Some(5), Place::Before)]).expect("committed");
+    store.commit(&[taken(vec![message(1, "one"), message(2, "two")], Some(5), WindowEnd::Before)]).expect("committed");
     let messages: Vec<Message> =
         shown(&store).into_iter().filter(|it| it.kind == tertulia_wire::client::ClientEventKind::Message).collect();
     let text = |place: usize| messages[place].content.text.as_deref();
@@ -195,7 +195,7 @@ fn changes_are_applied_once_whether_they_came_with_the_page_or_after_it() {
     assert_eq!(messages[2].reactions[0].count, 2);
 
     let delete = about(9, "delete", 3, json!({}));
-    store.commit(&[taken(vec![delete], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![delete], None, WindowEnd::After)]).expect("committed");
     let deleted = store.reads().message_at(conversation(), Seq::new(3)).expect("it is read").expect("it is there");
     assert_eq!((deleted.content.text, deleted.deleted_at_ms), (None, Some(9)));
     let edit = store.reads().message_at(conversation(), Seq::new(4)).expect("it is read").expect("it is there");
@@ -208,21 +208,21 @@ fn what_comes_encrypted_has_its_answer_encrypted_at_once_unless_the_user_has_dec
     let mut store = store();
     let sealed = |seq| event(seq, "message", json!({ "ciphertext": "sealed" }));
     let encrypts = |store: &Store| store.reads().encrypts(conversation()).expect("it is read");
-    store.commit(&[taken(vec![message(3, "plain")], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![message(3, "plain")], None, WindowEnd::After)]).expect("committed");
     assert!(!encrypts(&store));
-    store.commit(&[taken(vec![sealed(4)], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![sealed(4)], None, WindowEnd::After)]).expect("committed");
     assert!(encrypts(&store));
     store.set_encrypts(conversation(), None, false).expect("it is kept");
-    store.commit(&[taken(vec![sealed(1), sealed(2)], Some(4), Place::Before)]).expect("committed");
+    store.commit(&[taken(vec![sealed(1), sealed(2)], Some(4), WindowEnd::Before)]).expect("committed");
     assert!(!encrypts(&store), "these are older");
-    store.commit(&[taken(vec![sealed(5)], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![sealed(5)], None, WindowEnd::After)]).expect("committed");
     assert!(encrypts(&store));
 }
 
 #[test]
-fn a_wish_is_shown_before_the_server_knows_it() {
+fn a_pending_change_is_shown_before_the_server_has_it() {
     let mut store = store();
-    store.commit(&[taken(vec![message(1, "hola")], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![message(1, "hola")], None, WindowEnd::After)]).expect("committed");
     let react = ReactToMessage {
         conversation_id: conversation(),
         message_id: EventId::from_u128(1),
@@ -231,31 +231,31 @@ fn a_wish_is_shown_before_the_server_knows_it() {
         change: ReactionChange::Add,
     };
     let draft = Draft { conversation: conversation(), command: Command::React(react), encrypts: false };
-    let (command, none) = store.say(draft.clone(), "t1", 5).expect("it is kept");
+    let (command, none) = store.enqueue(draft.clone(), "t1", 5).expect("it is kept");
     assert_eq!(none, None);
     let message = shown(&store).remove(0);
     assert!(message.is_changing && message.reactions[0].mine);
     let reacted = about(2, "reaction", 1, json!({ "emoji": "👍", "change": "add", "sender_id": ANA, "temp_id": "t1" }));
     let acked = Change::Acked { order: command.order, event: Box::new(reacted.clone()) };
-    store.commit(&[acked, taken(vec![reacted], None, Place::After)]).expect("committed");
+    store.commit(&[acked, taken(vec![reacted], None, WindowEnd::After)]).expect("committed");
     let message = shown(&store).remove(0);
     assert!(!message.is_changing);
     assert_eq!(message.reactions[0].count, 1);
 
-    let (command, _) = store.say(draft, "t2", 5).expect("it is kept");
+    let (command, _) = store.enqueue(draft, "t2", 5).expect("it is kept");
     store.commit(&[Change::Settled { order: command.order }]).expect("committed");
     assert!(!shown(&store).remove(0).is_changing, "it is so already");
     assert_eq!(store.reads().waiting().expect("it is read"), 0);
 }
 
 #[test]
-fn a_wish_that_is_acked_above_a_hole_is_shown_until_it_can_be_applied() {
+fn a_change_acked_above_a_gap_is_shown_until_it_can_be_applied() {
     let mut store = store();
-    store.commit(&[taken(vec![message(1, "hola")], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![message(1, "hola")], None, WindowEnd::After)]).expect("committed");
     let edit = json!({ "conversation_id": conversation(), "message_id": EventId::from_u128(1), "temp_id": "", "content": "adiós" });
     let command = Command::Edit(serde_json::from_value(edit).expect("an edit"));
     let draft = Draft { conversation: conversation(), command, encrypts: false };
-    let (command, _) = store.say(draft, "t1", 5).expect("it is kept");
+    let (command, _) = store.enqueue(draft, "t1", 5).expect("it is kept");
     let edited = about(3, "edit", 1, json!({ "content": "adiós", "sender_id": ANA, "temp_id": "t1" }));
     store.commit(&[Change::Acked { order: command.order, event: Box::new(edited.clone()) }]).expect("committed");
     let shown_now = |store: &Store| {
@@ -264,7 +264,7 @@ fn a_wish_that_is_acked_above_a_hole_is_shown_until_it_can_be_applied() {
     };
     assert_eq!(shown_now(&store), (Some("adiós".into()), true));
     let between = about(2, "edit", 1, json!({ "content": "by another device", "sender_id": ANA, "temp_id": "t0" }));
-    store.commit(&[taken(vec![between, edited], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![between, edited], None, WindowEnd::After)]).expect("committed");
     assert_eq!(shown_now(&store), (Some("adiós".into()), false));
 }
 
@@ -274,7 +274,9 @@ fn unread_is_what_came_after_what_was_seen() {
     store.commit(&[Change::Rows { rows: vec![row(3, 2)], rev: Rev::new(9) }]).expect("committed");
     let unread = |store: &Store| store.reads().unread().expect("it is read");
     assert_eq!(unread(&store), 2);
-    store.commit(&[taken((1..=5).map(|seq| message(seq, "b")).collect(), Some(5), Place::After)]).expect("committed");
+    store
+        .commit(&[taken((1..=5).map(|seq| message(seq, "b")).collect(), Some(5), WindowEnd::After)])
+        .expect("committed");
     assert_eq!(unread(&store), 4, "two more");
     assert!(store.see(conversation(), Seq::new(4)).expect("it is kept"));
     assert!(!store.see(conversation(), Seq::new(3)).expect("it is read"), "it only grows");
@@ -286,10 +288,11 @@ fn unread_is_what_came_after_what_was_seen() {
 }
 
 #[test]
-fn a_row_that_names_another_event_than_is_held_makes_all_of_them_doubted() {
+fn a_row_that_contradicts_a_stored_event_makes_all_windows_unconfirmed() {
     let mut store = store();
-    let events =
-        |seqs: std::ops::RangeInclusive<u64>| taken(seqs.map(|seq| message(seq, "b")).collect(), None, Place::After);
+    let events = |seqs: std::ops::RangeInclusive<u64>| {
+        taken(seqs.map(|seq| message(seq, "b")).collect(), None, WindowEnd::After)
+    };
     store.commit(&[events(1..=3)]).expect("committed");
     assert!(store.see(conversation(), Seq::new(3)).expect("it is kept"));
     store.commit(&[Change::Rows { rows: vec![row(3, 0)], rev: Rev::new(8) }]).expect("committed");
@@ -301,19 +304,19 @@ fn a_row_that_names_another_event_than_is_held_makes_all_of_them_doubted() {
     assert!(matches!(contradicted, Err(StoreError::Contradicted)), "{contradicted:?}");
     let loaded = store.reads().load().expect("it is read");
     let held = loaded.conversations[0];
-    assert_eq!((loaded.rev, held.is_doubted), (Rev::ZERO, true));
-    assert_eq!(held.told, Some((Seq::new(3), EventId::from_u128(3))));
+    assert_eq!((loaded.rev, held.is_unconfirmed), (Rev::ZERO, true));
+    assert_eq!(held.row_newest, Some((Seq::new(3), EventId::from_u128(3))));
 
     // The engine reacts by dropping the window.
     store.commit(&[Change::DropWindow(conversation()), rows]).expect("committed");
     let held = store.reads().load().expect("it is read").conversations[0];
-    assert_eq!((held.is_doubted, held.last, held.seen), (false, Seq::ZERO, Seq::ZERO));
+    assert_eq!((held.is_unconfirmed, held.last, held.seen), (false, Seq::ZERO, Seq::ZERO));
     assert!(shown(&store).is_empty(), "what the server has lost");
     assert_eq!(store.reads().unread().expect("it is read"), 2, "what has come instead");
-    assert_eq!(held.told, Some((Seq::new(2), EventId::from_u128(20))));
+    assert_eq!(held.row_newest, Some((Seq::new(2), EventId::from_u128(20))));
     store.commit(&[events(1..=2), Change::ForgetRows]).expect("committed");
     let held = store.reads().load().expect("it is read").conversations[0];
-    assert_eq!(held.told, None, "another second event is held");
+    assert_eq!(held.row_newest, None, "another second event is held");
 }
 
 #[test]
@@ -321,7 +324,7 @@ fn a_file_is_of_one_user_and_not_of_a_version_to_come() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("ana.db");
     let mut store = Store::open(&path, ANA).expect("it opens");
-    store.say(draft("hola"), "t1", 5).expect("it is kept");
+    store.enqueue(draft("hola"), "t1", 5).expect("it is kept");
     drop(store);
     assert!(matches!(Store::open(&path, BEA), Err(StoreError::OtherUser { found: ANA })));
     let mut store = Store::open(&path, ANA).expect("it opens again");
@@ -374,12 +377,12 @@ fn search_finds_words_of_any_script_also_in_a_file_of_the_first_release() {
 fn search_finds_words_without_their_accents_and_what_was_edited_as_it_is_now() {
     let mut store = store();
     store
-        .commit(&[taken(vec![message(1, "Canción de otoño"), message(2, "nada")], None, Place::After)])
+        .commit(&[taken(vec![message(1, "Canción de otoño"), message(2, "nada")], None, WindowEnd::After)])
         .expect("committed");
     let found = |store: &Store, words: &str| store.reads().search(words, 10).expect("it is read").len();
     assert_eq!([found(&store, "cancion"), found(&store, "OTO"), found(&store, "otoño nada")], [1, 1, 0]);
     store
-        .commit(&[taken(vec![about(3, "edit", 1, json!({ "content": "algo" }))], None, Place::After)])
+        .commit(&[taken(vec![about(3, "edit", 1, json!({ "content": "algo" }))], None, WindowEnd::After)])
         .expect("committed");
     assert_eq!([found(&store, "cancion"), found(&store, "algo")], [0, 1]);
 

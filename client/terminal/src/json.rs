@@ -237,7 +237,7 @@ impl<'a> IdentityLine<'a> {
         user_id: UserId,
         name: Option<String>,
         safety_number: Option<&'a str>,
-        standing: Verification,
+        state: Verification,
         devices: &'a [KnownDevice],
         verified: &[KeyDeviceId],
     ) -> Self {
@@ -248,7 +248,7 @@ impl<'a> IdentityLine<'a> {
             seen_at_ms: device.seen_at_ms,
             verified: verified.contains(&device.address.device),
         });
-        let verification = verification(standing);
+        let verification = verification(state);
         Self { user_id, name, safety_number, verification, devices: devices.collect() }
     }
 }

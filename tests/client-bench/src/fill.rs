@@ -5,7 +5,7 @@ use std::{path::Path, time::SystemTime};
 
 use anyhow::Context as _;
 use tertulia_bench::body::Bodies;
-use tertulia_client_engine::{Change, Place, TakenEvents};
+use tertulia_client_engine::{Change, TakenEvents, WindowEnd};
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Rev, Seq, UserId};
 use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationRow, Event, EventHead, Profile};
@@ -129,7 +129,7 @@ pub fn fill(database: &Path, conversations: u64, messages: u64) -> anyhow::Resul
             conversation: conversation.id,
             events,
             as_of: Some(Seq::new(conversation.last)),
-            place: Place::After,
+            place: WindowEnd::After,
         }));
         if changes.len() as u64 >= COMMIT_ITEMS {
             store.commit(&std::mem::take(&mut changes))?;

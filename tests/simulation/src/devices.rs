@@ -129,7 +129,7 @@ impl World {
             DeviceEvent::Acts => self.device_acts(id),
             DeviceEvent::Wakes(at) if self.device(id).wake == Some(at) => {
                 self.device(id).wake = None;
-                self.device_steps(id, Input::Woken);
+                self.device_steps(id, Input::Tick);
             }
             DeviceEvent::Wakes(_) => {}
             DeviceEvent::Happens(generation, input) if self.device(id).generation == generation => {
@@ -242,11 +242,11 @@ impl World {
         let message = SendMessage { to: Some(peer), content: Some(number.to_string()), ..SendMessage::default() };
         let conversation = DirectPair::new(device.user, peer).conversation_id();
         let draft = Draft { conversation, command: Command::Send(message), encrypts };
-        let (command, _) = device.store.say(draft, &temp_id, now_ms).expect("it is kept");
+        let (command, _) = device.store.enqueue(draft, &temp_id, now_ms).expect("it is kept");
         if self.device_dies_now() {
             return self.device_dies(id);
         }
-        self.device_steps(id, Input::Said(command));
+        self.device_steps(id, Input::Enqueued(command));
     }
 
     fn device_reads(&mut self, id: DeviceId) {
@@ -333,7 +333,7 @@ impl World {
                 }
             }
             Effect::Seal(order) => self.device_seals(id, order),
-            Effect::Tell(_) | Effect::Commit(_) => {}
+            Effect::Notify(_) | Effect::Commit(_) => {}
         }
     }
 

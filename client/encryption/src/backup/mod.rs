@@ -178,7 +178,7 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn no_place_for(
+    pub fn mark_backup_full(
         &self,
         connection: &mut Connection,
         backup: &str,

@@ -26,7 +26,10 @@ fn joined(temp_id: &str, users: &[UserId]) -> Event {
 
 fn adds_caro(phone: &mut Phone) {
     let add = MembersChange { conversation_id: GROUP, temp_id: String::new(), user_ids: vec![CARO] };
-    phone.encryption.saying(phone.store.connection(), (GROUP, "t"), &Command::AddMembers(add), START_MS).unwrap();
+    phone
+        .encryption
+        .observe_command(phone.store.connection(), (GROUP, "t"), &Command::AddMembers(add), START_MS)
+        .unwrap();
 }
 
 /// Returns whether there was anything to confirm.

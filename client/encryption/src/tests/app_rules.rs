@@ -1,6 +1,6 @@
 //! Keyed and deleted conversations, and what a newcomer can read.
 
-use tertulia_client_engine::{Change, Place, TakenEvents};
+use tertulia_client_engine::{Change, TakenEvents, WindowEnd};
 use tertulia_shard_map::{ConversationId, DirectPair, Seq};
 use tertulia_wire::client::{ClientEventKind, Command, ConversationSettings, Event, MemberRole, RoleName, SendMessage};
 
@@ -27,8 +27,8 @@ fn only_the_pair_has_sessions_in_a_keyed_conversation_even_before_its_settings_a
     let order = DirectPair::new(ANA, BEA).keyed_id("order-17");
     learn_key(&mut ana, order, "order-17", 1);
     learn_key(&mut caro, order, "order-17", 1);
-    let real = ana.say(&mut server, order, &[ANA, BEA], "from Ana", 2);
-    let strangers = caro.say(&mut server, order, &[CARO, BEA], "from Caro", 3);
+    let real = ana.send(&mut server, order, &[ANA, BEA], "from Ana", 2);
+    let strangers = caro.send(&mut server, order, &[CARO, BEA], "from Caro", 3);
     bea.fetch(&mut server);
     bea.take(&[&real, &strangers]);
     assert_eq!(bea.texts(order), [Some("from Ana".into()), None]);
@@ -50,17 +50,17 @@ fn only_the_first_key_of_a_conversation_counts() {
 fn a_newcomer_cannot_read_the_encrypted_past_and_asks_nobody_for_it() {
     let mut server = Server::default();
     let [mut ana, mut bea] = [ANA, BEA].map(|user| Phone::new(&mut server, user));
-    let before = ana.say(&mut server, GROUP, &[ANA], "before", 1);
+    let before = ana.send(&mut server, GROUP, &[ANA], "before", 1);
     let joined = Event {
         kind: ClientEventKind::Joined,
         members: vec![MemberRole { user_id: BEA, role: RoleName::Member }],
         first_seq: Some(Seq::new(1)),
         ..ana.event(GROUP, &Command::Send(SendMessage::default()), 2)
     };
-    let after = ana.say(&mut server, GROUP, &[ANA, BEA], "after", 3);
+    let after = ana.send(&mut server, GROUP, &[ANA, BEA], "after", 3);
     bea.fetch(&mut server);
     bea.take(&[&joined, &after]);
-    let past = TakenEvents { conversation: GROUP, events: vec![before], as_of: None, place: Place::Before };
+    let past = TakenEvents { conversation: GROUP, events: vec![before], as_of: None, place: WindowEnd::Before };
     bea.store.commit(&[Change::Take(past)]).unwrap();
     bea.decrypt();
     assert_eq!(bea.texts(GROUP), [None, Some("after".into())]);
@@ -73,7 +73,7 @@ fn a_deletion_drops_the_keys_of_unsent_files_and_ends_the_session() {
     let mut server = Server::default();
     let mut ana = Phone::new(&mut server, ANA);
     let (conversation, seq) = (direct(), Seq::new(2));
-    let before = ana.say(&mut server, conversation, &[ANA], "before", 1);
+    let before = ana.send(&mut server, conversation, &[ANA], "before", 1);
     let files = "INSERT INTO encryption_files VALUES ('encrypted-1', '{}', 1), ('encrypted-2', '{}', 1)";
     ana.store.connection().execute(files, []).unwrap();
     let names_it = SendMessage { to: Some(BEA), content: Some("encrypted-1".into()), ..SendMessage::default() };
@@ -85,5 +85,5 @@ fn a_deletion_drops_the_keys_of_unsent_files_and_ends_the_session() {
     ];
     ana.store.commit(&deletion).unwrap();
     assert_eq!(rows(&mut ana, "encryption_files"), 1);
-    assert_ne!(ana.say(&mut server, conversation, &[ANA], "after", 4).key_version, before.key_version);
+    assert_ne!(ana.send(&mut server, conversation, &[ANA], "after", 4).key_version, before.key_version);
 }

@@ -31,8 +31,8 @@ fn a_new_device_reads_what_is_in_the_backup() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let first = ana.say(&mut server, direct(), &members, "of Ana", 1);
-    let second = bea.say(&mut server, direct(), &members, "of Bea", 2);
+    let first = ana.send(&mut server, direct(), &members, "of Ana", 1);
+    let second = bea.send(&mut server, direct(), &members, "of Bea", 2);
     bea.fetch(&mut server);
     bea.take(&[&first, &second]);
     let recovery = RecoveryKey::random();
@@ -63,7 +63,7 @@ fn a_backup_that_takes_the_place_of_another_leaves_nothing_unreadable_meanwhile(
     let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let events = [1, 2].map(|seq| {
         ana.later(8 * 24 * HOUR_MS);
-        ana.say(&mut server, direct(), &[ANA, BEA], "text", seq)
+        ana.send(&mut server, direct(), &[ANA, BEA], "text", seq)
     });
     assert_ne!(events[0].key_version, events[1].key_version);
     let recoveries = [(); 3].map(|()| RecoveryKey::random());
@@ -111,8 +111,8 @@ fn what_strangers_send_takes_no_place_in_the_backup() {
     let backup = NewBackup::begin(&RecoveryKey::random());
     bea.encryption.use_backup(bea.store.connection(), &backup).unwrap();
     let members = [BEA, CARO];
-    let event = caro.say(&mut server, GROUP, &members, "of a group", 1);
-    caro.say(&mut server, direct(), &members, "where Caro is not", 1);
+    let event = caro.send(&mut server, GROUP, &members, "of a group", 1);
+    caro.send(&mut server, direct(), &members, "where Caro is not", 1);
     bea.fetch(&mut server);
     let sessions: i64 =
         bea.store.connection().query_row("SELECT count(*) FROM encryption_inbound", [], |row| row.get(0)).unwrap();
@@ -132,12 +132,12 @@ fn what_strangers_send_takes_no_place_in_the_backup() {
 fn what_a_full_backup_has_no_place_for_is_put_into_the_next_one() {
     let mut server = Server::default();
     let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    ana.say(&mut server, direct(), &[ANA, BEA], "text", 1);
+    ana.send(&mut server, direct(), &[ANA, BEA], "text", 1);
     let backup = NewBackup::begin(&RecoveryKey::random());
     ana.encryption.use_backup(ana.store.connection(), &backup).unwrap();
     let entries = ana.encryption.to_be_backed_up(ana.store.connection(), 2).unwrap();
     let ids: Vec<String> = entries.into_iter().map(|entry| entry.id).collect();
-    ana.encryption.no_place_for(ana.store.connection(), backup.header.id(), &ids).unwrap();
+    ana.encryption.mark_backup_full(ana.store.connection(), backup.header.id(), &ids).unwrap();
     assert!(ana.encryption.to_be_backed_up(ana.store.connection(), 2).unwrap().is_empty());
     assert_eq!(ana.encryption.not_in_backup(ana.store.connection()).unwrap(), Some(1));
     ana.encryption.use_backup(ana.store.connection(), &NewBackup::begin(&RecoveryKey::random())).unwrap();
@@ -148,7 +148,7 @@ fn what_a_full_backup_has_no_place_for_is_put_into_the_next_one() {
 fn an_entry_is_of_its_session_and_its_user_only() {
     let mut server = Server::default();
     let (mut ana, bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    ana.say(&mut server, direct(), &[ANA, BEA], "text", 1);
+    ana.send(&mut server, direct(), &[ANA, BEA], "text", 1);
     let backup = NewBackup::begin(&RecoveryKey::random());
     ana.encryption.use_backup(ana.store.connection(), &backup).unwrap();
     back_up(&mut ana, &mut server);

@@ -45,8 +45,8 @@ fn made_by_hand(ana: &mut Phone, first: &Event, franking_key: Option<&str>, nonc
 fn a_recipient_proves_each_version_of_a_message_and_nothing_else() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    let first = ana.say(&mut server, direct(), &[ANA, BEA], "a threat", 1);
-    let same = ana.say(&mut server, direct(), &[ANA, BEA], "a threat", 2);
+    let first = ana.send(&mut server, direct(), &[ANA, BEA], "a threat", 1);
+    let same = ana.send(&mut server, direct(), &[ANA, BEA], "a threat", 2);
     bea.fetch(&mut server);
     bea.take(&[&first, &same]);
     let before = disclosure(&mut bea, 1).unwrap();
@@ -75,7 +75,7 @@ fn a_message_is_shown_only_with_a_true_commitment_or_as_a_released_client_sends_
     ] {
         let mut server = Server::default();
         let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-        let first = ana.say(&mut server, direct(), &[ANA, BEA], "shares the session", 1);
+        let first = ana.send(&mut server, direct(), &[ANA, BEA], "shares the session", 1);
         let event = made_by_hand(&mut ana, &first, key, nonce);
         bea.fetch(&mut server);
         bea.take(&[&event]);

@@ -1,7 +1,7 @@
 //! Deriving a group's recipients from its log.
 
 use serde_json::json;
-use tertulia_client_engine::{Change, Place, TakenEvents};
+use tertulia_client_engine::{Change, TakenEvents, WindowEnd};
 use tertulia_shard_map::{EventId, UserId};
 
 use crate::{
@@ -13,14 +13,14 @@ use crate::{
 };
 
 /// Stores an event by which members join or leave the group.
-fn hear(phone: &mut Phone, seq: u64, kind: &str, members: &[UserId]) {
+fn receive_membership(phone: &mut Phone, seq: u64, kind: &str, members: &[UserId]) {
     let members: Vec<_> = members.iter().map(|user| json!({ "user_id": user, "role": "member" })).collect();
     let event = json!({
         "id": EventId::from_u128(seq.into()), "conversation_id": GROUP, "seq": seq, "message_no": 0, "kind": kind,
         "sender_id": ANA, "created_at_ms": 1, "temp_id": seq.to_string(), "members": members,
     });
     let events = vec![serde_json::from_value(event).unwrap()];
-    let taken = TakenEvents { conversation: GROUP, events, as_of: None, place: Place::After };
+    let taken = TakenEvents { conversation: GROUP, events, as_of: None, place: WindowEnd::After };
     phone.store.commit(&[Change::Take(taken)]).unwrap();
 }
 
@@ -30,25 +30,25 @@ fn a_reader_whom_the_server_adds_gets_nothing_before_the_log_says_so() {
     let recipients =
         |ana: &mut Phone, listed: &[UserId]| ana.encryption.recipients(ana.store.connection(), GROUP, listed).unwrap();
     let are = |users: &[UserId], new: &[UserId]| Recipients { users: users.to_vec(), new: new.to_vec() };
-    hear(&mut ana, 1, "created", &[ANA, BEA]);
+    receive_membership(&mut ana, 1, "created", &[ANA, BEA]);
     assert_eq!(recipients(&mut ana, &[ANA, BEA]), are(&[ANA, BEA], &[ANA, BEA]));
     assert_eq!(recipients(&mut ana, &[ANA, BEA, CARO]), are(&[ANA, BEA], &[]));
-    hear(&mut ana, 2, "joined", &[CARO]);
+    receive_membership(&mut ana, 2, "joined", &[CARO]);
     // The server's member list may lag behind Caro's join event.
     assert_eq!(recipients(&mut ana, &[ANA, BEA]), are(&[ANA, BEA], &[]));
     assert_eq!(recipients(&mut ana, &[ANA, BEA, CARO]), are(&[ANA, BEA, CARO], &[CARO]));
-    hear(&mut ana, 3, "left", &[BEA]);
+    receive_membership(&mut ana, 3, "left", &[BEA]);
     assert_eq!(recipients(&mut ana, &[ANA, BEA, CARO]), are(&[ANA, CARO], &[]));
 }
 
 #[test]
-fn where_the_log_is_not_held_the_list_is_believed_and_who_is_new_told() {
+fn without_the_log_the_list_is_trusted_and_new_recipients_are_reported() {
     let mut ana = Phone::new(&mut Server::default(), ANA);
-    hear(&mut ana, 7, "renamed", &[]);
+    receive_membership(&mut ana, 7, "renamed", &[]);
     let first = ana.encryption.recipients(ana.store.connection(), GROUP, &[ANA, BEA]).unwrap();
     assert_eq!(first.users, [ANA, BEA]);
     ana.store.commit(&[Change::DropWindow(GROUP)]).unwrap();
-    hear(&mut ana, 90, "renamed", &[]);
+    receive_membership(&mut ana, 90, "renamed", &[]);
     let second = ana.encryption.recipients(ana.store.connection(), GROUP, &[ANA, BEA, CARO]).unwrap();
     assert_eq!(second, Recipients { users: vec![ANA, BEA, CARO], new: vec![CARO] });
 }

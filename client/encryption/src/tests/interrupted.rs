@@ -61,7 +61,7 @@ fn each_step_is_all_or_nothing_and_harmless_to_repeat() {
         let now_ms = ana.now_ms;
         let devices = server.query(&members);
         let (_, stops) = until_done(&mut ana, |phone| {
-            phone.encryption.looked_at(phone.store.connection(), &members, &devices, now_ms)
+            phone.encryption.store_device_lists(phone.store.connection(), &members, &devices, now_ms)
         });
         stopped.push(stops);
         let asked = [bea.address()];
@@ -89,7 +89,7 @@ fn each_step_is_all_or_nothing_and_harmless_to_repeat() {
 
         let waiting = server.waiting(bea.address());
         let devices = server.query(&members);
-        bea.encryption.looked_at(bea.store.connection(), &members, &devices, now_ms).unwrap();
+        bea.encryption.store_device_lists(bea.store.connection(), &members, &devices, now_ms).unwrap();
         let (_, stops) =
             until_done(&mut bea, |phone| phone.encryption.receive(phone.store.connection(), &waiting, now_ms));
         stopped.push(stops);
@@ -99,7 +99,7 @@ fn each_step_is_all_or_nothing_and_harmless_to_repeat() {
             conversation: direct(),
             events: vec![event],
             as_of: None,
-            place: tertulia_client_engine::Place::After,
+            place: tertulia_client_engine::WindowEnd::After,
         };
         bea.store.commit(&[tertulia_client_engine::Change::Take(taken)]).unwrap();
         let (_, stops) = until_done(&mut bea, |phone| phone.encryption.decrypt(phone.store.connection(), now_ms));
@@ -135,18 +135,18 @@ fn a_device_that_was_put_back_to_an_earlier_copy_is_read_as_before() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let mut say = |ana: &mut Phone, seq: u64| ana.say(&mut server, direct(), &members, &seq.to_string(), seq);
-    let first = say(&mut ana, 1);
+    let mut send = |ana: &mut Phone, seq: u64| ana.send(&mut server, direct(), &members, &seq.to_string(), seq);
+    let first = send(&mut ana, 1);
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join("copy.db");
     ana.store.connection().execute("VACUUM INTO ?1", [copy.to_str()]).unwrap();
-    let since = [2, 3].map(|seq| say(&mut ana, seq));
+    let since = [2, 3].map(|seq| send(&mut ana, seq));
 
     let mut store = Store::open(&copy, ANA).unwrap();
     let encryption = Encryption::open(store.connection(), ANA, PickleKey::new([7; 32])).unwrap();
     let mut ana = Phone { store, encryption, now_ms: ana.now_ms };
     ana.take(&[&first, &since[0], &since[1]]);
-    let after = [4, 5, 6, 7].map(|seq| say(&mut ana, seq));
+    let after = [4, 5, 6, 7].map(|seq| send(&mut ana, seq));
     assert_ne!(after[0].key_version, since[1].key_version);
     assert!(after.iter().all(|event| event.key_version == after[0].key_version), "once");
     bea.fetch(&mut server);

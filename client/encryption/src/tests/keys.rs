@@ -25,10 +25,10 @@ fn answer(phone: &mut Phone, server: &mut Server, members: &[UserId]) {
 }
 
 /// Sends the phone's due requests for missing sessions.
-fn ask(phone: &mut Phone, server: &mut Server) {
-    let users = phone.encryption.to_be_asked(phone.store.connection(), phone.now_ms).unwrap();
+fn request_sessions(phone: &mut Phone, server: &mut Server) {
+    let users = phone.encryption.users_to_request_from(phone.store.connection(), phone.now_ms).unwrap();
     phone.prepare(server, &users);
-    phone.encryption.ask(phone.store.connection(), phone.now_ms).unwrap();
+    phone.encryption.request_sessions(phone.store.connection(), phone.now_ms).unwrap();
     phone.deliver(server);
 }
 
@@ -36,9 +36,9 @@ fn ask(phone: &mut Phone, server: &mut Server) {
 fn sessions_that_strangers_begin_have_a_limit_and_those_that_were_answered_stay() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    bea.say(&mut server, direct(), &[ANA, BEA], "hola", 1);
+    bea.send(&mut server, direct(), &[ANA, BEA], "hola", 1);
     ana.fetch(&mut server);
-    ana.say(&mut server, direct(), &[ANA, BEA], "hola", 2);
+    ana.send(&mut server, direct(), &[ANA, BEA], "hola", 2);
     let count = |phone: &mut Phone, of: &str| -> u32 {
         let count = format!("SELECT count(*) FROM encryption_olm WHERE {of}");
         phone.store.connection().query_row(&count, [], |row| row.get(0)).unwrap()
@@ -48,7 +48,7 @@ fn sessions_that_strangers_begin_have_a_limit_and_those_that_were_answered_stay(
                 WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?1) SELECT 'x' || i, randomblob(16), randomblob(16), '', i, 1 FROM n";
     ana.store.connection().execute(many, [STRANGERS_MAX]).unwrap();
     let mut caro = Phone::new(&mut server, CARO);
-    caro.say(&mut server, GROUP, &[ANA, CARO], "hola", 1);
+    caro.send(&mut server, GROUP, &[ANA, CARO], "hola", 1);
     ana.fetch(&mut server);
     assert_eq!(count(&mut ana, "is_strangers"), STRANGERS_MAX);
     assert_eq!(count(&mut ana, "session_id = 'x1'"), 0, "the oldest");
@@ -61,17 +61,17 @@ fn a_session_is_followed_by_another_by_age_by_use_and_where_somebody_left() {
     let (mut ana, mut bea, mut caro) =
         (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), Phone::new(&mut server, CARO));
     let all = [ANA, BEA, CARO];
-    let first = ana.say(&mut server, GROUP, &all, "1", 1);
+    let first = ana.send(&mut server, GROUP, &all, "1", 1);
     for seq in 2..=100 {
-        let event = ana.say(&mut server, GROUP, &all, "more", seq);
+        let event = ana.send(&mut server, GROUP, &all, "more", seq);
         assert_eq!(event.key_version, first.key_version);
     }
-    let used_up = ana.say(&mut server, GROUP, &all, "101", 101);
+    let used_up = ana.send(&mut server, GROUP, &all, "101", 101);
     assert_ne!(used_up.key_version, first.key_version);
     ana.later(7 * 24 * HOUR_MS);
-    let old = ana.say(&mut server, GROUP, &all, "102", 102);
+    let old = ana.send(&mut server, GROUP, &all, "102", 102);
     assert_ne!(old.key_version, used_up.key_version);
-    let left = ana.say(&mut server, GROUP, &[ANA, BEA], "without Caro", 103);
+    let left = ana.send(&mut server, GROUP, &[ANA, BEA], "without Caro", 103);
     assert_ne!(left.key_version, old.key_version);
     for phone in [&mut bea, &mut caro] {
         phone.fetch(&mut server);
@@ -82,7 +82,7 @@ fn a_session_is_followed_by_another_by_age_by_use_and_where_somebody_left() {
     assert_eq!(last(&caro), (None, DecryptState::KeyMissing));
     // Caro requests the session, and gets nothing.
     caro.later(HOUR_MS);
-    ask(&mut caro, &mut server);
+    request_sessions(&mut caro, &mut server);
     ana.fetch(&mut server);
     assert_eq!(ana.encryption.requests(ana.store.connection()).unwrap().len(), 1);
     answer(&mut ana, &mut server, &[ANA, BEA]);
@@ -91,14 +91,14 @@ fn a_session_is_followed_by_another_by_age_by_use_and_where_somebody_left() {
     // Removing a device rotates the session too.
     let mut tablet = Phone::new(&mut server, BEA);
     ana.later(HOUR_MS);
-    let with = ana.say(&mut server, GROUP, &[ANA, BEA], "with her tablet", 104);
+    let with = ana.send(&mut server, GROUP, &[ANA, BEA], "with her tablet", 104);
     assert_eq!(with.key_version, left.key_version, "who comes gets what there is, from here on");
     tablet.fetch(&mut server);
     tablet.take(&[&left, &with]);
     assert_eq!(tablet.texts(GROUP), [None, Some("with her tablet".to_owned())]);
     server.remove(tablet.address());
     ana.later(HOUR_MS);
-    let without = ana.say(&mut server, GROUP, &[ANA, BEA], "without it", 105);
+    let without = ana.send(&mut server, GROUP, &[ANA, BEA], "without it", 105);
     assert_ne!(without.key_version, with.key_version);
 }
 
@@ -107,17 +107,17 @@ fn a_key_that_was_lost_is_asked_for_and_given_again_from_where_it_was_given() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let event = ana.say(&mut server, direct(), &members, "lost", 1);
+    let event = ana.send(&mut server, direct(), &members, "lost", 1);
     let lost = server.waiting(bea.address()).pop().unwrap();
     server.acknowledge(bea.address(), lost.position);
     bea.take(&[&event]);
     assert_eq!(bea.messages(direct()), [(None, DecryptState::KeyMissing)]);
-    ask(&mut bea, &mut server);
+    request_sessions(&mut bea, &mut server);
     assert!(server.waiting(ana.address()).is_empty(), "it may be on its way still");
     bea.later(2_000);
-    ask(&mut bea, &mut server);
+    request_sessions(&mut bea, &mut server);
     assert_eq!(server.waiting(ana.address()).len(), 1);
-    ask(&mut bea, &mut server);
+    request_sessions(&mut bea, &mut server);
     assert_eq!(server.waiting(ana.address()).len(), 1, "not again so soon");
     ana.later(60_000);
     ana.fetch(&mut server);
@@ -132,46 +132,46 @@ fn a_key_that_was_lost_is_asked_for_and_given_again_from_where_it_was_given() {
 fn a_clock_that_is_set_back_keeps_nothing_waiting() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    let event = ana.say(&mut server, direct(), &[ANA, BEA], "lost", 1);
+    let event = ana.send(&mut server, direct(), &[ANA, BEA], "lost", 1);
     let lost = server.waiting(bea.address()).pop().unwrap();
     server.acknowledge(bea.address(), lost.position);
     bea.take(&[&event]);
     bea.later(2_000);
     // The key request is not delivered. Both its retry and the next request wait for a delay.
     bea.prepare(&mut server, &[ANA]);
-    bea.encryption.ask(bea.store.connection(), bea.now_ms).unwrap();
+    bea.encryption.request_sessions(bea.store.connection(), bea.now_ms).unwrap();
     let unsent = bea.encryption.unsent(bea.store.connection(), bea.now_ms).unwrap();
     let ids: Vec<_> = unsent.iter().map(|message| message.id).collect();
     assert_eq!(ids.len(), 1);
     bea.encryption.not_sent(bea.store.connection(), &ids, bea.now_ms).unwrap();
-    ask(&mut bea, &mut server);
+    request_sessions(&mut bea, &mut server);
     assert!(server.waiting(ana.address()).is_empty());
     assert_eq!(bea.encryption.due_in(bea.store.connection(), bea.now_ms).unwrap(), Some(Duration::from_secs(2)));
 
     bea.later(-365 * 24 * HOUR_MS);
     assert_eq!(bea.encryption.due_in(bea.store.connection(), bea.now_ms).unwrap(), Some(Duration::ZERO));
-    ask(&mut bea, &mut server);
+    request_sessions(&mut bea, &mut server);
     assert_eq!(server.waiting(ana.address()).len(), 2);
 }
 
 #[test]
-fn a_device_that_the_last_look_did_not_show_is_given_what_was_said_since() {
+fn a_device_missing_from_the_last_query_gets_the_keys_since_then() {
     let mut server = Server::default();
     let (mut ana, bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let before = ana.say(&mut server, direct(), &members, "before", 1);
+    let before = ana.send(&mut server, direct(), &members, "before", 1);
     ana.later(6 * 60_000);
     ana.prepare(&mut server, &members);
     ana.later(1_000);
     let mut tablet = Phone::at(&mut server, BEA, ana.now_ms);
-    let since = ana.say(&mut server, direct(), &members, "since", 2);
+    let since = ana.send(&mut server, direct(), &members, "since", 2);
     tablet.take(&[&before, &since]);
     assert_eq!(tablet.texts(direct()), [None, None]);
     // The server can cause this, by answering a device message with `not_found`.
-    ana.encryption.look_again(ana.store.connection(), BEA).unwrap();
+    ana.encryption.expire_device_list(ana.store.connection(), BEA).unwrap();
     for _ in 0..2 {
         tablet.later(HOUR_MS);
-        ask(&mut tablet, &mut server);
+        request_sessions(&mut tablet, &mut server);
         ana.later(HOUR_MS);
         ana.fetch(&mut server);
         answer(&mut ana, &mut server, &members);
@@ -186,15 +186,17 @@ fn two_devices_that_begin_at_once_understand_each_other() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let (hers, his) =
-        (ana.say(&mut server, direct(), &members, "of Ana", 1), bea.say(&mut server, direct(), &members, "of Bea", 2));
+    let (hers, his) = (
+        ana.send(&mut server, direct(), &members, "of Ana", 1),
+        bea.send(&mut server, direct(), &members, "of Bea", 2),
+    );
     for phone in [&mut ana, &mut bea] {
         phone.fetch(&mut server);
         phone.take(&[&hers, &his]);
         assert_eq!(phone.texts(direct()), [Some("of Ana".to_owned()), Some("of Bea".to_owned())]);
         phone.later(8 * 24 * HOUR_MS);
     }
-    let again = bea.say(&mut server, direct(), &members, "again", 3);
+    let again = bea.send(&mut server, direct(), &members, "again", 3);
     ana.fetch(&mut server);
     ana.take(&[&again]);
     assert_eq!(ana.texts(direct()).pop().unwrap().as_deref(), Some("again"));
@@ -210,7 +212,7 @@ fn one_time_keys_are_brought_when_they_get_few_and_the_fallback_key_serves_until
         server.claim(&[address]);
     }
     let (mut ana, mut bea) = (ana, Phone::new(&mut server, BEA));
-    let event = bea.say(&mut server, direct(), &[ANA, BEA], "by the fallback key", 1);
+    let event = bea.send(&mut server, direct(), &[ANA, BEA], "by the fallback key", 1);
     ana.fetch(&mut server);
     ana.take(&[&event]);
     assert_eq!(ana.texts(direct()), [Some("by the fallback key".to_owned())]);
@@ -226,7 +228,7 @@ fn messages_between_devices_are_taken_once_and_from_their_sender_only() {
     let mut server = Server::default();
     let (mut ana, mut bea, mut caro) =
         (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), Phone::new(&mut server, CARO));
-    let event = ana.say(&mut server, direct(), &[ANA, BEA], "once", 1);
+    let event = ana.send(&mut server, direct(), &[ANA, BEA], "once", 1);
     let message = server.waiting(bea.address()).pop().unwrap();
     // The server passes the message on under another sender's name, and to another device.
     caro.prepare(&mut server, &[ANA, BEA]);
@@ -252,30 +254,30 @@ fn messages_between_devices_are_taken_once_and_from_their_sender_only() {
 }
 
 #[test]
-fn a_session_that_seems_broken_is_begun_anew() {
+fn a_broken_session_is_replaced() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let first = ana.say(&mut server, direct(), &members, "first", 1);
+    let first = ana.send(&mut server, direct(), &members, "first", 1);
     bea.fetch(&mut server);
     bea.take(&[&first]);
-    let answer = bea.say(&mut server, direct(), &members, "answer", 2);
+    let answer = bea.send(&mut server, direct(), &members, "answer", 2);
     ana.fetch(&mut server);
     ana.take(&[&answer]);
     // Bea's phone has lost its Olm session with Ana's.
     bea.store.connection().execute("DELETE FROM encryption_olm", []).unwrap();
     ana.later(8 * 24 * HOUR_MS);
     bea.later(8 * 24 * HOUR_MS);
-    let second = ana.say(&mut server, direct(), &members, "second", 3);
+    let second = ana.send(&mut server, direct(), &members, "second", 3);
     bea.fetch(&mut server);
     bea.take(&[&second]);
     assert_eq!(bea.texts(direct()).pop().unwrap(), None);
     bea.later(60_000);
-    let users = bea.encryption.to_be_asked(bea.store.connection(), bea.now_ms).unwrap();
-    bea.encryption.look_again(bea.store.connection(), ANA).unwrap();
+    let users = bea.encryption.users_to_request_from(bea.store.connection(), bea.now_ms).unwrap();
+    bea.encryption.expire_device_list(bea.store.connection(), ANA).unwrap();
     let needs = bea.encryption.needs(bea.store.connection(), &users, bea.now_ms).unwrap();
     assert_eq!(needs, Need::Devices(vec![ANA]));
-    ask(&mut bea, &mut server);
+    request_sessions(&mut bea, &mut server);
     ana.later(60_000);
     ana.fetch(&mut server);
     for request in ana.encryption.requests(ana.store.connection()).unwrap() {

@@ -35,7 +35,7 @@ fn reads(phone: &mut Phone, sender: &mut Phone, server: &mut Server, event: &Eve
     phone.take(&[event]);
     phone.later(10_000);
     phone.prepare(server, &BOTH);
-    phone.encryption.ask(phone.store.connection(), phone.now_ms).unwrap();
+    phone.encryption.request_sessions(phone.store.connection(), phone.now_ms).unwrap();
     phone.deliver(server);
     sender.fetch(server);
     for request in sender.encryption.requests(sender.store.connection()).unwrap() {
@@ -74,10 +74,10 @@ fn a_device_that_the_server_makes_up_gets_no_key_where_only_verified_ones_do() {
     let changes = ana.encryption.verification(ana.store.connection(), BEA).unwrap();
     assert_eq!((changes, seen(&mut ana, &mut server).1), (Verification::Changed, ids([&phone, &tablet])));
 
-    let open = ana.say(&mut server, direct(), &BOTH, "to every device", 1);
+    let open = ana.send(&mut server, direct(), &BOTH, "to every device", 1);
     assert!(reads(&mut of_bea, &mut ana, &mut server, &open));
     ana.encryption.set_verified_only(ana.store.connection(), true).unwrap();
-    let secret = ana.say(&mut server, direct(), &BOTH, "to verified ones", 2);
+    let secret = ana.send(&mut server, direct(), &BOTH, "to verified ones", 2);
     for (device, may) in [(&mut phone, true), (&mut tablet, true), (&mut of_bea, false), (&mut of_ana, false)] {
         assert_eq!(reads(device, &mut ana, &mut server, &secret), may);
     }
@@ -114,16 +114,16 @@ fn two_devices_show_different_numbers_if_the_server_replaces_one() {
 #[test]
 fn a_removed_device_stays_removed_although_the_server_lists_it() {
     let (mut server, mut ana, mut phone, mut tablet) = verified_pair();
-    let before = ana.say(&mut server, direct(), &BOTH, "before", 1);
+    let before = ana.send(&mut server, direct(), &BOTH, "before", 1);
     assert!(reads(&mut phone, &mut ana, &mut server, &before));
     remove(&mut tablet, &phone);
     settle(&mut server, &mut [&mut ana, &mut tablet]);
     assert_eq!(seen(&mut ana, &mut server), (Verification::Verified, ids([&tablet])), "the phone's approval stays");
 
-    let after = ana.say(&mut server, direct(), &BOTH, "after", 2);
+    let after = ana.send(&mut server, direct(), &BOTH, "after", 2);
     assert!(reads(&mut tablet, &mut ana, &mut server, &after));
     assert!(!reads(&mut phone, &mut ana, &mut server, &after));
-    let forged = phone.say(&mut server, direct(), &BOTH, "from the thief", 3);
+    let forged = phone.send(&mut server, direct(), &BOTH, "from the thief", 3);
     assert!(!reads(&mut ana, &mut phone, &mut server, &forged));
 
     // A device that is added later learns of the removal too.
@@ -151,11 +151,11 @@ fn a_removal_voids_what_the_thief_has_signed_behind_the_users_back() {
 fn the_server_cannot_deliver_a_users_messages_and_withhold_her_removal() {
     let (mut server, mut ana, mut phone, tablet) = verified_pair();
     remove(&mut phone, &tablet);
-    phone.tell(&mut server);
+    phone.send_statements(&mut server);
     let withheld = server.waiting(ana.address()).pop().unwrap();
     server.acknowledge(ana.address(), withheld.position);
     assert_eq!(seen(&mut ana, &mut server).1, ids([&phone, &tablet]));
-    let event = phone.say(&mut server, direct(), &BOTH, "I lost my tablet", 1);
+    let event = phone.send(&mut server, direct(), &BOTH, "I lost my tablet", 1);
     assert!(reads(&mut ana, &mut phone, &mut server, &event));
     assert_eq!(seen(&mut ana, &mut server).1, ids([&phone]));
 }
@@ -175,8 +175,8 @@ fn a_device_that_only_the_server_dropped_comes_back_unverified() {
 fn a_message_cannot_borrow_the_name_of_a_verified_device() {
     let (mut server, mut ana, mut phone, _) = verified_pair();
     let mut made_up = Phone::new(&mut server, BEA);
-    let real = phone.say(&mut server, direct(), &BOTH, "real", 1);
-    let forged = made_up.say(&mut server, direct(), &BOTH, "forged", 2);
+    let real = phone.send(&mut server, direct(), &BOTH, "real", 1);
+    let forged = made_up.send(&mut server, direct(), &BOTH, "forged", 2);
     ana.fetch(&mut server);
     ana.take(&[&real, &forged]);
     let verified = |ana: &mut Phone, seq| ana.authorship(direct(), seq).map(|it| it.is_verified);
@@ -212,8 +212,8 @@ fn many_statements_go_in_messages_that_the_server_takes() {
         Statement::signed(&account, BEA, format!("{n:043}"), Some(Vec::new())).keep(&transaction, BEA).unwrap();
     }
     transaction.commit().unwrap();
-    phone.say(&mut server, direct(), &BOTH, "with the newest removals", 1);
-    while phone.tell(&mut server) {}
+    phone.send(&mut server, direct(), &BOTH, "with the newest removals", 1);
+    while phone.send_statements(&mut server) {}
     assert!(server.waiting(ana.address()).iter().all(|it| it.body.len() <= DEVICE_MESSAGE_BYTES));
     ana.fetch(&mut server);
     let count = "SELECT count(*) FROM encryption_statements";

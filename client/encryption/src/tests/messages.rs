@@ -1,6 +1,6 @@
 //! Encrypting messages, and which ciphertexts are accepted.
 
-use tertulia_client_engine::{Change, Place, TakenEvents};
+use tertulia_client_engine::{Change, TakenEvents, WindowEnd};
 use tertulia_client_store::DecryptState;
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::client::{Command, Event, SendMessage};
@@ -24,11 +24,11 @@ fn some(texts: &[&str]) -> Vec<Option<String>> {
 }
 
 #[test]
-fn all_devices_of_both_read_what_is_said_and_the_server_does_not() {
+fn all_devices_of_both_users_can_decrypt_and_the_server_cannot() {
     let mut server = Server::default();
     let (mut ana, mut tablet) = (Phone::new(&mut server, ANA), Phone::new(&mut server, ANA));
     let (mut bea, mut laptop) = (Phone::new(&mut server, BEA), Phone::new(&mut server, BEA));
-    let event = ana.say(&mut server, direct(), &[ANA, BEA], "hola, ¿qué tal?", 1);
+    let event = ana.send(&mut server, direct(), &[ANA, BEA], "hola, ¿qué tal?", 1);
     assert_eq!(event.content, None);
     assert_eq!((event.algorithm.as_deref(), index(&event)), (Some("tertulia.megolm.v1"), "0"));
     assert_eq!(event.tag, Some(ana.address().device.to_string()));
@@ -41,7 +41,7 @@ fn all_devices_of_both_read_what_is_said_and_the_server_does_not() {
         assert!(conversation.encrypts, "what was encrypted once stays so");
         assert_eq!(phone.store.reads().search("qué", 10).unwrap().len(), 1);
     }
-    let answer = bea.say(&mut server, direct(), &[ANA, BEA], "bien", 2);
+    let answer = bea.send(&mut server, direct(), &[ANA, BEA], "bien", 2);
     for phone in [&mut ana, &mut tablet, &mut bea, &mut laptop] {
         phone.fetch(&mut server);
         phone.take(&[&answer]);
@@ -53,7 +53,7 @@ fn all_devices_of_both_read_what_is_said_and_the_server_does_not() {
 fn a_device_without_the_key_answers_encrypted() {
     let mut server = Server::default();
     let mut ana = Phone::new(&mut server, ANA);
-    let readable = ana.say(&mut server, direct(), &[ANA, BEA], "hola", 1);
+    let readable = ana.send(&mut server, direct(), &[ANA, BEA], "hola", 1);
     let unreadable = Event { ciphertext: Some("of another client".into()), ..readable.clone() };
     for (event, state) in [(readable, DecryptState::KeyMissing), (unreadable, DecryptState::Failed)] {
         let mut new = Phone::new(&mut server, BEA);
@@ -68,7 +68,7 @@ fn a_device_without_the_key_answers_encrypted() {
 fn neither_a_late_key_nor_ones_own_message_turns_encryption_on_again() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    let event = ana.say(&mut server, direct(), &[ANA, BEA], "hola", 1);
+    let event = ana.send(&mut server, direct(), &[ANA, BEA], "hola", 1);
     bea.take(&[&event]);
     for phone in [&mut ana, &mut bea] {
         phone.store.set_encrypts(direct(), None, false).unwrap();
@@ -85,7 +85,7 @@ fn keys_and_messages_may_come_in_any_order() {
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
     let events: Vec<Event> =
-        (1..=5).map(|seq| ana.say(&mut server, direct(), &members, &format!("text {seq}"), seq)).collect();
+        (1..=5).map(|seq| ana.send(&mut server, direct(), &members, &format!("text {seq}"), seq)).collect();
     // The first message arrives before its key.
     let (first, rest) = events.split_first().unwrap();
     bea.take(&[first]);
@@ -98,11 +98,15 @@ fn keys_and_messages_may_come_in_any_order() {
     // A new phone starts with the newest message, and then fetches older history.
     let mut late = Phone::new(&mut server, BEA);
     ana.later(10 * 60_000);
-    let sixth = ana.say(&mut server, direct(), &members, "text 6", 6);
+    let sixth = ana.send(&mut server, direct(), &members, "text 6", 6);
     late.fetch(&mut server);
     late.take(&[&sixth]);
-    let page =
-        TakenEvents { conversation: direct(), events: events.clone(), as_of: Some(Seq::new(6)), place: Place::Before };
+    let page = TakenEvents {
+        conversation: direct(),
+        events: events.clone(),
+        as_of: Some(Seq::new(6)),
+        place: WindowEnd::Before,
+    };
     late.store.commit(&[Change::Take(page)]).unwrap();
     late.decrypt();
     let states: Vec<DecryptState> = late.messages(direct()).into_iter().map(|(_, state)| state).collect();
@@ -115,8 +119,8 @@ fn an_edit_is_encrypted_and_is_of_its_message_only() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let first = ana.say(&mut server, direct(), &members, "first", 1);
-    let second = ana.say(&mut server, direct(), &members, "second", 2);
+    let first = ana.send(&mut server, direct(), &members, "first", 1);
+    let second = ana.send(&mut server, direct(), &members, "second", 2);
     let edit = ana.edit(&mut server, &first, &members, "first, edited", 3);
     for phone in [&mut ana, &mut bea] {
         phone.fetch(&mut server);
@@ -149,9 +153,9 @@ fn what_the_server_changes_is_refused() {
     let (mut ana, mut bea, mut caro) =
         (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), Phone::new(&mut server, CARO));
     let members = [ANA, BEA, CARO];
-    let event = ana.say(&mut server, GROUP, &members, "for the group", 1);
-    let other = ana.say(&mut server, GROUP, &members, "another", 2);
-    let of_caro = caro.say(&mut server, GROUP, &members, "of Caro", 3);
+    let event = ana.send(&mut server, GROUP, &members, "for the group", 1);
+    let other = ana.send(&mut server, GROUP, &members, "another", 2);
+    let of_caro = caro.send(&mut server, GROUP, &members, "of Caro", 3);
     bea.fetch(&mut server);
     let moved = Event { conversation_id: ConversationId::from_u128(78), ..event.clone() };
     let forged = Event { sender_id: CARO, ..event.clone() };
@@ -184,13 +188,13 @@ fn one_index_of_a_session_is_one_event() {
     let members = [ANA, BEA];
     // A phone that was restored from an older copy encrypts a different message under the same index.
     ana.prepare(&mut server, &members);
-    let first = ana.say(&mut server, direct(), &members, "first", 1);
+    let first = ana.send(&mut server, direct(), &members, "first", 1);
     let pickle: String =
         ana.store.connection().query_row("SELECT pickle FROM encryption_outbound", [], |row| row.get(0)).unwrap();
-    let second = ana.say(&mut server, direct(), &members, "second", 2);
+    let second = ana.send(&mut server, direct(), &members, "second", 2);
     ana.store.connection().execute("UPDATE encryption_outbound SET pickle = ?1", [pickle]).unwrap();
     ana.store.connection().execute("DELETE FROM encryption_sent WHERE message_index = 1", []).unwrap();
-    let again = ana.say(&mut server, direct(), &members, "not second", 3);
+    let again = ana.send(&mut server, direct(), &members, "not second", 3);
     assert_eq!(index(&again), index(&second));
     bea.fetch(&mut server);
     bea.take(&[&first, &second, &again]);

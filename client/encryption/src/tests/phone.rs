@@ -1,6 +1,6 @@
 //! A test device: a store, its keys, and the work that the SDK's driver would do.
 
-use tertulia_client_engine::{Change, Order, Place, TakenEvents};
+use tertulia_client_engine::{Change, Order, TakenEvents, WindowEnd};
 use tertulia_client_store::{DecryptState, Draft, Message, Store};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::client::{ClientEventKind, Command, EditMessage, Event, EventHead, SendMessage};
@@ -60,7 +60,7 @@ impl Phone {
             match self.encryption.needs(connection, users, self.now_ms).unwrap() {
                 Need::Devices(users) => {
                     let devices = server.query(&users);
-                    self.encryption.looked_at(connection, &users, &devices, self.now_ms).unwrap();
+                    self.encryption.store_device_lists(connection, &users, &devices, self.now_ms).unwrap();
                 }
                 Need::Keys(devices) => {
                     let keys = server.claim(&devices);
@@ -73,12 +73,12 @@ impl Phone {
 
     pub fn draft(&mut self, conversation: ConversationId, command: Command) -> (Order, Command) {
         let draft = Draft { conversation, command, encrypts: true };
-        let (entry, _) = self.store.say(draft, &Ulid::generate().to_string(), self.now_ms).unwrap();
+        let (entry, _) = self.store.enqueue(draft, &Ulid::generate().to_string(), self.now_ms).unwrap();
         (entry.order, self.store.unsealed(entry.order).unwrap().unwrap().1)
     }
 
     /// Encrypts a message, hands keys to the server, and gives the event that the server would make.
-    pub fn say(&mut self, server: &mut Server, of: ConversationId, members: &[UserId], text: &str, seq: u64) -> Event {
+    pub fn send(&mut self, server: &mut Server, of: ConversationId, members: &[UserId], text: &str, seq: u64) -> Event {
         let send = SendMessage { conversation_id: Some(of), content: Some(text.into()), ..SendMessage::default() };
         let command = self.seal(server, of, members, Command::Send(send));
         self.event(of, &command, seq)
@@ -141,7 +141,7 @@ impl Phone {
         let strangers = self.encryption.strangers(self.store.connection(), &waiting).unwrap();
         if !strangers.is_empty() {
             let devices = server.query(&strangers);
-            self.encryption.looked_at(self.store.connection(), &strangers, &devices, self.now_ms).unwrap();
+            self.encryption.store_device_lists(self.store.connection(), &strangers, &devices, self.now_ms).unwrap();
         }
         if let Some(up_to) = self.encryption.receive(self.store.connection(), &waiting, self.now_ms).unwrap().up_to {
             server.acknowledge(self.address(), up_to);
@@ -158,7 +158,7 @@ impl Phone {
         for event in events {
             let events = vec![(*event).clone()];
             let conversation = event.conversation_id;
-            let taken = TakenEvents { conversation, events, as_of: None, place: Place::After };
+            let taken = TakenEvents { conversation, events, as_of: None, place: WindowEnd::After };
             self.store.commit(&[Change::Take(taken)]).unwrap();
         }
         self.decrypt();
@@ -191,7 +191,7 @@ impl Phone {
 
     /// Fetches these users' devices, even if the cached lists are fresh.
     pub fn look(&mut self, server: &mut Server, users: &[UserId]) {
-        self.encryption.looked_at(self.store.connection(), users, &server.query(users), self.now_ms).unwrap();
+        self.encryption.store_device_lists(self.store.connection(), users, &server.query(users), self.now_ms).unwrap();
     }
 
     pub fn device_number(&mut self, server: &mut Server, other: &Self) -> String {
@@ -205,10 +205,10 @@ impl Phone {
     }
 
     /// Sends the statements that other devices lack. Returns whether there were any.
-    pub fn tell(&mut self, server: &mut Server) -> bool {
-        let users = self.encryption.to_be_told(self.store.connection(), self.now_ms).unwrap();
+    pub fn send_statements(&mut self, server: &mut Server) -> bool {
+        let users = self.encryption.users_lacking_statements(self.store.connection(), self.now_ms).unwrap();
         self.prepare(server, &users);
-        let is_told = self.encryption.tell(self.store.connection(), &users, self.now_ms).unwrap();
+        let is_told = self.encryption.send_statements(self.store.connection(), &users, self.now_ms).unwrap();
         self.deliver(server);
         is_told
     }
@@ -235,7 +235,7 @@ pub fn settle(server: &mut Server, phones: &mut [&mut Phone]) {
         let mut is_told = false;
         for phone in phones.iter_mut() {
             phone.fetch(server);
-            is_told |= phone.tell(server);
+            is_told |= phone.send_statements(server);
         }
         if !is_told {
             return;

@@ -15,7 +15,7 @@ fn a_device_whose_keys_change_is_refused_and_shown() {
     let mut server = Server::default();
     let (mut ana, bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    ana.say(&mut server, direct(), &members, "to the real one", 1);
+    ana.send(&mut server, direct(), &members, "to the real one", 1);
     let other = Phone::new(&mut Server::default(), BEA);
     let mut elsewhere = Server::default();
     let mut of_other = Phone { encryption: other.encryption, ..other };
@@ -24,7 +24,7 @@ fn a_device_whose_keys_change_is_refused_and_shown() {
     server.change(bea.address(), |it| it.identity_key.clone_from(&keys.identity_key));
     ana.later(HOUR_MS);
     let waiting = server.waiting(bea.address()).len();
-    let event = ana.say(&mut server, direct(), &members, "not to the false one", 2);
+    let event = ana.send(&mut server, direct(), &members, "not to the false one", 2);
     let shown = ana.encryption.devices(ana.store.connection(), BEA).unwrap();
     assert_eq!(shown[0].state, DeviceState::Refused);
     assert_ne!(shown[0].identity_key, keys.identity_key);
@@ -79,11 +79,11 @@ fn a_number_is_the_same_on_both_sides_and_falls_with_a_new_device() {
     let tablet = Phone::new(&mut server, BEA);
     ana.later(HOUR_MS);
     let devices = server.query(&users);
-    let changes = ana.encryption.looked_at(ana.store.connection(), &users, &devices, ana.now_ms).unwrap();
+    let changes = ana.encryption.store_device_lists(ana.store.connection(), &users, &devices, ana.now_ms).unwrap();
     assert_eq!((changes.users.into_iter().collect::<Vec<_>>(), changes.unverified), (vec![BEA], vec![BEA]));
     let verification = |ana: &mut Phone| ana.encryption.verification(ana.store.connection(), BEA).unwrap();
     assert_eq!(verification(&mut ana), Verification::Changed, "until something is done about it");
-    let again = ana.encryption.looked_at(ana.store.connection(), &users, &devices, ana.now_ms).unwrap();
+    let again = ana.encryption.store_device_lists(ana.store.connection(), &users, &devices, ana.now_ms).unwrap();
     assert_eq!(again, crate::Changes::default());
     assert_eq!(verification(&mut ana), Verification::Changed);
     ana.encryption.unverify(ana.store.connection(), BEA).unwrap();
@@ -104,7 +104,7 @@ fn a_key_for_beginning_that_the_device_did_not_sign_begins_nothing() {
     let mut server = Server::default();
     let (mut ana, bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let devices = server.query(&[BEA]);
-    ana.encryption.looked_at(ana.store.connection(), &[BEA], &devices, ana.now_ms).unwrap();
+    ana.encryption.store_device_lists(ana.store.connection(), &[BEA], &devices, ana.now_ms).unwrap();
     let mut keys = server.claim(&[bea.address()]);
     keys[0].fallback = true;
     let asked = [bea.address()];
@@ -138,7 +138,7 @@ fn who_has_lost_the_key_is_another_device_and_keeps_the_rest() {
     let mut server = Server::default();
     let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     let members = [ANA, BEA];
-    let before = ana.say(&mut server, direct(), &members, "before", 1);
+    let before = ana.send(&mut server, direct(), &members, "before", 1);
     ana.take(&[&before]);
     let number = ana.encryption.safety_number(ana.store.connection(), BEA).unwrap();
     ana.encryption.verify(ana.store.connection(), BEA, number.digits()).unwrap().unwrap();
@@ -157,7 +157,7 @@ fn who_has_lost_the_key_is_another_device_and_keeps_the_rest() {
     let verification = ana.encryption.verification(ana.store.connection(), BEA).unwrap();
     assert_eq!(verification, Verification::Changed, "Bea sees another device too");
 
-    let after = ana.say(&mut server, direct(), &members, "after", 2);
+    let after = ana.send(&mut server, direct(), &members, "after", 2);
     bea.fetch(&mut server);
     bea.take(&[&before, &after]);
     assert_eq!(bea.texts(direct()), [Some("before".to_owned()), Some("after".to_owned())]);

@@ -3,7 +3,7 @@
 use tertulia_wire::client::{ConversationPreview, Kept, KeptConversation, StreamDelta, StreamList};
 
 use super::{
-    gone_back::{answer, row, sync},
+    restored_server::{answer, row, sync},
     *,
 };
 
@@ -20,7 +20,7 @@ fn online(loaded: Loaded, rev: u64) -> Rig {
     rig
 }
 
-fn hear(rig: &mut Rig, message: Event) {
+fn receive(rig: &mut Rig, message: Event) {
     rig.push(Push::New(NewMessage { message }));
 }
 
@@ -46,25 +46,25 @@ fn joined(seq: u64) -> Event {
 fn slow_mode_holds_up_only_its_group() {
     for (mut rig, others) in [(online(loaded(), 0), 1), (Rig::online(0), 0)] {
         let payload = Payload::Ready(Box::new(Command::Send(SendMessage::default())));
-        rig.take(Input::Said(OutboxCommand { order: Order(1), conversation: GROUP, temp_id: "g".into(), payload }));
-        let (id, _) = rig.said()[0];
+        rig.take(Input::Enqueued(OutboxCommand { order: Order(1), conversation: GROUP, temp_id: "g".into(), payload }));
+        let (id, _) = rig.take_messages()[0];
         rig.answer(id, Reply::Error(ErrorReply::new(ErrorCode::RateLimited, "wait").with_retry_after_ms(10_000)));
-        rig.say(2, "direct");
-        assert_eq!(rig.said().len(), others, "an older server has only the user's own limit");
+        rig.enqueue(2, "direct");
+        assert_eq!(rig.take_messages().len(), others, "an older server has only the user's own limit");
         rig.wait(1);
         assert!(rig.now >= Moment::from_ms(10_000));
-        assert_eq!(rig.said().len(), 2 - others);
+        assert_eq!(rig.take_messages().len(), 2 - others);
     }
 }
 
 #[test]
 fn nothing_late_brings_a_deleted_conversation_back_until_the_pair_meets_again() {
     let mut rig = online(loaded(), 5);
-    hear(&mut rig, event(1, BEA, "b"));
-    rig.say(1, "unsent");
+    receive(&mut rig, event(1, BEA, "b"));
+    rig.enqueue(1, "unsent");
     rig.changes.clear();
-    hear(&mut rig, Event { kind: ClientEventKind::Left, deleted: true, ..event(4, BEA, "d") });
-    hear(&mut rig, event(2, BEA, "late"));
+    receive(&mut rig, Event { kind: ClientEventKind::Left, deleted: true, ..event(4, BEA, "d") });
+    receive(&mut rig, event(2, BEA, "late"));
     sync(&mut rig, vec![row(conversation(), 3, 3)], false);
     let (conversation, seq) = (conversation(), Seq::new(4));
     let expected = [
@@ -75,15 +75,15 @@ fn nothing_late_brings_a_deleted_conversation_back_until_the_pair_meets_again() 
     ];
     assert_eq!(rig.changes, expected);
     assert!(rig.engine.outbox.is_empty() && !asks(&rig, is_history));
-    hear(&mut rig, event(6, BEA, "again"));
-    hear(&mut rig, joined(5));
+    receive(&mut rig, event(6, BEA, "again"));
+    receive(&mut rig, joined(5));
     assert_eq!(taken(&mut rig), [5, 6]);
 }
 
 #[test]
 fn an_old_deletion_does_not_discard_a_new_devices_first_message() {
     let mut rig = online(loaded(), 5);
-    rig.say(1, "hello again");
+    rig.enqueue(1, "hello again");
     let seq = Some(Seq::new(4));
     sync(&mut rig, vec![ConversationRow { left_seq: seq, deleted_seq: seq, ..row(conversation(), 4, 4) }], false);
     assert!(!rig.engine.outbox.is_empty() && !rig.changes.contains(&Change::DropOutbox(conversation())));
@@ -110,7 +110,7 @@ fn a_page_that_a_clearing_overtakes_is_dropped_and_the_rest_is_fetched() {
 fn a_newcomer_fetches_the_past_only_where_it_is_readable() {
     for first_seq in [None, Some(Seq::new(1))] {
         let mut rig = online(loaded(), 0);
-        hear(&mut rig, Event { first_seq, ..joined(9) });
+        receive(&mut rig, Event { first_seq, ..joined(9) });
         let fetches = asks(&rig, |it| matches!(it, Command::History(it) if it.before_seq == Some(Seq::new(9))));
         assert_eq!(fetches, first_seq.is_some());
     }

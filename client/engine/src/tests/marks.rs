@@ -33,7 +33,7 @@ impl Rig {
     fn marks_after(&mut self, ms: u64) -> Vec<(&'static str, u64)> {
         self.now = self.now + ms;
         if self.engine.wakes_at().is_some_and(|at| at <= self.now) {
-            self.take(Input::Woken);
+            self.take(Input::Tick);
         }
         let mut marks = Vec::new();
         for (id, command) in std::mem::take(&mut self.sent) {

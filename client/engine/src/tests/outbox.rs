@@ -3,7 +3,7 @@
 use tertulia_wire::client::{DeleteMessage, KeepConversation, KeptChange};
 
 use super::{
-    gone_back::{answer, row, sync},
+    restored_server::{answer, row, sync},
     *,
 };
 use crate::SealFailure;
@@ -11,68 +11,68 @@ use crate::SealFailure;
 #[test]
 fn of_one_conversation_one_is_on_its_way_in_order_under_the_same_key() {
     let mut rig = Rig::online(0);
-    (1..=3).for_each(|order| rig.say(order, &order.to_string()));
-    let said = rig.said();
-    assert_eq!(said.len(), 1);
-    assert_eq!(said[0].1, "1");
-    rig.answer(said[0].0, error(ErrorCode::Unavailable));
-    assert!(rig.said().is_empty(), "not at once");
+    (1..=3).for_each(|order| rig.enqueue(order, &order.to_string()));
+    let messages = rig.take_messages();
+    assert_eq!(messages.len(), 1);
+    assert_eq!(messages[0].1, "1");
+    rig.answer(messages[0].0, error(ErrorCode::Unavailable));
+    assert!(rig.take_messages().is_empty(), "not at once");
     rig.wait(1);
-    let again = rig.said();
+    let again = rig.take_messages();
     assert_eq!(again[0].1, "1", "the oldest first");
     rig.answer(again[0].0, ack(1, "t1"));
-    let next = rig.said();
+    let next = rig.take_messages();
     assert_eq!(next[0].1, "2");
     // After a permanent error, the next command is sent.
     rig.answer(next[0].0, error(ErrorCode::Blocked));
-    assert_eq!(rig.said()[0].1, "3");
+    assert_eq!(rig.take_messages()[0].1, "3");
     let failed = rig.changes.iter().any(|change| matches!(change, Change::Failed { order: Order(2), .. }));
     assert!(failed, "{:?}", rig.changes);
 }
 
 #[test]
-fn what_was_on_its_way_is_said_again_after_a_reconnect_and_an_event_is_as_good_as_an_ack() {
+fn a_command_in_flight_is_resent_after_a_reconnect_and_its_event_acknowledges_it() {
     let mut rig = Rig::online(0);
-    rig.say(1, "1");
-    rig.say(2, "2");
-    assert_eq!(rig.said().len(), 1);
+    rig.enqueue(1, "1");
+    rig.enqueue(2, "2");
+    assert_eq!(rig.take_messages().len(), 1);
     rig.take(Input::Closed { code: None });
     rig.wait(1);
-    rig.greet(0);
-    let said = rig.said();
-    assert_eq!(said[0].1, "1");
+    rig.send_hello(0);
+    let messages = rig.take_messages();
+    assert_eq!(messages[0].1, "1");
     rig.push(Push::New(NewMessage { message: event(1, ANA, "t1") }));
-    assert_eq!(rig.said()[0].1, "2", "the event of the first was seen");
+    assert_eq!(rig.take_messages()[0].1, "2", "the event of the first was seen");
     // The late ack changes nothing.
-    rig.answer(said[0].0, ack(1, "t1"));
+    rig.answer(messages[0].0, ack(1, "t1"));
     let acked = rig.changes.iter().filter(|change| matches!(change, Change::Acked { order: Order(1), .. })).count();
     assert_eq!(acked, 1);
 }
 
 #[test]
-fn what_was_on_its_way_is_said_again_also_where_something_older_was_put_before_it() {
+fn a_command_in_flight_is_resent_even_if_an_older_one_was_queued_before_it() {
     let mut rig = Rig::online(0);
-    rig.say(2, "2");
-    assert_eq!(rig.said().len(), 1);
+    rig.enqueue(2, "2");
+    assert_eq!(rig.take_messages().len(), 1);
     let (order, payload) = (Order(1), Payload::Unsealed);
-    rig.take(Input::Said(OutboxCommand { order, conversation: conversation(), temp_id: "t1".into(), payload }));
+    rig.take(Input::Enqueued(OutboxCommand { order, conversation: conversation(), temp_id: "t1".into(), payload }));
     rig.take(Input::Closed { code: None });
     rig.wait(1);
-    rig.greet(0);
+    rig.send_hello(0);
     assert_eq!(rig.done.pop(), Some(Effect::Seal(order)));
     let failure = SealFailure::Never(ErrorReply::new(ErrorCode::Forbidden, "because"));
     rig.take(Input::NotSealed { order, failure });
-    assert_eq!(rig.said()[0].1, "2");
+    assert_eq!(rig.take_messages()[0].1, "2");
 }
 
 #[test]
-fn what_is_to_be_encrypted_waits_for_what_was_said_meanwhile() {
+fn encryption_waits_for_missed_events() {
     let mut rig = Rig::online(0);
     rig.take(Input::Closed { code: None });
     let (order, conversation, payload) = (Order(1), conversation(), Payload::Unsealed);
-    rig.take(Input::Said(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
+    rig.take(Input::Enqueued(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
     rig.wait(1);
-    rig.greet(5);
+    rig.send_hello(5);
     let is_sealing = |rig: &Rig| rig.done.contains(&Effect::Seal(order));
     assert!(!is_sealing(&rig), "something has changed");
     sync(&mut rig, vec![row(conversation, 1, 1)], false);
@@ -90,9 +90,9 @@ fn a_draft_waits_for_the_messages_that_were_missed() {
     let conversation = conversation();
     let change = KeptChange { draft: Some("a secret".into()), ..KeptChange::default() };
     let payload = Payload::Ready(Box::new(Command::Keep(KeepConversation::new(conversation, change))));
-    rig.take(Input::Said(OutboxCommand { order: Order(1), conversation, temp_id: String::new(), payload }));
+    rig.take(Input::Enqueued(OutboxCommand { order: Order(1), conversation, temp_id: String::new(), payload }));
     rig.wait(1);
-    rig.greet(5);
+    rig.send_hello(5);
     let is_sent = |rig: &Rig| rig.sent.iter().any(|(_, command)| matches!(command, Command::Keep(_)));
     assert!(!is_sent(&rig), "the list is not synced");
     sync(&mut rig, vec![row(conversation, 1, 1)], false);
@@ -106,12 +106,12 @@ fn a_draft_waits_for_the_messages_that_were_missed() {
 #[test]
 fn a_limit_holds_all_conversations_for_as_long_as_the_server_says() {
     let mut rig = Rig::online(0);
-    rig.say(1, "1");
-    let (id, _) = rig.said()[0];
+    rig.enqueue(1, "1");
+    let (id, _) = rig.take_messages()[0];
     let limited = ErrorReply::new(ErrorCode::RateLimited, "too much").with_retry_after_ms(10_000);
     rig.answer(id, Reply::Error(limited));
     let since = rig.now;
-    while rig.said().is_empty() {
+    while rig.take_messages().is_empty() {
         rig.wait(1);
     }
     assert!(rig.now >= since + 10_000, "{:?}", rig.now);
@@ -124,12 +124,12 @@ fn what_is_so_already_is_done() {
     let delete =
         DeleteMessage { conversation_id: conversation, message_id: EventId::from_u128(1), temp_id: "t1".into() };
     let payload = Payload::Ready(Box::new(Command::Delete(delete)));
-    rig.take(Input::Said(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
-    rig.say(2, "2");
+    rig.take(Input::Enqueued(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
+    rig.enqueue(2, "2");
     let (id, command) = rig.sent.pop().expect("it is said");
     assert!(matches!(command, Command::Delete(_)), "{command:?}");
     // Another device of the user has already deleted the message.
     rig.answer(id, error(ErrorCode::NoChange));
     assert_eq!(rig.changes.last(), Some(&Change::Settled { order }));
-    assert_eq!(rig.said()[0].1, "2");
+    assert_eq!(rig.take_messages()[0].1, "2");
 }

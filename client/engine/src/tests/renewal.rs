@@ -47,5 +47,5 @@ fn with_an_older_server_a_new_token_takes_a_new_connection() {
     rig.take(Input::Closed { code: Some(4401) });
     rig.wait(1);
     assert_eq!(rig.done, [Effect::GetToken { renew: true }]);
-    rig.greet(0);
+    rig.send_hello(0);
 }

@@ -1,7 +1,7 @@
 //! The errors that an app can receive.
 
 use tertulia_client_encryption::{EncryptionError, NotTheSame, RecoveryKeyError, Tampered};
-use tertulia_client_store::{SaidError, StoreError};
+use tertulia_client_store::{EnqueueError, StoreError};
 use tertulia_wire::client::ErrorReply;
 
 use crate::{changes::Closed, encryption::RestError};
@@ -41,13 +41,13 @@ pub enum ClientError {
     Closed,
 }
 
-impl From<SaidError> for ClientError {
-    fn from(error: SaidError) -> Self {
+impl From<EnqueueError> for ClientError {
+    fn from(error: EnqueueError) -> Self {
         match error {
-            SaidError::Invalid(error) => Self::Refused(error),
-            SaidError::NotAnEvent(_) => Self::NotHere("the command does not create an event"),
-            SaidError::Full => Self::OutboxFull,
-            SaidError::Store(error) => Self::Store(error),
+            EnqueueError::Invalid(error) => Self::Refused(error),
+            EnqueueError::NotAnEvent(_) => Self::NotHere("the command does not create an event"),
+            EnqueueError::Full => Self::OutboxFull,
+            EnqueueError::Store(error) => Self::Store(error),
         }
     }
 }

@@ -15,7 +15,7 @@ use tertulia_wire::{
 };
 
 use super::{Client, ClientError};
-use crate::encryption::{KeysRequest, Progress, RestError, Server, TRANSFER_LIMIT, now_ms};
+use crate::encryption::{KeysRequest, Progress, RestError, Server, TRANSFER_TIMEOUT, now_ms};
 
 /// The largest file that is sent or downloaded, with its thumbnail. The cluster's own limit is usually lower.
 pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -210,7 +210,7 @@ impl Client {
 
     fn upload(&self, name: String, content_type: String, bytes: Vec<u8>) -> Result<FileAttachment, ClientError> {
         self.transfer(move |server| async move {
-            server.upload(&name, &content_type, bytes, Progress::default(), TRANSFER_LIMIT).await
+            server.upload(&name, &content_type, bytes, Progress::default(), TRANSFER_TIMEOUT).await
         })
     }
 
@@ -220,7 +220,7 @@ impl Client {
         F: Future<Output = Result<T, RestError>> + Send + 'static,
     {
         // Leaves time for the requests to the router before and after it.
-        let limit = TRANSFER_LIMIT + Duration::from_secs(60);
+        let limit = TRANSFER_TIMEOUT + Duration::from_secs(60);
         self.keys(limit, |answer| KeysRequest::Run(Box::new(move |keys, _| keys.request(answer, request))))
     }
 }

@@ -29,7 +29,7 @@ impl Client {
     /// If there is no connection, or the server refuses it.
     pub fn send_signal(&self, signal: SendSignal) -> Result<(), ClientError> {
         signal.validate().map_err(ClientError::Refused)?;
-        self.ask(Command::Signal(signal)).map(drop)
+        self.call(Command::Signal(signal)).map(drop)
     }
 
     /// Subscribes to signals from now on.
@@ -113,7 +113,7 @@ impl StreamWriter {
         };
         append.validate().map_err(ClientError::Refused)?;
         self.is_open = true;
-        let pause = match self.client.ask(Command::AppendStream(append)) {
+        let pause = match self.client.call(Command::AppendStream(append)) {
             Ok(_) => {
                 self.sent_bytes = self.text.len();
                 DELTA_EVERY
@@ -143,7 +143,8 @@ impl StreamWriter {
     pub fn finish(mut self) -> Result<MessageId, ClientError> {
         let content = Some(std::mem::take(&mut self.text)).filter(|text| !text.is_empty());
         let message = self.client.addressed(self.conversation, SendMessage { content, ..self.message.clone() })?;
-        let (_, id) = self.client.say_as(self.conversation, Command::Send(message), self.message.temp_id.clone())?;
+        let (_, id) =
+            self.client.enqueue_as(self.conversation, Command::Send(message), self.message.temp_id.clone())?;
         self.is_open = false;
         id.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
@@ -155,7 +156,7 @@ impl Drop for StreamWriter {
             let cancel = CancelStream { conversation_id: self.conversation, temp_id: self.message.temp_id.clone() };
             let (command, answer) = (Box::new(Command::CancelStream(cancel)), mpsc::sync_channel(1).0);
             // If this request is lost, the stream expires by itself.
-            let _ = self.client.requests().send(Request::Ask { command, answer });
+            let _ = self.client.requests().send(Request::Call { command, answer });
         }
     }
 }

@@ -28,7 +28,7 @@ impl Client {
         }
         message.clone().validate().map_err(ClientError::Refused)?;
         let temp_id = message.temp_id.clone();
-        self.ask(Command::SetSchedule(SetSchedule { send_at_ms, message })).map(|_| temp_id)
+        self.call(Command::SetSchedule(SetSchedule { send_at_ms, message })).map(|_| temp_id)
     }
 
     /// Fetches the pending and failed scheduled messages of one conversation or of all, earliest first.
@@ -36,7 +36,7 @@ impl Client {
     /// # Errors
     /// If there is no connection.
     pub fn scheduled(&self, conversation_id: Option<ConversationId>) -> Result<Vec<ScheduledMessage>, ClientError> {
-        match self.ask(Command::Schedule(ListSchedule { conversation_id }))? {
+        match self.call(Command::Schedule(ListSchedule { conversation_id }))? {
             Reply::Schedule(schedule) => Ok(schedule.messages),
             _ => Err(ClientError::Offline),
         }
@@ -47,6 +47,6 @@ impl Client {
     /// # Errors
     /// If there is no connection, or it is too late to cancel.
     pub fn cancel_scheduled(&self, conversation_id: ConversationId, temp_id: String) -> Result<(), ClientError> {
-        self.ask(Command::CancelSchedule(CancelSchedule { conversation_id, temp_id })).map(drop)
+        self.call(Command::CancelSchedule(CancelSchedule { conversation_id, temp_id })).map(drop)
     }
 }

@@ -36,7 +36,7 @@ impl Client {
     ) -> Result<MessageId, ClientError> {
         self.check_files(conversation, &message, &files)?;
         let command = Command::Send(self.addressed(conversation, message)?);
-        let (_, message) = self.say_with(conversation, command, Ulid::generate().to_string(), files)?;
+        let (_, message) = self.enqueue_with(conversation, command, Ulid::generate().to_string(), files)?;
         message.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
 

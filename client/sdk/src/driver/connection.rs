@@ -13,7 +13,7 @@ use crate::{
 };
 
 impl Driver {
-    pub(super) fn happened(&mut self, generation: Generation, event: SocketEvent, effects: &mut Vec<Effect>) {
+    pub(super) fn on_socket_event(&mut self, generation: Generation, event: SocketEvent, effects: &mut Vec<Effect>) {
         if generation != self.generation {
             return;
         }
@@ -24,12 +24,12 @@ impl Driver {
             }
             SocketEvent::NotOpened { retry_after_ms, why } => {
                 if self.setup.problem.set(Some(why)) {
-                    self.announcer.tell(ClientEvent::Connection(self.connection));
+                    self.announcer.notify(ClientEvent::Connection(self.connection));
                 }
                 self.step(Input::NotOpened { retry_after_ms }, effects);
             }
-            SocketEvent::Heard(envelopes) => {
-                envelopes.into_iter().for_each(|envelope| self.step(Input::Heard(envelope), effects));
+            SocketEvent::Received(envelopes) => {
+                envelopes.into_iter().for_each(|envelope| self.step(Input::Received(envelope), effects));
             }
             SocketEvent::Alive => self.step(Input::Alive, effects),
             SocketEvent::Closed { code } => {
@@ -40,7 +40,7 @@ impl Driver {
     }
 
     pub(super) fn open(&mut self) {
-        self.hang_up();
+        self.disconnect();
         let Some(url) = self.setup.routers.get(self.next_router).cloned() else { return };
         self.next_router = (self.next_router + 1) % self.setup.routers.len();
         self.router.clone_from(&url);
@@ -48,7 +48,7 @@ impl Driver {
     }
 
     /// Closes the connection, and ignores anything that still arrives from it.
-    pub(super) fn hang_up(&mut self) {
+    pub(super) fn disconnect(&mut self) {
         self.frames = None;
         self.generation = Generation(self.generation.0 + 1);
     }
@@ -63,7 +63,7 @@ impl Driver {
             rest = &rest[taken..];
             if frames.try_send(frame).is_err() {
                 // The send queue is full or closed, so treat the connection as lost.
-                self.hang_up();
+                self.disconnect();
                 let _ = self.events.try_send((self.generation, SocketEvent::Closed { code: None }));
             }
         }

@@ -13,7 +13,7 @@ use tokio::{
 };
 
 use super::{Driver, explain};
-use crate::{changes::ClientEvent, encryption::RestError, patience::Patience};
+use crate::{backoff::FailureBackoff, changes::ClientEvent, encryption::RestError};
 
 /// The longest wait that a server can ask for.
 const PAUSE_MAX: Duration = Duration::from_secs(10 * 60);
@@ -27,12 +27,12 @@ pub(super) struct Registrar {
     pub task: JoinSet<Option<Answer>>,
     /// Whether the database is known to have nothing to send.
     pub is_idle: bool,
-    patience: Patience,
+    backoff: FailureBackoff,
 }
 
 impl Registrar {
     fn pause(&mut self, at_least: Duration) {
-        let pause = self.patience.failed(Instant::now()).max(at_least.min(PAUSE_MAX));
+        let pause = self.backoff.failed(Instant::now()).max(at_least.min(PAUSE_MAX));
         self.task.spawn(async move {
             sleep(pause).await;
             None
@@ -41,7 +41,7 @@ impl Registrar {
 }
 
 impl Driver {
-    pub(super) fn go_on_with_push(&mut self) {
+    pub(super) fn advance_push(&mut self) {
         if self.registrar.is_idle || !self.registrar.task.is_empty() {
             return;
         }
@@ -79,7 +79,7 @@ impl Driver {
     }
 
     fn push_not_stored(&mut self, error: &StoreError) {
-        self.announcer.tell(ClientEvent::StorageFailed { reason: explain(error) });
+        self.announcer.notify(ClientEvent::StorageFailed { reason: explain(error) });
         self.registrar.pause(Duration::ZERO);
     }
 }

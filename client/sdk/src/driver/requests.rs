@@ -2,8 +2,8 @@
 
 use std::sync::mpsc as reply;
 
-use tertulia_client_engine::{AskFailure, Effect, Input, Order, Reachability, Stage, Ticket};
-use tertulia_client_store::{Draft, MessageId, NewFile, SaidError};
+use tertulia_client_engine::{Effect, Input, Order, Reachability, RequestFailure, Stage, Ticket};
+use tertulia_client_store::{Draft, EnqueueError, MessageId, NewFile};
 use tertulia_shard_map::{ConversationId, DeviceId, Seq};
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 use tokio::{sync::mpsc::UnboundedSender, time::Instant};
@@ -18,8 +18,8 @@ use crate::{
 /// A request from the app to the client's thread.
 #[allow(clippy::large_enum_variant, reason = "few are there at once, and the largest are the most frequent")]
 pub enum Request {
-    Tell(Input),
-    Say {
+    Input(Input),
+    Enqueue {
         draft: Box<Draft>,
         files: Vec<NewFile>,
         temp_id: String,
@@ -39,9 +39,9 @@ pub enum Request {
         order: Order,
         answer: reply::SyncSender<Result<bool, ClientError>>,
     },
-    Ask {
+    Call {
         command: Box<Command>,
-        answer: reply::SyncSender<Result<Reply, AskFailure>>,
+        answer: reply::SyncSender<Result<Reply, RequestFailure>>,
     },
     Uploads {
         order: Order,
@@ -72,8 +72,8 @@ impl Requests {
     }
 
     /// Sends a hint. It is dropped if the thread has ended.
-    pub fn tell(&self, input: Input) {
-        let _ = self.0.send(Request::Tell(input));
+    pub fn send_input(&self, input: Input) {
+        let _ = self.0.send(Request::Input(input));
     }
 
     /// The error for a request that got no answer.
@@ -93,38 +93,38 @@ impl Driver {
     pub(super) fn requested(&mut self, request: Request, effects: &mut Vec<Effect>) {
         // Errors in sending an answer are ignored: the caller has stopped waiting.
         match request {
-            Request::Tell(input) => {
-                self.wishes.heard(&input, Instant::now());
+            Request::Input(input) => {
+                self.app_state.observe(&input, Instant::now());
                 // The user is back or the network is, so retry a failed database now.
                 if matches!(input, Input::Stage(Stage::Foreground) | Input::Network(Reachability::Up)) {
                     self.load_soon();
                 }
                 self.step(input, effects);
             }
-            Request::Say { draft, files, temp_id, now_ms, answer } => {
-                if let Err(error) = self.encrypter.saying(&draft, &temp_id, &mut self.store, now_ms) {
-                    self.announcer.tell(ClientEvent::StorageFailed { reason: explain(&error) });
+            Request::Enqueue { draft, files, temp_id, now_ms, answer } => {
+                if let Err(error) = self.encrypter.observe_command(&draft, &temp_id, &mut self.store, now_ms) {
+                    self.announcer.notify(ClientEvent::StorageFailed { reason: explain(&error) });
                     return drop(answer.send(Err(error.into())));
                 }
                 let conversation = draft.conversation;
                 let always = self.setup.always_encrypt;
                 let encrypts = self.store.reads().encrypts(conversation).map(|encrypts| encrypts || always);
-                let said = encrypts.map_err(SaidError::from).and_then(|encrypts| {
-                    self.store.say_with_files(Draft { encrypts, ..*draft }, &files, &temp_id, now_ms)
+                let enqueued = encrypts.map_err(EnqueueError::from).and_then(|encrypts| {
+                    self.store.enqueue_with_files(Draft { encrypts, ..*draft }, &files, &temp_id, now_ms)
                 });
-                match &said {
+                match &enqueued {
                     // The write succeeded, so the disk works again.
                     Ok(_) => self.load_soon(),
-                    Err(SaidError::Store(error)) => {
-                        self.announcer.tell(ClientEvent::StorageFailed { reason: explain(error) });
+                    Err(EnqueueError::Store(error)) => {
+                        self.announcer.notify(ClientEvent::StorageFailed { reason: explain(error) });
                     }
                     Err(_) => {}
                 }
-                let said = said.map_err(ClientError::from);
-                let _ = answer.send(said.map(|(command, message)| {
+                let enqueued = enqueued.map_err(ClientError::from);
+                let _ = answer.send(enqueued.map(|(command, message)| {
                     self.touched.conversation(conversation);
                     let order = command.order;
-                    self.step(Input::Said(command), effects);
+                    self.step(Input::Enqueued(command), effects);
                     (order, message)
                 }));
             }
@@ -141,7 +141,7 @@ impl Driver {
                 let _ = answer.send(command.map_err(ClientError::from).map(|command| {
                     command.is_some_and(|command| {
                         self.touched.conversation(command.conversation);
-                        self.step(Input::Said(command), effects);
+                        self.step(Input::Enqueued(command), effects);
                         true
                     })
                 }));
@@ -156,14 +156,14 @@ impl Driver {
                     })
                 }));
             }
-            Request::Ask { answer, .. } if self.loads_at.is_some() => {
-                let _ = answer.send(Err(AskFailure::Offline));
+            Request::Call { answer, .. } if self.loads_at.is_some() => {
+                let _ = answer.send(Err(RequestFailure::Offline));
             }
-            Request::Ask { command, answer } => {
+            Request::Call { command, answer } => {
                 let ticket = Ticket(self.next_ticket);
                 self.next_ticket += 1;
-                self.asked.insert(ticket, answer);
-                self.step(Input::Ask { ticket, command: *command }, effects);
+                self.in_flight.insert(ticket, answer);
+                self.step(Input::Request { ticket, command: *command }, effects);
             }
             Request::Uploads { order, answer } => {
                 let _ = answer.send(self.uploads_of(order).map_err(ClientError::from));
@@ -172,7 +172,7 @@ impl Driver {
                 self.registrar.is_idle = false;
                 let _ = answer.send(self.store.want_push(wanted).map_err(ClientError::from));
             }
-            Request::Keys(request) => self.encrypter.asked(request, &mut self.store),
+            Request::Keys(request) => self.encrypter.handle_request(request, &mut self.store),
             #[cfg(test)]
             Request::Panic => panic!("as a test wants it"),
             Request::Close => {}

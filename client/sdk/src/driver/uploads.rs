@@ -29,9 +29,9 @@ const TRANSFERS_MAX: usize = 2;
 const MESSAGES_MAX: usize = 8;
 const PROGRESS_EVERY: Duration = Duration::from_millis(250);
 /// An upload may take as long as it advances. It starts again after this long without a byte.
-const STALL_LIMIT: Duration = Duration::from_secs(120);
+const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 /// A cluster forgets an unfinished upload after a day.
-const UPLOAD_LIMIT: Duration = Duration::from_secs(24 * 60 * 60);
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 
 type Ended = (Order, Result<Uploaded, RestError>);
 
@@ -88,7 +88,7 @@ impl Driver {
     }
 
     /// Starts the uploads that are due, and returns the inputs for the engine.
-    pub(super) fn go_on_with_uploads(&mut self) -> Vec<Input> {
+    pub(super) fn advance_uploads(&mut self) -> Vec<Input> {
         // Check running uploads first, because a cancelled one frees a slot for a waiting one.
         let mut messages: Vec<_> = self.uploads.messages.iter().map(|(order, it)| (it.is_none(), *order)).collect();
         messages.sort_unstable();
@@ -125,7 +125,7 @@ impl Driver {
             let (progress, announcer, encrypts) = (Progress::default(), self.announcer.clone(), uploading.encrypts);
             let counter = progress.clone();
             let task = self.uploads.tasks.spawn(async move {
-                let advanced = move || announcer.tell(ClientEvent::Conversation(conversation));
+                let advanced = move || announcer.notify(ClientEvent::Conversation(conversation));
                 tokio::select! {
                     uploaded = upload(server, file, encrypts, counter.clone()) => (order, uploaded),
                     () = stalled(counter.clone(), advanced) => (order, Err(RestError::NoAnswer(None))),
@@ -178,7 +178,7 @@ impl Driver {
     }
 
     fn upload_not_stored(&mut self, order: Order, error: &dyn std::error::Error) {
-        self.announcer.tell(ClientEvent::StorageFailed { reason: explain(error) });
+        self.announcer.notify(ClientEvent::StorageFailed { reason: explain(error) });
         self.uploads.postpone(order, "the database cannot be read or written");
     }
 
@@ -197,20 +197,20 @@ impl Driver {
 
 async fn upload(server: Server, file: NewFile, encrypts: bool, progress: Progress) -> Result<Uploaded, RestError> {
     if encrypts {
-        let encrypted = fault::passed_on(spawn_blocking(move || encrypt_file(file)).await);
+        let encrypted = fault::resume_panic(spawn_blocking(move || encrypt_file(file)).await);
         let (described, object) = encrypted.ok_or(RestError::NoAnswer(None))?;
-        let attachment = server.upload("encrypted", ENCRYPTED_FILE_TYPE, object, progress, UPLOAD_LIMIT).await?;
+        let attachment = server.upload("encrypted", ENCRYPTED_FILE_TYPE, object, progress, UPLOAD_TIMEOUT).await?;
         return Ok(Uploaded { attachment, encrypted: Some(described) });
     }
     let NewFile { name, content_type, bytes, width, height, duration_ms, thumbnail: _ } = file;
-    let stored = server.upload(&name, &content_type, bytes, progress, UPLOAD_LIMIT).await?;
+    let stored = server.upload(&name, &content_type, bytes, progress, UPLOAD_TIMEOUT).await?;
     Ok(Uploaded { attachment: FileAttachment { width, height, duration_ms, ..stored }, encrypted: None })
 }
 
-/// Reports progress, and returns when there has been none for [`STALL_LIMIT`].
+/// Reports progress, and returns when there has been none for [`STALL_TIMEOUT`].
 async fn stalled(progress: Progress, advanced: impl Fn()) {
     let (mut sent_bytes, mut since) = (0, Instant::now());
-    while since.elapsed() < STALL_LIMIT {
+    while since.elapsed() < STALL_TIMEOUT {
         sleep(PROGRESS_EVERY).await;
         if progress.sent_bytes() > sent_bytes {
             (sent_bytes, since) = (progress.sent_bytes(), Instant::now());

@@ -20,8 +20,8 @@ impl Encrypter {
 
     /// Notifies the app of changed devices and verifications.
     pub fn announce(&self, changes: Changes) {
-        changes.users.into_iter().for_each(|user| self.announcer.tell(ClientEvent::Devices(user)));
-        changes.unverified.into_iter().for_each(|user| self.announcer.tell(ClientEvent::Unverified(user)));
+        changes.users.into_iter().for_each(|user| self.announcer.notify(ClientEvent::Devices(user)));
+        changes.unverified.into_iter().for_each(|user| self.announcer.notify(ClientEvent::Unverified(user)));
     }
 
     /// Starts a request that belongs to the current connection.
@@ -40,10 +40,16 @@ impl Encrypter {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn saying(&self, draft: &Draft, temp_id: &str, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
+    pub fn observe_command(
+        &self,
+        draft: &Draft,
+        temp_id: &str,
+        store: &mut Store,
+        now_ms: i64,
+    ) -> Result<(), EncryptionError> {
         if self.is_erased {
             return Ok(());
         }
-        self.encryption.saying(store.connection(), (draft.conversation, temp_id), &draft.command, now_ms)
+        self.encryption.observe_command(store.connection(), (draft.conversation, temp_id), &draft.command, now_ms)
     }
 }

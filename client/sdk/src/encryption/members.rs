@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_client_engine::{AskFailure, Change, Input, Ticket};
+use tertulia_client_engine::{Change, Input, RequestFailure, Ticket};
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     client::{ClientEventKind, Command, ErrorCode, ErrorReply, MembersQuery, Reply},
@@ -26,11 +26,11 @@ pub enum Known {
     Members(Vec<UserId>),
     /// A request is in flight.
     Soon,
-    Failed(AskFailure),
+    Failed(RequestFailure),
 }
 
 /// A request in flight.
-struct Question {
+struct PendingFetch {
     conversation: ConversationId,
     so_far: Vec<UserId>,
     /// The membership changed since the request, so the answer may be out of date.
@@ -39,14 +39,14 @@ struct Question {
 
 #[derive(Default)]
 pub struct Members {
-    known: HashMap<ConversationId, (Instant, Result<Vec<UserId>, AskFailure>)>,
-    asked: HashMap<Ticket, Question>,
+    known: HashMap<ConversationId, (Instant, Result<Vec<UserId>, RequestFailure>)>,
+    asked: HashMap<Ticket, PendingFetch>,
     tickets: u64,
 }
 
 impl Members {
     /// Whether a ticket belongs to this module.
-    pub const fn is_theirs(ticket: Ticket) -> bool {
+    pub const fn owns_ticket(ticket: Ticket) -> bool {
         ticket.0 & TICKETS != 0
     }
 
@@ -62,7 +62,7 @@ impl Members {
             }
             _ => {}
         }
-        if !self.asked.values().any(|question| question.conversation == conversation) {
+        if !self.asked.values().any(|fetch| fetch.conversation == conversation) {
             inputs.push(self.ask(conversation, Vec::new()));
         }
         Known::Soon
@@ -72,12 +72,14 @@ impl Members {
         let ticket = Ticket(TICKETS | self.tickets);
         self.tickets += 1;
         let after = so_far.last().copied();
-        self.asked.insert(ticket, Question { conversation: conversation_id, so_far, is_stale: false });
-        Input::Ask { ticket, command: Command::Members(MembersQuery { conversation_id, after, limit: Some(PAGE) }) }
+        self.asked.insert(ticket, PendingFetch { conversation: conversation_id, so_far, is_stale: false });
+        Input::Request { ticket, command: Command::Members(MembersQuery { conversation_id, after, limit: Some(PAGE) }) }
     }
 
-    pub fn answered(&mut self, ticket: Ticket, answer: Result<Reply, AskFailure>, inputs: &mut Vec<Input>) {
-        let Some(Question { conversation, so_far: mut members, is_stale }) = self.asked.remove(&ticket) else { return };
+    pub fn answered(&mut self, ticket: Ticket, answer: Result<Reply, RequestFailure>, inputs: &mut Vec<Input>) {
+        let Some(PendingFetch { conversation, so_far: mut members, is_stale }) = self.asked.remove(&ticket) else {
+            return;
+        };
         if is_stale && answer.is_ok() {
             return inputs.push(self.ask(conversation, Vec::new()));
         }
@@ -86,14 +88,14 @@ impl Members {
                 members.extend(page.members.iter().map(|member| member.user_id));
                 if members.len() > MEMBERS_MAX {
                     let message = format!("more than {MEMBERS_MAX} members: too many for encryption");
-                    Err(AskFailure::Refused(ErrorReply::new(ErrorCode::LimitReached, message)))
+                    Err(RequestFailure::Refused(ErrorReply::new(ErrorCode::LimitReached, message)))
                 } else if page.has_more && !page.members.is_empty() {
                     return inputs.push(self.ask(conversation, members));
                 } else {
                     Ok(members)
                 }
             }
-            Ok(_) => Err(AskFailure::Offline),
+            Ok(_) => Err(RequestFailure::Offline),
             Err(failure) => Err(failure),
         };
         if self.known.len() >= REMEMBERED_MAX {
@@ -103,12 +105,12 @@ impl Members {
     }
 
     /// Drops the cached lists that these changes make stale.
-    pub fn heard(&mut self, changes: &[Change]) {
+    pub fn observe(&mut self, changes: &[Change]) {
         let mut changed = |event: &tertulia_wire::client::Event| {
             if matches!(event.kind, ClientEventKind::Created | ClientEventKind::Joined | ClientEventKind::Left) {
                 self.known.remove(&event.conversation_id);
-                let asked = self.asked.values_mut().filter(|question| question.conversation == event.conversation_id);
-                asked.for_each(|question| question.is_stale = true);
+                let asked = self.asked.values_mut().filter(|fetch| fetch.conversation == event.conversation_id);
+                asked.for_each(|fetch| fetch.is_stale = true);
             }
         };
         for change in changes {
@@ -147,7 +149,7 @@ mod tests {
             Ok(Reply::MemberPage(serde_json::from_value::<MemberPage>(page).expect("a page")))
         };
         let asked = |inputs: &mut Vec<Input>| match inputs.pop() {
-            Some(Input::Ask { ticket, .. }) => ticket,
+            Some(Input::Request { ticket, .. }) => ticket,
             other => panic!("{other:?}"),
         };
         assert!(matches!(members.of(group, &mut inputs), Known::Soon));
@@ -157,7 +159,7 @@ mod tests {
             "sender_id": ana, "created_at_ms": 1, "temp_id": "t",
         });
         let event = serde_json::from_value(left).expect("an event");
-        members.heard(&[Change::Acked { order: Order(1), event: Box::new(event) }]);
+        members.observe(&[Change::Acked { order: Order(1), event: Box::new(event) }]);
         members.answered(first, answer(&[ana, bea]), &mut inputs);
         assert!(matches!(members.of(group, &mut inputs), Known::Soon));
         let second = asked(&mut inputs);

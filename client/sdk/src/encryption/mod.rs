@@ -1,7 +1,7 @@
 //! Drives encryption on the client's thread, and does its networking.
 //!
 //! [`Encrypter`] runs beside the engine. Each turn does the due work that needs no network, and starts a task for the
-//! rest. Results come back as [`Came`]. Nothing here blocks.
+//! rest. Results come back as [`TaskResult`]. Nothing here blocks.
 //!
 //! Invariants:
 //! - A task's result is committed before it takes effect. An incoming device message is acknowledged after its effect
@@ -10,12 +10,12 @@
 //!   repeats the request.
 //! - Every request from the engine to encrypt is answered, with the command or with an error.
 
-mod asked;
-mod came;
 mod jobs;
 mod key_file;
 mod members;
+mod requests;
 mod rest;
+mod results;
 mod sealing;
 mod steps;
 mod tasks;
@@ -29,20 +29,20 @@ use std::{
 
 use rustls::ClientConfig;
 use tertulia_client_encryption::{Encryption, EncryptionError};
-use tertulia_client_engine::{AskFailure, Change, Input, Order, SealFailure, Ticket};
+use tertulia_client_engine::{Change, Input, Order, RequestFailure, SealFailure, Ticket};
 use tertulia_client_store::{Store, Touched};
 use tertulia_shard_map::QueuePosition;
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 use tokio::time::Instant;
 
-pub use asked::{Answer, KeysRequest};
 pub use key_file::{beside, remove_beside};
-pub use rest::{Progress, RestError, Server, TRANSFER_LIMIT};
-pub use tasks::Came;
+pub use requests::{Answer, KeysRequest};
+pub use rest::{Progress, RestError, Server, TRANSFER_TIMEOUT};
+pub use tasks::TaskResult;
 
-use crate::{changes::Announcer, patience::Patience};
-use asked::Question;
+use crate::{backoff::FailureBackoff, changes::Announcer};
 use members::Members;
+use requests::DeviceQuery;
 use sealing::Waiting;
 use steps::ENTRIES_MAX;
 use tasks::Tasks;
@@ -63,7 +63,7 @@ pub struct Encrypter {
     is_erased: bool,
     /// Why the server refuses this device's keys, if the user must act, as when there are too many devices.
     refused: Option<ErrorReply>,
-    is_looking: bool,
+    is_querying: bool,
     is_sending: bool,
     is_backing_up: bool,
     /// The number of backup entries per request.
@@ -76,16 +76,16 @@ pub struct Encrypter {
     waiting: Vec<Waiting>,
     /// Encrypted commands, passed to the engine once their keys have reached the server.
     sealed: Vec<(Order, Command)>,
-    questions: Vec<Question>,
+    questions: Vec<DeviceQuery>,
     /// Requests that need the server and wait for this device to be published.
     early: Vec<KeysRequest>,
     /// No requests until this time, because the server did not answer.
-    quiet_until: Option<Instant>,
+    backoff_until: Option<Instant>,
     is_due: bool,
     is_decrypt_due: bool,
     /// No work until this time, because the database failed.
-    rests_until: Option<Instant>,
-    patience: Patience,
+    paused_until: Option<Instant>,
+    backoff: FailureBackoff,
     // Output for the driver.
     inputs: Vec<Input>,
     touched: Touched,
@@ -124,7 +124,7 @@ impl Encrypter {
             is_removed: false,
             is_erased: false,
             refused: None,
-            is_looking: false,
+            is_querying: false,
             is_sending: false,
             is_backing_up: false,
             entries_at_once: ENTRIES_MAX,
@@ -134,12 +134,12 @@ impl Encrypter {
             sealed: Vec::new(),
             questions: Vec::new(),
             early: Vec::new(),
-            quiet_until: None,
+            backoff_until: None,
             is_due: true,
             // An earlier run may have left undecrypted messages.
             is_decrypt_due: true,
-            rests_until: None,
-            patience: Patience::default(),
+            paused_until: None,
+            backoff: FailureBackoff::default(),
             inputs: Vec::new(),
             touched: Touched::default(),
         })
@@ -156,7 +156,7 @@ impl Encrypter {
     pub fn online(&mut self, socket: &str, token: &str) {
         self.offline();
         self.server = Server::new(self.http.clone(), socket, token.to_owned());
-        self.quiet_until = None;
+        self.backoff_until = None;
         self.begin();
     }
 
@@ -182,25 +182,25 @@ impl Encrypter {
     }
 
     /// Pauses after a database failure. Work in flight is dropped and repeated later; an immediate retry would loop.
-    pub fn rest(&mut self) {
+    pub fn pause(&mut self) {
         self.forget(&ErrorReply::new(ErrorCode::Internal, "the database cannot be read or written"));
         let now = Instant::now();
-        self.rests_until = Some(now + self.patience.failed(now));
+        self.paused_until = Some(now + self.backoff.failed(now));
     }
 
-    fn is_resting(&mut self) -> bool {
-        if self.rests_until.is_some_and(|until| until <= Instant::now()) {
-            self.rests_until = None;
+    fn is_paused(&mut self) -> bool {
+        if self.paused_until.is_some_and(|until| until <= Instant::now()) {
+            self.paused_until = None;
             self.is_decrypt_due = true;
             self.begin();
         }
-        self.rests_until.is_some()
+        self.paused_until.is_some()
     }
 
     fn forget(&mut self, why: &ErrorReply) {
         self.tasks = Tasks::new();
         self.members.forget();
-        (self.is_published, self.is_looking, self.is_sending, self.is_backing_up) = (false, false, false, false);
+        (self.is_published, self.is_querying, self.is_sending, self.is_backing_up) = (false, false, false, false);
         self.is_backup_full = false;
         self.fetches = Fetch::Nothing;
         self.is_due = true;
@@ -218,7 +218,7 @@ impl Encrypter {
     }
 
     /// Resets for a new engine, which will repeat its requests.
-    pub fn begin_again(&mut self) {
+    pub fn recover(&mut self) {
         self.offline();
         self.inputs.clear();
         self.is_decrypt_due = true;
@@ -245,20 +245,20 @@ impl Encrypter {
 
     /// Whether this device is being published on the current connection.
     fn is_publishing(&self) -> bool {
-        self.server.is_some() && !self.is_published && !self.is_removed && !self.is_erased && self.is_looking
+        self.server.is_some() && !self.is_published && !self.is_removed && !self.is_erased && self.is_querying
     }
 
     // --- input from the driver ---
 
     /// Observes committed changes.
-    pub fn heard(&mut self, changes: &[Change]) {
+    pub fn observe(&mut self, changes: &[Change]) {
         let is_sealed = |event: &tertulia_wire::client::Event| event.ciphertext.is_some();
         self.is_decrypt_due |= changes.iter().any(|change| match change {
             Change::Take(taken) => taken.events.iter().any(is_sealed),
             Change::Acked { event, .. } => is_sealed(event),
             _ => false,
         });
-        self.members.heard(changes);
+        self.members.observe(changes);
         // When this device has added members, it confirms that once the event is stored.
         let adds = |event: &tertulia_wire::client::Event| !event.members.is_empty();
         self.is_due |= changes.iter().any(|change| match change {
@@ -268,32 +268,32 @@ impl Encrypter {
         });
     }
 
-    pub const fn is_theirs(ticket: Ticket) -> bool {
-        Members::is_theirs(ticket)
+    pub const fn owns_ticket(ticket: Ticket) -> bool {
+        Members::owns_ticket(ticket)
     }
 
-    pub fn answered(&mut self, ticket: Ticket, answer: Result<Reply, AskFailure>) {
+    pub fn answered(&mut self, ticket: Ticket, answer: Result<Reply, RequestFailure>) {
         self.members.answered(ticket, answer, &mut self.inputs);
         self.is_due = true;
     }
 
     /// Waits for the next task's result, if a task is running.
-    pub async fn came_next(&mut self) -> Option<Came> {
+    pub async fn next_result(&mut self) -> Option<TaskResult> {
         if self.tasks.is_empty() { std::future::pending().await } else { self.tasks.next().await }
     }
 
     /// Whether anything is being sent or fetched, or would be if there were a connection.
     pub fn is_underway(&self) -> bool {
-        if self.is_erased || self.is_removed || self.rests_until.is_some() {
+        if self.is_erased || self.is_removed || self.paused_until.is_some() {
             return false;
         }
         let is_due = self.is_due || self.fetches != Fetch::Nothing;
-        self.server.is_none() || !self.tasks.is_empty() || (is_due && !self.is_quiet())
+        self.server.is_none() || !self.tasks.is_empty() || (is_due && !self.is_backing_off())
     }
 
     /// The time until the next work that needs a timer.
     pub fn wakes_in(&self, store: &mut Store) -> Option<Duration> {
-        if let Some(until) = self.rests_until {
+        if let Some(until) = self.paused_until {
             return Some(until.saturating_duration_since(Instant::now()));
         }
         if self.is_erased {
@@ -310,13 +310,13 @@ impl Encrypter {
         } else {
             Duration::ZERO
         };
-        let quiet = self.quiet_until.map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()));
+        let quiet = self.backoff_until.map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()));
         // Always wait a little, so that overdue work that cannot be done does not cause a busy loop.
         Some(next.max(quiet).max(Duration::from_millis(50)))
     }
 
-    fn is_quiet(&self) -> bool {
-        self.quiet_until.is_some_and(|until| Instant::now() < until)
+    fn is_backing_off(&self) -> bool {
+        self.backoff_until.is_some_and(|until| Instant::now() < until)
     }
 
     // --- running a turn ---
@@ -324,9 +324,9 @@ impl Encrypter {
     /// Runs one turn of the due work.
     ///
     /// # Errors
-    /// If the database fails. The caller must then call [`rest`](Self::rest).
-    pub fn go_on(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
-        if self.is_resting() {
+    /// If the database fails. The caller must then call [`pause`](Self::pause).
+    pub fn run_turn(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
+        if self.is_paused() {
             return Ok(());
         }
         self.decrypt(store)?;
@@ -340,13 +340,13 @@ impl Encrypter {
         self.seal_what_waits(store, now_ms)?;
         self.answer_questions(store);
         if let Some(server) = self.server()
-            && !self.is_quiet()
+            && !self.is_backing_off()
         {
             if self.fetches == Fetch::Due {
                 self.fetch(server.clone(), QueuePosition::default());
             }
             self.repair(store, now_ms)?;
-            self.tell(store, now_ms)?;
+            self.send_statements(store, now_ms)?;
             self.confirm_additions(store, now_ms)?;
             self.send(&server, store, now_ms)?;
             self.back_up(&server, store)?;
@@ -360,9 +360,9 @@ impl Encrypter {
     /// Decrypts a batch of the stored, undecrypted messages.
     ///
     /// # Errors
-    /// If the database fails. The caller must then call [`rest`](Self::rest).
+    /// If the database fails. The caller must then call [`pause`](Self::pause).
     pub fn decrypt(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
-        if self.is_decrypt_due && !self.is_erased && !self.is_resting() {
+        if self.is_decrypt_due && !self.is_erased && !self.is_paused() {
             let (touched, is_more) = self.encryption.decrypt(store.connection(), now_ms())?;
             self.is_due |= !touched.is_empty();
             self.touched.merge(touched);

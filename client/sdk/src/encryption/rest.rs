@@ -19,12 +19,12 @@ use tertulia_client_engine::SealFailure;
 use tertulia_shard_map::{DeviceId, KeyDeviceId, QueuePosition, UserId};
 use tertulia_wire::client::{ErrorCode, ErrorReply};
 
-pub use files::TRANSFER_LIMIT;
+pub use files::TRANSFER_TIMEOUT;
 pub use progress::Progress;
 
 /// The timeout of a request. The server itself gives up after 15 s.
-const REQUEST_LIMIT: Duration = Duration::from_secs(20);
-const CONNECT_LIMIT: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The page size for device messages and backup entries.
 const MESSAGES_PAGE: u32 = 50;
@@ -65,8 +65,8 @@ impl From<reqwest::Error> for RestError {
 pub fn http(tls: &Arc<ClientConfig>) -> Result<reqwest::Client, reqwest::Error> {
     reqwest::Client::builder()
         .tls_backend_preconfigured(ClientConfig::clone(tls))
-        .timeout(REQUEST_LIMIT)
-        .connect_timeout(CONNECT_LIMIT)
+        .timeout(REQUEST_TIMEOUT)
+        .connect_timeout(CONNECT_TIMEOUT)
         .redirect(reqwest::redirect::Policy::none())
         .build()
 }
@@ -135,7 +135,7 @@ impl Server {
         self.token.send_replace(token.to_owned());
     }
 
-    async fn ask(&self, method: Method, path: &str, body: Option<String>) -> Result<Vec<u8>, RestError> {
+    async fn call(&self, method: Method, path: &str, body: Option<String>) -> Result<Vec<u8>, RestError> {
         let mut request = self.http.request(method, format!("{}/{path}", self.base));
         request = request.header(AUTHORIZATION, format!("Bearer {}", *self.token.borrow()));
         if let Some(body) = body {
@@ -162,16 +162,16 @@ impl Server {
         path: &str,
         body: Option<String>,
     ) -> Result<T, RestError> {
-        let answer = self.ask(method, path, body).await?;
+        let answer = self.call(method, path, body).await?;
         serde_json::from_slice(&answer).map_err(|_| RestError::NoAnswer(None))
     }
 
     pub async fn register_device(&self, body: String) -> Result<(), RestError> {
-        self.ask(Method::POST, "devices/register", Some(body)).await.map(|_| ())
+        self.call(Method::POST, "devices/register", Some(body)).await.map(|_| ())
     }
 
     pub async fn unregister_device(&self, device: DeviceId) -> Result<(), RestError> {
-        self.ask(Method::DELETE, &format!("devices/{device}"), None).await.map(|_| ())
+        self.call(Method::DELETE, &format!("devices/{device}"), None).await.map(|_| ())
     }
 
     /// Publishes the device's keys, and returns how many one-time keys the server has.
@@ -181,7 +181,7 @@ impl Server {
     }
 
     pub async fn remove(&self, device: KeyDeviceId) -> Result<(), RestError> {
-        self.ask(Method::DELETE, &format!("keys/devices/{device}"), None).await.map(|_| ())
+        self.call(Method::DELETE, &format!("keys/devices/{device}"), None).await.map(|_| ())
     }
 
     pub async fn devices(&self, users: &[UserId]) -> Result<Vec<DeviceKeys>, RestError> {
@@ -209,7 +209,7 @@ impl Server {
     }
 
     pub async fn acknowledge(&self, device: KeyDeviceId, up_to: QueuePosition) -> Result<(), RestError> {
-        self.ask(Method::DELETE, &format!("keys/messages/{device}?up_to={}", up_to.get()), None).await.map(|_| ())
+        self.call(Method::DELETE, &format!("keys/messages/{device}?up_to={}", up_to.get()), None).await.map(|_| ())
     }
 
     /// Fetches the backup's header, if there is a backup.
@@ -223,12 +223,12 @@ impl Server {
 
     /// Replaces the backup's header. Entries are unchanged.
     pub async fn begin_backup(&self, header: &str) -> Result<(), RestError> {
-        self.ask(Method::PUT, "keys/backup", Some(json!({ "body": header }).to_string())).await.map(|_| ())
+        self.call(Method::PUT, "keys/backup", Some(json!({ "body": header }).to_string())).await.map(|_| ())
     }
 
     pub async fn back_up(&self, entries: &[BackupEntry]) -> Result<(), RestError> {
         let put = json!({ "entries": entries });
-        self.ask(Method::POST, "keys/backup/entries", Some(put.to_string())).await.map(|_| ())
+        self.call(Method::POST, "keys/backup/entries", Some(put.to_string())).await.map(|_| ())
     }
 
     pub async fn entries(&self, after: Option<&str>) -> Result<EntryPage, RestError> {

@@ -1,7 +1,7 @@
 //! Encrypts commands for the engine.
 
 use tertulia_client_encryption::{EncryptionError, SealError};
-use tertulia_client_engine::{AskFailure, Order, SealFailure};
+use tertulia_client_engine::{Order, RequestFailure, SealFailure};
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, SendMessage};
@@ -105,14 +105,14 @@ impl Encrypter {
                 .new
                 .iter()
                 .filter(|user| **user != me)
-                .for_each(|user| self.announcer.tell(ClientEvent::Devices(*user)));
+                .for_each(|user| self.announcer.notify(ClientEvent::Devices(*user)));
             recipients.users
         };
         if !self.is_ready(&members, store, now_ms)? {
             return Ok(SealAttempt::Waits(waiting));
         }
         if let Some(peer) = self.nobody_reads(*conversation, &members, store)? {
-            self.encryption.look_again(store.connection(), peer)?;
+            self.encryption.expire_device_list(store.connection(), peer)?;
             let message = if self.encryption.is_verified_only(store.connection())? {
                 "the other user has no verified device"
             } else {
@@ -156,10 +156,10 @@ const fn peer_of(command: &Command) -> Option<UserId> {
     }
 }
 
-fn failed(failure: AskFailure) -> SealFailure {
+fn failed(failure: RequestFailure) -> SealFailure {
     match failure {
-        AskFailure::Offline => SealFailure::Later(ErrorReply::new(ErrorCode::Unavailable, "not connected")),
-        AskFailure::Refused(error) if error.retryable => SealFailure::Later(error),
-        AskFailure::Refused(error) => SealFailure::Never(error),
+        RequestFailure::Offline => SealFailure::Later(ErrorReply::new(ErrorCode::Unavailable, "not connected")),
+        RequestFailure::Refused(error) if error.retryable => SealFailure::Later(error),
+        RequestFailure::Refused(error) => SealFailure::Never(error),
     }
 }

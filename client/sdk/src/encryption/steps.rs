@@ -1,14 +1,14 @@
 //! The steps of a turn. Local work runs at once, and network work starts a task.
 
 use tertulia_client_encryption::{EncryptionError, Need};
-use tertulia_client_engine::AskFailure;
+use tertulia_client_engine::RequestFailure;
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, QueuePosition, UserId};
 
 use super::{Encrypter, Fetch, members::Known, rest::Server};
 
 /// The number of events searched for the other user of a direct conversation.
-const HEARD: u32 = 50;
+const PEER_SEARCH_EVENTS: u32 = 50;
 /// The most backup entries per request, at about 700 bytes each.
 pub(super) const ENTRIES_MAX: u32 = 50;
 
@@ -17,8 +17,8 @@ impl Encrypter {
         let Some(server) = self.server.clone().filter(|_| !self.is_published && !self.is_removed) else {
             return Ok(());
         };
-        if !self.is_looking && !self.is_quiet() {
-            self.is_looking = true;
+        if !self.is_querying && !self.is_backing_off() {
+            self.is_querying = true;
             let upload = self.encryption.upload(store.connection(), self.name.as_deref(), now_ms)?;
             self.tasks.publish(server, self.encryption.device(), upload);
         }
@@ -46,13 +46,13 @@ impl Encrypter {
         let Some(server) = self.server() else { return Ok(false) };
         match need {
             Need::Nothing => return Ok(true),
-            _ if self.is_looking => {}
+            _ if self.is_querying => {}
             Need::Devices(users) => {
-                self.is_looking = true;
+                self.is_querying = true;
                 self.tasks.devices(server, users);
             }
             Need::Keys(devices) => {
-                self.is_looking = true;
+                self.is_querying = true;
                 self.tasks.claim(server, devices);
             }
         }
@@ -61,24 +61,24 @@ impl Encrypter {
 
     /// Requests missing keys, and answers other devices' requests.
     pub(super) fn repair(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
-        let users = self.encryption.to_be_asked(store.connection(), now_ms)?;
+        let users = self.encryption.users_to_request_from(store.connection(), now_ms)?;
         if !users.is_empty() && self.is_ready(&users, store, now_ms)? {
-            self.encryption.ask(store.connection(), now_ms)?;
+            self.encryption.request_sessions(store.connection(), now_ms)?;
         }
         for request in self.encryption.requests(store.connection())? {
-            let asker = request.from.user;
+            let requester = request.from.user;
             let is_strangers = request.conversation.is_direct()
-                && asker != self.encryption.user()
-                && !self.encryption.is_with(store.connection(), request.conversation, asker, None)?;
+                && requester != self.encryption.user()
+                && !self.encryption.is_with(store.connection(), request.conversation, requester, None)?;
             if is_strangers {
                 self.encryption.answer(store.connection(), &request, &[], now_ms)?;
                 continue;
             }
             let members = match self.members_of(request.conversation, store)? {
                 Known::Members(members) => members,
-                Known::Soon | Known::Failed(AskFailure::Offline) => continue,
+                Known::Soon | Known::Failed(RequestFailure::Offline) => continue,
                 // This user is no longer a member, so nobody is given a key.
-                Known::Failed(AskFailure::Refused(_)) => Vec::new(),
+                Known::Failed(RequestFailure::Refused(_)) => Vec::new(),
             };
             if members.is_empty() || self.is_ready(&[request.from.user], store, now_ms)? {
                 self.encryption.answer(store.connection(), &request, &members, now_ms)?;
@@ -88,10 +88,10 @@ impl Encrypter {
     }
 
     /// Sends the approvals and removals among this user's devices to the devices that lack them.
-    pub(super) fn tell(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
-        let users = self.encryption.to_be_told(store.connection(), now_ms)?;
+    pub(super) fn send_statements(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
+        let users = self.encryption.users_lacking_statements(store.connection(), now_ms)?;
         if !users.is_empty() && self.is_ready(&users, store, now_ms)? {
-            self.is_due |= self.encryption.tell(store.connection(), &users, now_ms)?;
+            self.is_due |= self.encryption.send_statements(store.connection(), &users, now_ms)?;
         }
         Ok(())
     }
@@ -103,7 +103,7 @@ impl Encrypter {
         let mut members = match self.members_of(event.conversation, store)? {
             // The server's list may not have the new members yet.
             Known::Members(members) => members.into_iter().chain(event.members.iter().map(|it| it.user_id)).collect(),
-            Known::Failed(AskFailure::Refused(error)) if !error.retryable => Vec::new(),
+            Known::Failed(RequestFailure::Refused(error)) if !error.retryable => Vec::new(),
             Known::Soon | Known::Failed(_) => return Ok(()),
         };
         members.sort();
@@ -126,12 +126,17 @@ impl Encrypter {
         }
         let peer = store.reads().conversation(conversation)?.and_then(|it| it.peer);
         // The row that names the other user may come long after their first message.
-        let heard = match peer {
+        let senders = match peer {
             Some(_) => Vec::new(),
-            None => store.reads().messages(conversation, None, HEARD)?.into_iter().map(|it| it.sender).collect(),
+            None => store
+                .reads()
+                .messages(conversation, None, PEER_SEARCH_EVENTS)?
+                .into_iter()
+                .map(|it| it.sender)
+                .collect(),
         };
         let me = self.encryption.user();
-        for peer in peer.into_iter().chain(heard) {
+        for peer in peer.into_iter().chain(senders) {
             if self.encryption.is_with(store.connection(), conversation, peer, None)? {
                 return Ok(Known::Members(if peer == me { vec![me] } else { vec![me, peer] }));
             }

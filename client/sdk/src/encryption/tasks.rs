@@ -15,7 +15,7 @@ use crate::{client::ClientError, fault};
 type Answer<T> = reply::SyncSender<Result<T, ClientError>>;
 
 /// The result of a task.
-pub enum Came {
+pub enum TaskResult {
     Published(Result<usize, RestError>),
     Devices {
         users: Vec<UserId>,
@@ -81,7 +81,7 @@ pub struct Restoring {
 
 /// Tasks of one connection.
 pub struct Tasks {
-    running: JoinSet<Came>,
+    running: JoinSet<TaskResult>,
 }
 
 impl Tasks {
@@ -89,8 +89,8 @@ impl Tasks {
         Self { running: JoinSet::new() }
     }
 
-    pub async fn next(&mut self) -> Option<Came> {
-        self.running.join_next().await.and_then(fault::passed_on)
+    pub async fn next(&mut self) -> Option<TaskResult> {
+        self.running.join_next().await.and_then(fault::resume_panic)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -105,18 +105,18 @@ impl Tasks {
     ) {
         self.running.spawn(async move {
             let _ = answer.send(request.await.map_err(Into::into));
-            Came::Answered
+            TaskResult::Answered
         });
     }
 
     pub fn publish(&mut self, server: Server, device: KeyDeviceId, upload: DeviceUpload) {
-        self.running.spawn(async move { Came::Published(server.publish(device, &upload).await) });
+        self.running.spawn(async move { TaskResult::Published(server.publish(device, &upload).await) });
     }
 
     pub fn devices(&mut self, server: Server, users: Vec<UserId>) {
         self.running.spawn(async move {
             let found = server.devices(&users).await;
-            Came::Devices { users, found }
+            TaskResult::Devices { users, found }
         });
     }
 
@@ -124,26 +124,26 @@ impl Tasks {
         let MessagePage { messages, has_more } = page;
         self.running.spawn(async move {
             let found = server.devices(&users).await;
-            Came::Strangers { users, found, messages, has_more }
+            TaskResult::Strangers { users, found, messages, has_more }
         });
     }
 
     pub fn claim(&mut self, server: Server, asked: Vec<DeviceAddress>) {
         self.running.spawn(async move {
             let claimed = server.claim(&asked).await;
-            Came::Keys { asked, claimed }
+            TaskResult::Keys { asked, claimed }
         });
     }
 
     pub fn send(&mut self, server: Server, messages: Vec<DeviceMessage>) {
         self.running.spawn(async move {
             let results = server.send(&messages).await;
-            Came::Sent { messages: messages.iter().map(|message| message.id).collect(), results }
+            TaskResult::Sent { messages: messages.iter().map(|message| message.id).collect(), results }
         });
     }
 
     pub fn fetch(&mut self, server: Server, device: KeyDeviceId, after: QueuePosition) {
-        self.running.spawn(async move { Came::Messages(server.messages(device, after).await) });
+        self.running.spawn(async move { TaskResult::Messages(server.messages(device, after).await) });
     }
 
     pub fn acknowledge(&mut self, server: Server, device: KeyDeviceId, up_to: QueuePosition) {
@@ -152,22 +152,22 @@ impl Tasks {
             if let Err(error) = server.acknowledge(device, up_to).await {
                 tracing::debug!(%error, "failed to acknowledge to-device messages");
             }
-            Came::Acknowledged
+            TaskResult::Acknowledged
         });
     }
 
     pub fn check_backup(&mut self, server: Server) {
-        self.running.spawn(async move { Came::BackupChecked(server.backup().await) });
+        self.running.spawn(async move { TaskResult::BackupChecked(server.backup().await) });
     }
 
     pub fn look_for_backup(&mut self, server: Server, answer: Answer<bool>) {
-        self.running.spawn(async move { Came::BackupLookedFor { found: server.backup().await, answer } });
+        self.running.spawn(async move { TaskResult::BackupLookedFor { found: server.backup().await, answer } });
     }
 
     pub fn back_up(&mut self, server: Server, backup: String, entries: Vec<BackupEntry>) {
         self.running.spawn(async move {
             let done = server.back_up(&entries).await;
-            Came::BackedUp { backup, entries: entries.into_iter().map(|entry| entry.id).collect(), done }
+            TaskResult::BackedUp { backup, entries: entries.into_iter().map(|entry| entry.id).collect(), done }
         });
     }
 
@@ -176,8 +176,8 @@ impl Tasks {
         let recovery = RecoveryKey::random();
         self.running.spawn(async move {
             match begin_backup(&server, &recovery, known).await {
-                Ok(backup) => Came::BackupBegun { recovery, backup, answer },
-                Err(error) => Came::BackupNotBegun { error, answer },
+                Ok(backup) => TaskResult::BackupBegun { recovery, backup, answer },
+                Err(error) => TaskResult::BackupNotBegun { error, answer },
             }
         });
     }
@@ -193,9 +193,9 @@ impl Tasks {
             match opened {
                 Ok(backup) => {
                     let page = server.entries(None).await;
-                    Came::Restored(Restoring { backup, count: 0, after: None, answer }, page)
+                    TaskResult::Restored(Restoring { backup, count: 0, after: None, answer }, page)
                 }
-                Err(error) => Came::NotRestored { error, answer },
+                Err(error) => TaskResult::NotRestored { error, answer },
             }
         });
     }
@@ -203,14 +203,14 @@ impl Tasks {
     pub fn restore_more(&mut self, server: Server, restoring: Restoring) {
         self.running.spawn(async move {
             let page = server.entries(restoring.after.as_deref()).await;
-            Came::Restored(restoring, page)
+            TaskResult::Restored(restoring, page)
         });
     }
 
     pub fn remove(&mut self, server: Server, device: KeyDeviceId, answer: Answer<()>) {
         self.running.spawn(async move {
             let done = server.remove(device).await;
-            Came::Removed { device, done, answer }
+            TaskResult::Removed { device, done, answer }
         });
     }
 }

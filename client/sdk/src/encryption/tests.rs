@@ -10,7 +10,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::client::{ErrorCode, ErrorReply};
 use tokio::time::Instant;
 
-use super::{Came, Encrypter, RestError};
+use super::{Encrypter, RestError, TaskResult};
 use crate::{
     Client, ClientError, Options,
     changes::{Announcer, ClientEvent},
@@ -45,17 +45,17 @@ async fn what_cannot_be_decrypted_on_a_full_disk_is_not_tried_in_a_circle() {
                   VALUES (zeroblob(16), 1, 1, zeroblob(16), 't', 1, 2, 1, 'not readable')";
     store.connection().execute_batch(sealed).unwrap();
     fill(&mut store, "messages");
-    assert!(encrypter.go_on(&mut store).is_err());
-    encrypter.rest();
+    assert!(encrypter.run_turn(&mut store).is_err());
+    encrypter.pause();
     assert!(encrypter.wakes_in(&mut store) > Some(Duration::from_secs(1)));
-    encrypter.go_on(&mut store).unwrap();
+    encrypter.run_turn(&mut store).unwrap();
     encrypter.decrypt(&mut store).unwrap();
     assert!(encrypter.take().1.is_empty(), "nothing was tried");
 
     make_room(&mut store);
-    encrypter.rests_until = Some(Instant::now());
+    encrypter.paused_until = Some(Instant::now());
     assert_eq!(encrypter.wakes_in(&mut store), Some(Duration::ZERO));
-    encrypter.go_on(&mut store).unwrap();
+    encrypter.run_turn(&mut store).unwrap();
     assert!(!encrypter.take().1.is_empty(), "it was tried");
 }
 
@@ -64,32 +64,34 @@ async fn keys_that_could_not_be_made_on_a_full_disk_are_published_once_there_is_
     let (mut encrypter, mut store) = encrypter();
     encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
     fill(&mut store, "encryption_account");
-    assert!(encrypter.go_on(&mut store).is_err());
-    encrypter.rest();
-    assert!(!encrypter.is_looking, "nothing is underway");
+    assert!(encrypter.run_turn(&mut store).is_err());
+    encrypter.pause();
+    assert!(!encrypter.is_querying, "nothing is underway");
     make_room(&mut store);
-    encrypter.rests_until = Some(Instant::now());
-    encrypter.go_on(&mut store).unwrap();
-    assert!(encrypter.is_looking, "they are underway, by the same connection");
+    encrypter.paused_until = Some(Instant::now());
+    encrypter.run_turn(&mut store).unwrap();
+    assert!(encrypter.is_querying, "they are underway, by the same connection");
 }
 
 #[tokio::test]
-async fn a_full_backup_takes_what_has_a_place_there_and_is_told_once() {
+async fn a_full_backup_takes_what_fits_and_is_reported_once() {
     let (mut encrypter, mut store) = encrypter();
     let mut changes = encrypter.announcer.observe();
     let mut refuse = |encrypter: &mut Encrypter, entries: usize| {
         encrypter.is_backing_up = true;
         let full = RestError::Refused(ErrorReply::new(ErrorCode::LimitReached, "entries of a backup"));
         let entries = vec!["an entry".to_owned(); entries];
-        encrypter.came(Came::BackedUp { backup: String::new(), entries, done: Err(full) }, &mut store).unwrap();
-        assert!(!encrypter.is_quiet() && !encrypter.is_backing_up, "nothing waits for it");
+        encrypter
+            .on_task_result(TaskResult::BackedUp { backup: String::new(), entries, done: Err(full) }, &mut store)
+            .unwrap();
+        assert!(!encrypter.is_backing_off() && !encrypter.is_backing_up, "nothing waits for it");
         encrypter.entries_at_once
     };
     assert_eq!([50, 25, 3].map(|entries| refuse(&mut encrypter, entries)), [25, 12, 1]);
     assert!(!encrypter.is_backup_full, "some may have a place");
     refuse(&mut encrypter, 1);
     refuse(&mut encrypter, 1);
-    encrypter.announcer.tell(ClientEvent::List);
+    encrypter.announcer.notify(ClientEvent::List);
     assert_eq!([changes.next().await, changes.next().await], [Some(ClientEvent::BackupFull), Some(ClientEvent::List)]);
 }
 
@@ -98,7 +100,7 @@ async fn a_device_without_keys_has_nothing_to_wake_for() {
     let (mut encrypter, mut store) = encrypter();
     encrypter.is_erased = true;
     encrypter.keys_waiting();
-    encrypter.go_on(&mut store).unwrap();
+    encrypter.run_turn(&mut store).unwrap();
     assert_eq!(encrypter.wakes_in(&mut store), None);
 }
 

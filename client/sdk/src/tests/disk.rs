@@ -67,7 +67,7 @@ fn what_cannot_be_kept_is_refused_and_nothing_of_it_is_there() {
 }
 
 #[test]
-fn a_full_outbox_refuses_what_is_said_and_takes_it_once_there_is_room() {
+fn a_full_outbox_refuses_commands_until_there_is_room() {
     let mut phone = Phone::new(Vec::new());
     phone.run(&format!(
         "INSERT INTO outbox (conversation_id, temp_id, command, sealed, failed) \
@@ -82,7 +82,7 @@ fn a_full_outbox_refuses_what_is_said_and_takes_it_once_there_is_room() {
 }
 
 #[test]
-fn where_nothing_can_be_kept_the_app_is_told_served_and_connected_again_once_there_is_room() {
+fn on_a_full_disk_the_app_is_notified_and_served_and_reconnects_once_there_is_room() {
     let server = Server::start();
     let mut phone = Phone::new(vec![server.url.clone()]);
     let mut changes = phone.client.changes();
@@ -92,7 +92,7 @@ fn where_nothing_can_be_kept_the_app_is_told_served_and_connected_again_once_the
     phone.client.set_stage(Stage::Foreground);
     until(&mut changes, "the app to be told", is_failure);
     until(&mut changes, "it to be offline", |event| *event == ClientEvent::Connection(Connection::Offline));
-    let first = server.hears(0, "a greeting", |command| matches!(command, Command::Hello(_)));
+    let first = server.wait_for(0, "a greeting", |command| matches!(command, Command::Hello(_)));
     let asked_at = Instant::now();
     let answer = phone.client.members(phone.client.direct(BEA));
     assert!(matches!(answer, Err(ClientError::Offline)), "{answer:?}");
@@ -106,7 +106,7 @@ fn where_nothing_can_be_kept_the_app_is_told_served_and_connected_again_once_the
         until(&mut changes, "it to be sent", |event| matches!(event, ClientEvent::Conversation(_)));
     }
     assert_eq!(server.messages().len(), 1, "once");
-    server.hears(
+    server.wait_for(
         first,
         "whom the app watches",
         |command| matches!(command, Command::SubscribePresence(query) if query.user_ids == [BEA]),
@@ -146,7 +146,7 @@ fn a_database_that_cannot_be_read_is_tried_again_and_the_client_can_be_closed_me
 }
 
 #[test]
-fn a_fault_in_the_clients_thread_is_told_and_the_client_goes_on() {
+fn a_panic_in_the_clients_thread_is_reported_and_the_client_recovers() {
     let server = Server::start();
     let phone = Phone::new(vec![server.url.clone()]);
     let mut changes = phone.client.changes();
@@ -159,7 +159,7 @@ fn a_fault_in_the_clients_thread_is_told_and_the_client_goes_on() {
     phone.client.set_stage(Stage::Foreground);
     phone.client.send_to(BEA, "hola").unwrap();
     until(&mut changes, "it to be online", |event| *event == ClientEvent::Connection(Connection::Online));
-    server.hears(0, "what was said", |command| matches!(command, Command::Send(_)));
+    server.wait_for(0, "what was said", |command| matches!(command, Command::Send(_)));
 }
 
 #[test]

@@ -26,11 +26,11 @@ use tokio_tungstenite::{
 use super::{ANA, DEADLINE};
 
 /// The commands received, each with the number of its connection.
-type Said = Arc<Mutex<Vec<(u32, Command)>>>;
+type Received = Arc<Mutex<Vec<(u32, Command)>>>;
 
 pub struct Server {
     pub url: String,
-    said: Said,
+    received: Received,
 }
 
 impl Server {
@@ -38,30 +38,30 @@ impl Server {
         let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
         listener.set_nonblocking(true).unwrap();
         let url = format!("ws://{}/v1/ws", listener.local_addr().unwrap());
-        let said = Said::default();
-        let heard = said.clone();
+        let received = Received::default();
+        let log = received.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         thread::spawn(move || {
             runtime.block_on(async {
                 let listener = TcpListener::from_std(listener).unwrap();
                 for connection in 1.. {
                     let (stream, _) = listener.accept().await.unwrap();
-                    tokio::spawn(serve(stream, connection, heard.clone()));
+                    tokio::spawn(serve(stream, connection, log.clone()));
                 }
             });
         });
-        Self { url, said }
+        Self { url, received }
     }
 
     /// Waits for a matching command on a connection whose number is above `after`, and returns that number.
-    pub fn hears(&self, after: u32, what: &str, is_it: impl Fn(&Command) -> bool) -> u32 {
+    pub fn wait_for(&self, after: u32, what: &str, is_it: impl Fn(&Command) -> bool) -> u32 {
         let end = Instant::now() + DEADLINE;
         while Instant::now() < end {
-            let said = self.said.lock().unwrap();
-            if let Some((connection, _)) = said.iter().find(|(number, command)| *number > after && is_it(command)) {
+            let received = self.received.lock().unwrap();
+            if let Some((connection, _)) = received.iter().find(|(number, command)| *number > after && is_it(command)) {
                 return *connection;
             }
-            drop(said);
+            drop(received);
             thread::sleep(Duration::from_millis(5));
         }
         panic!("not heard: {what}");
@@ -69,8 +69,8 @@ impl Server {
 
     /// The messages received, including retries.
     pub fn messages(&self) -> Vec<SendMessage> {
-        let said = self.said.lock().unwrap();
-        let messages = said.iter().filter_map(|(_, command)| match command {
+        let received = self.received.lock().unwrap();
+        let messages = received.iter().filter_map(|(_, command)| match command {
             Command::Send(message) => Some(message.clone()),
             _ => None,
         });
@@ -78,7 +78,7 @@ impl Server {
     }
 }
 
-async fn serve(stream: TcpStream, connection: u32, said: Said) {
+async fn serve(stream: TcpStream, connection: u32, received: Received) {
     #[allow(clippy::result_large_err, reason = "the library's own type")]
     let subprotocol = |_: &Request, mut response: Response| -> Result<Response, ErrorResponse> {
         let name = HeaderValue::from_static(Format::MessagePack.subprotocol());
@@ -91,7 +91,7 @@ async fn serve(stream: TcpStream, connection: u32, said: Said) {
         let Message::Binary(frame) = message else { continue };
         for command in decode_commands(Format::MessagePack, &frame).unwrap() {
             let reply = command.command.map_or_else(Reply::Error, |command| {
-                said.lock().unwrap().push((connection, command.clone()));
+                received.lock().unwrap().push((connection, command.clone()));
                 answer(command)
             });
             let mut frame = Vec::new();

@@ -12,7 +12,11 @@ fn the_first_message_to_a_user_names_them() {
     let client = open(folder.path().join("ana.db"), vec![server.url.clone()]);
     client.send(client.direct(BEA), "hola").unwrap();
     client.set_stage(Stage::Foreground);
-    server.hears(0, "whom it is for", |command| matches!(command, Command::Send(message) if message.to == Some(BEA)));
+    server.wait_for(
+        0,
+        "whom it is for",
+        |command| matches!(command, Command::Send(message) if message.to == Some(BEA)),
+    );
     assert_eq!(server.messages().len(), 1);
 }
 
@@ -27,7 +31,7 @@ fn where_everything_is_encrypted_the_first_message_waits_for_a_device_that_can_r
     // A command without text needs no encryption, and shows that the connection works.
     client.create_group("we", vec![BEA]).unwrap();
     client.set_stage(Stage::Foreground);
-    server.hears(0, "the group", |command| matches!(command, Command::Create(_)));
+    server.wait_for(0, "the group", |command| matches!(command, Command::Create(_)));
     assert!(server.messages().is_empty());
     assert_eq!(client.message(message).unwrap().unwrap().status, MessageStatus::Pending);
 }
@@ -48,12 +52,12 @@ fn a_draft_that_waited_stays_on_the_device_if_encryption_has_begun() {
     let client = open(folder.path().join("ana.db"), vec![server.url.clone()]);
     client.set_stage(Stage::Foreground);
     let expected = KeptChange { draft: Some(String::new()), pinned: Some(true), ..KeptChange::default() };
-    server.hears(0, "the pin alone", |command| matches!(command, Command::Keep(keep) if keep.change == expected));
+    server.wait_for(0, "the pin alone", |command| matches!(command, Command::Keep(keep) if keep.change == expected));
     assert_eq!(client.conversation(conversation).unwrap().unwrap().kept.draft, "a secret");
 }
 
 #[test]
-fn an_observer_hears_that_the_client_is_closed() {
+fn an_observer_is_notified_when_the_client_closes() {
     let folder = tempfile::tempdir().unwrap();
     let client = open(folder.path().join("ana.db"), Vec::new());
     let mut changes = client.changes();

@@ -14,9 +14,9 @@ fn counts(store: &Store) -> [u64; 4] {
     [it.unread, it.unread_visible, it.unread_mentions, store.reads().badge(1).unwrap()]
 }
 
-fn keep(store: &mut Store, change: KeptChange) -> Result<(), SaidError> {
+fn keep(store: &mut Store, change: KeptChange) -> Result<(), EnqueueError> {
     let command = Command::Keep(KeepConversation::new(conversation(), change));
-    store.say(Draft { command, ..draft("") }, "", 1).map(drop)
+    store.enqueue(Draft { command, ..draft("") }, "", 1).map(drop)
 }
 
 #[test]
@@ -28,8 +28,8 @@ fn a_deleted_conversation_leaves_no_byte_in_the_files_and_stays_encrypted() {
     };
     let mut store = Store::open(&folder.path().join("ana.db"), ANA).unwrap();
     let updated = event(2, "updated", json!({ "name": "canary", "settings": { "seq": 2, "closed_reason": "canary" } }));
-    store.commit(&[taken(vec![message(1, "canary"), updated], None, Place::After)]).unwrap();
-    let (unsent, _) = store.say(draft("canary"), "t1", 5).unwrap();
+    store.commit(&[taken(vec![message(1, "canary"), updated], None, WindowEnd::After)]).unwrap();
+    let (unsent, _) = store.enqueue(draft("canary"), "t1", 5).unwrap();
     keep(&mut store, KeptChange { draft: Some("canary".into()), ..KeptChange::default() }).unwrap();
     let (conversation, seq) = (conversation(), Seq::new(4));
     store.set_encrypts(conversation, None, true).unwrap();
@@ -49,7 +49,7 @@ fn a_deleted_conversation_leaves_no_byte_in_the_files_and_stays_encrypted() {
     assert_eq!(store.reads().load().unwrap().conversations[0].deleted, seq);
 
     let joined = event(5, "joined", json!({ "members": [{ "user_id": ANA, "role": "member" }] }));
-    store.commit(&[taken(vec![joined, message(6, "again")], None, Place::After)]).unwrap();
+    store.commit(&[taken(vec![joined, message(6, "again")], None, WindowEnd::After)]).unwrap();
     assert_eq!(texts(&store), ["-", "again"]);
     assert_eq!(summary(&store).map(|it| (it.is_member, it.encrypts, it.unread)), Some((true, true, 1)));
 }
@@ -58,10 +58,10 @@ fn a_deleted_conversation_leaves_no_byte_in_the_files_and_stays_encrypted() {
 fn clearing_takes_effect_offline_only_grows_and_keeps_unsent_messages() {
     let mut store = store();
     let edit = about(3, "edit", 1, json!({ "content": "uno", "message_no": 2 }));
-    store.commit(&[taken(vec![message(1, "one"), message(2, "two"), edit], None, Place::After)]).unwrap();
-    store.say(draft("unsent"), "t1", 5).unwrap();
+    store.commit(&[taken(vec![message(1, "one"), message(2, "two"), edit], None, WindowEnd::After)]).unwrap();
+    store.enqueue(draft("unsent"), "t1", 5).unwrap();
     let up_to = |seq| KeptChange { cleared_seq: Some(Seq::new(seq)), ..KeptChange::default() };
-    assert!(matches!(keep(&mut store, up_to(4)), Err(SaidError::Invalid(_))));
+    assert!(matches!(keep(&mut store, up_to(4)), Err(EnqueueError::Invalid(_))));
     keep(&mut store, up_to(1)).unwrap();
     keep(&mut store, up_to(0)).unwrap();
     assert_eq!(texts(&store), ["two", "-", "unsent"]);
@@ -78,7 +78,7 @@ fn the_badge_leaves_out_what_is_silent_deleted_or_muted() {
     let deletion = about(6, "delete", 2, json!({ "message_no": 3 }));
     let (apps, own) = (silent(4, UserId::from_u128(0)), Event { on_behalf: true, ..silent(5, ANA) });
     let events = vec![mention(1), mention(2), message(3, "plain"), apps, own, deletion];
-    store.commit(&[taken(events, None, Place::After)]).unwrap();
+    store.commit(&[taken(events, None, WindowEnd::After)]).unwrap();
     assert_eq!(counts(&store), [3, 2, 1, 2]);
     assert!(shown(&store)[2..5].iter().map(|it| (it.from_app, it.silent)).eq([
         (false, false),
@@ -96,7 +96,7 @@ fn a_preview_counts_the_unread_messages_that_are_not_stored() {
     let preview = ConversationPreview { unread_visible: 90, unread_mentions: 4, ..ConversationPreview::default() };
     let rows = vec![ConversationRow { preview: Some(Box::new(preview)), ..row(100, 100) }];
     let events = [100, 101].map(|seq| Event { mentions_all: true, ..message(seq, "@all") });
-    store.commit(&[Change::Rows { rows, rev: Rev::new(1) }, taken(events.into(), None, Place::After)]).unwrap();
+    store.commit(&[Change::Rows { rows, rev: Rev::new(1) }, taken(events.into(), None, WindowEnd::After)]).unwrap();
     assert_eq!(counts(&store), [101, 91, 5, 91]);
 }
 

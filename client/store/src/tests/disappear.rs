@@ -25,7 +25,7 @@ fn a_message_and_its_edit_leave_every_byte_of_the_file() {
     };
     let edit = about(3, "edit", 2, json!({ "content": "zebracanary", "timer": { "after_s": 5, "from": "sending" } }));
     for event in [message(1, "stays"), timed(2, "quaggacanary", "sending"), edit] {
-        store.commit(&[taken(vec![event], None, Place::After)]).expect("committed");
+        store.commit(&[taken(vec![event], None, WindowEnd::After)]).expect("committed");
     }
     assert_eq!(at(&mut store, 5_001), ["stays", "zebracanary", "zebracanary"]);
     assert!(files_have("canary"));
@@ -42,7 +42,7 @@ fn a_timer_from_reading_waits_for_the_user_unless_the_message_is_own_or_comes_re
     let own = Event { sender_id: ANA, ..timed(2, "own", "reading") };
     let events = vec![timed(1, "read elsewhere", "reading"), own, timed(3, "a", "reading"), timed(4, "b", "reading")];
     let rows = Change::Rows { rows: vec![row(4, 3)], rev: Rev::new(1) };
-    store.commit(&[rows, taken(events, Some(4), Place::After)]).expect("committed");
+    store.commit(&[rows, taken(events, Some(4), WindowEnd::After)]).expect("committed");
     assert_eq!(at(&mut store, 100_000), ["-", "-", "a", "b"]);
 
     store.see(conversation(), Seq::new(3)).expect("it is kept");
@@ -57,21 +57,21 @@ fn what_has_disappeared_does_not_come_back_and_its_thread_stays() {
     let mut store = store();
     let thread = json!({ "content": "reply", "thread": EventId::from_u128(1), "thread_seq": 1 });
     let events = vec![timed(1, "first", "sending"), event(2, "message", thread)];
-    store.commit(&[taken(events, None, Place::After)]).expect("committed");
+    store.commit(&[taken(events, None, WindowEnd::After)]).expect("committed");
     assert_eq!(at(&mut store, 6_000), ["-", "reply"]);
     assert_eq!(shown(&store)[0].replies.map(|it| it.count), Some(1));
 
     let edit = about(3, "edit", 1, json!({ "content": "late", "timer": { "after_s": 5, "from": "sending" } }));
-    store.commit(&[taken(vec![edit], None, Place::After)]).expect("committed");
+    store.commit(&[taken(vec![edit], None, WindowEnd::After)]).expect("committed");
     assert_eq!(at(&mut store, 6_001), ["-", "reply", "-"]);
-    store.commit(&[taken(vec![timed(1, "again", "sending")], Some(3), Place::Before)]).expect("committed");
+    store.commit(&[taken(vec![timed(1, "again", "sending")], Some(3), WindowEnd::Before)]).expect("committed");
     assert_eq!(at(&mut store, 6_002), ["-", "reply", "-"]);
 }
 
 #[test]
 fn a_message_in_the_users_name_reads_nothing_and_starts_no_timer() {
     let scheduled = Event { sender_id: ANA, on_behalf: true, ..message(3, "own") };
-    let events = taken(vec![timed(1, "a", "reading"), timed(2, "b", "reading"), scheduled], None, Place::After);
+    let events = taken(vec![timed(1, "a", "reading"), timed(2, "b", "reading"), scheduled], None, WindowEnd::After);
     let rows = Change::Rows { rows: vec![ConversationRow { read_seq: Seq::ZERO, ..row(3, 2) }], rev: Rev::new(1) };
     for changes in [vec![events.clone()], vec![rows, events]] {
         let mut store = store();
@@ -97,10 +97,12 @@ fn reactions_go_with_their_message_and_only_a_deleted_one_stays_pinned() {
         json!([1, 2].map(|seq| json!({ "message_id": EventId::from_u128(seq), "message_seq": seq as u64 })));
     let pinned = event(5, "updated", json!({ "settings": settings }));
     let events = vec![timed(1, "a", "sending"), message(2, "b"), react(3, 1), react(4, 2), pinned];
-    store.commit(&[taken(events, None, Place::After)]).expect("committed");
+    store.commit(&[taken(events, None, WindowEnd::After)]).expect("committed");
     at(&mut store, 6_000);
     assert_eq!(shown(&store).iter().filter(|it| it.emoji.is_some()).count(), 1);
-    store.commit(&[taken(vec![about(6, "delete", 2, json!({})), react(7, 1)], None, Place::After)]).expect("committed");
+    store
+        .commit(&[taken(vec![about(6, "delete", 2, json!({})), react(7, 1)], None, WindowEnd::After)])
+        .expect("committed");
     assert!(shown(&store).iter().all(|it| it.emoji.is_none() && it.reactions.is_empty()));
     let summary = store.reads().conversation(conversation()).expect("it is read").expect("it is there");
     assert!(summary.settings.pinned.iter().map(|pin| pin.message_seq.get()).eq([2]));
@@ -111,7 +113,9 @@ fn a_reply_stands_for_a_first_message_that_is_gone() {
     let mut store = store();
     let reply =
         |seq| event(seq, "message", json!({ "content": "r", "thread": EventId::from_u128(1), "thread_seq": 1 }));
-    store.commit(&[taken(vec![reply(5), message(6, "other"), reply(7)], Some(7), Place::After)]).expect("committed");
+    store
+        .commit(&[taken(vec![reply(5), message(6, "other"), reply(7)], Some(7), WindowEnd::After)])
+        .expect("committed");
     let replies = store.reads().replies(shown(&store)[2].id, None, 10).expect("it is read");
     assert!(replies.iter().filter_map(|it| it.seq).eq([5, 7].map(Seq::new)));
 }

@@ -7,7 +7,9 @@ use tertulia_shard_map::DeviceId;
 use tertulia_wire::client::{Command, FileAttachment, SendMessage};
 
 use super::{ANA, BEA, conversation, store};
-use crate::{Draft, Id, NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, PushStatus, SaidError, Store, outbox::to_text};
+use crate::{
+    Draft, EnqueueError, Id, NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, PushStatus, Store, outbox::to_text,
+};
 
 fn photo() -> NewFile {
     let thumbnail =
@@ -23,10 +25,10 @@ fn photo() -> NewFile {
     }
 }
 
-fn queue(store: &mut Store, temp_id: &str, files: &[NewFile]) -> Result<Order, SaidError> {
+fn queue(store: &mut Store, temp_id: &str, files: &[NewFile]) -> Result<Order, EnqueueError> {
     let command = Command::Send(SendMessage { to: Some(BEA), ..SendMessage::default() });
     let draft = Draft { conversation: conversation(), command, encrypts: false };
-    store.say_with_files(draft, files, temp_id, 1).map(|(command, _)| command.order)
+    store.enqueue_with_files(draft, files, temp_id, 1).map(|(command, _)| command.order)
 }
 
 fn payloads(store: &Store) -> Vec<Payload> {
@@ -62,9 +64,9 @@ fn a_message_whose_files_do_not_fit_the_outbox_or_the_disk_leaves_nothing() {
     let mut store = store();
     queue(&mut store, "first", &[photo()]).unwrap();
     let huge = NewFile { bytes: vec![0; OUTBOX_FILE_BYTES_MAX as usize - 300_000], thumbnail: None, ..photo() };
-    assert!(matches!(queue(&mut store, "huge", &[huge]), Err(SaidError::Full)));
+    assert!(matches!(queue(&mut store, "huge", &[huge]), Err(EnqueueError::Full)));
     store.connection().pragma_update(None, "max_page_count", 1).unwrap();
-    assert!(matches!(queue(&mut store, "second", &[photo()]), Err(SaidError::Store(_))));
+    assert!(matches!(queue(&mut store, "second", &[photo()]), Err(EnqueueError::Store(_))));
     assert_eq!(payloads(&store).len(), 1);
     assert_eq!(store.reads().messages(conversation(), None, 9).unwrap().len(), 1);
 }

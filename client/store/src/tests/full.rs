@@ -50,10 +50,10 @@ fn until_it_fits<T>(store: &mut Store, mut work: impl FnMut(&mut Store) -> Resul
     panic!("no disk is large enough");
 }
 
-fn say(store: &mut Store, text: &str, temp_id: &str) -> Result<Order, StoreError> {
-    match store.say(draft(text), temp_id, 5) {
+fn enqueue(store: &mut Store, text: &str, temp_id: &str) -> Result<Order, StoreError> {
+    match store.enqueue(draft(text), temp_id, 5) {
         Ok((command, _)) => Ok(command.order),
-        Err(SaidError::Store(error)) => Err(error),
+        Err(EnqueueError::Store(error)) => Err(error),
         Err(other) => panic!("{other:?}"),
     }
 }
@@ -64,15 +64,15 @@ fn two_stores(folder: &tempfile::TempDir) -> [Store; 2] {
 }
 
 #[test]
-fn what_the_user_says_is_kept_whole_or_not_at_all() {
+fn the_users_commands_are_stored_atomically() {
     let folder = tempfile::tempdir().expect("a folder");
     let [mut store, mut roomy] = two_stores(&folder);
     let long = "palabra ".repeat(1_500);
     for number in 0..3 {
         let temp_id = format!("t{number}");
-        let (order, failures) = until_it_fits(&mut store, |store| say(store, &long, &temp_id));
+        let (order, failures) = until_it_fits(&mut store, |store| enqueue(store, &long, &temp_id));
         assert!(failures > 3, "it takes many pages, and had {failures}");
-        assert_eq!(say(&mut roomy, &long, &temp_id).expect("there is room"), order);
+        assert_eq!(enqueue(&mut roomy, &long, &temp_id).expect("there is room"), order);
     }
     assert_eq!(held(&mut store), held(&mut roomy));
     assert_eq!(store.reads().search("palabra", 10).expect("it is read").len(), 3);
@@ -80,11 +80,11 @@ fn what_the_user_says_is_kept_whole_or_not_at_all() {
 }
 
 #[test]
-fn what_arrives_is_kept_whole_or_not_at_all_and_an_engine_begins_with_what_was_kept() {
+fn incoming_changes_are_stored_atomically_and_an_engine_loads_them() {
     let folder = tempfile::tempdir().expect("a folder");
     let [mut store, mut roomy] = two_stores(&folder);
     let stores = [&mut store, &mut roomy];
-    let orders = stores.map(|store| say(store, "mine", "t1").expect("there is room"));
+    let orders = stores.map(|store| enqueue(store, "mine", "t1").expect("there is room"));
     assert_eq!(orders[0], orders[1]);
     let loaded = store.reads().load().expect("it is read");
     let own = event(41, "message", json!({ "content": "mine", "sender_id": ANA, "temp_id": "t1" }));
@@ -92,7 +92,7 @@ fn what_arrives_is_kept_whole_or_not_at_all_and_an_engine_begins_with_what_was_k
     let changes = [
         Change::Rows { rows: vec![row(41, 40)], rev: Rev::new(7) },
         Change::Acked { order: orders[0], event: Box::new(own.clone()) },
-        taken(events.into_iter().chain([own]).collect(), Some(41), Place::After),
+        taken(events.into_iter().chain([own]).collect(), Some(41), WindowEnd::After),
     ];
     let ((), failures) = until_it_fits(&mut store, |store| match store.commit(&changes) {
         Ok(_) => Ok(()),
@@ -113,29 +113,29 @@ fn what_arrives_is_kept_whole_or_not_at_all_and_an_engine_begins_with_what_was_k
 #[test]
 fn a_full_outbox_refuses_one_more_until_one_was_sent() {
     let mut store = store();
-    let first = say(&mut store, "the first", "t1").expect("it is kept");
+    let first = enqueue(&mut store, "the first", "t1").expect("it is kept");
     // Fill the outbox with commands of another conversation.
     let many = "INSERT INTO outbox (conversation_id, temp_id, command, sealed, failed) \
                 WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < ?1 - 1) \
                 SELECT zeroblob(16), 'x' || i, '', 1, i % 2 FROM n";
     store.connection().execute(many, [OUTBOX_MAX as i64]).expect("they are put there");
-    let last = say(&mut store, "the last", "t2").expect("there is room for one");
+    let last = enqueue(&mut store, "the last", "t2").expect("there is room for one");
     let before = held(&mut store);
-    assert!(matches!(store.say(draft("too many"), "t3", 5), Err(SaidError::Full)));
+    assert!(matches!(store.enqueue(draft("too many"), "t3", 5), Err(EnqueueError::Full)));
     assert_eq!(held(&mut store), before, "nothing of it is kept");
     assert_eq!(texts(&store), ["the first", "the last"]);
 
     let own = event(1, "message", json!({ "content": "the first", "sender_id": ANA, "temp_id": "t1" }));
     let acked = Change::Acked { order: first, event: Box::new(own.clone()) };
-    store.commit(&[acked, taken(vec![own], None, Place::After)]).expect("committed");
-    let next = say(&mut store, "one more", "t3").expect("there is room for one again");
+    store.commit(&[acked, taken(vec![own], None, WindowEnd::After)]).expect("committed");
+    let next = enqueue(&mut store, "one more", "t3").expect("there is room for one again");
     assert!(next > last, "after what was said before");
-    assert!(matches!(store.say(draft("too many"), "t4", 5), Err(SaidError::Full)));
+    assert!(matches!(store.enqueue(draft("too many"), "t4", 5), Err(EnqueueError::Full)));
     // A failed command counts towards the limit until the user retries or withdraws it.
     store
         .commit(&[Change::Failed { order: next, error: ErrorReply::new(ErrorCode::Blocked, "because") }])
         .expect("committed");
-    assert!(matches!(store.say(draft("too many"), "t4", 5), Err(SaidError::Full)));
+    assert!(matches!(store.enqueue(draft("too many"), "t4", 5), Err(EnqueueError::Full)));
     assert!(store.withdraw(next).expect("it is kept").is_some());
-    say(&mut store, "in its place", "t4").expect("there is room for one again");
+    enqueue(&mut store, "in its place", "t4").expect("there is room for one again");
 }

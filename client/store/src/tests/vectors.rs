@@ -42,8 +42,8 @@ fn whole(fields: &Value) -> Value {
     event
 }
 
-fn heard(envelope: &Value) -> Input {
-    Input::Heard(decode_outbound(Format::Json, envelope.to_string().as_bytes()).unwrap().remove(0))
+fn received(envelope: &Value) -> Input {
+    Input::Received(decode_outbound(Format::Json, envelope.to_string().as_bytes()).unwrap().remove(0))
 }
 
 fn push(event: &Value) -> Input {
@@ -53,7 +53,7 @@ fn push(event: &Value) -> Input {
         Some("reaction") => ("dm:reacted", "event"),
         _ => ("dm:new", "message"),
     };
-    heard(&json!({ "type": kind, "data": { field: whole(event) } }))
+    received(&json!({ "type": kind, "data": { field: whole(event) } }))
 }
 
 #[derive(Default)]
@@ -87,7 +87,7 @@ impl Server {
             Command::Send(message) => return self.send(id, message),
             other => panic!("{other:?}"),
         };
-        heard(&json!({ "id": id, "type": kind, "data": data }))
+        received(&json!({ "id": id, "type": kind, "data": data }))
     }
 
     fn send(&mut self, id: CommandId, SendMessage { temp_id, content, .. }: SendMessage) -> Input {
@@ -96,13 +96,13 @@ impl Server {
             Some("cut") => Input::Closed { code: None },
             Some(code) => {
                 let error = json!({ "code": code, "message": "", "retryable": code == "unavailable" });
-                heard(&json!({ "id": id, "type": "error", "error": error }))
+                received(&json!({ "id": id, "type": "error", "error": error }))
             }
             None => {
                 let event =
                     [json!({ "seq": self.log.len() + 1, "sender_id": ANA, "temp_id": temp_id, "content": content })];
                 self.store(&event);
-                heard(
+                received(
                     &json!({ "id": id, "type": "dm:ack", "data": { "temp_id": temp_id, "message": whole(&event[0]) } }),
                 )
             }
@@ -144,7 +144,7 @@ impl Player {
         let client = ClientInfo { platform: "test".into(), version: "1".into() };
         let engine = Engine::new(Settings { client, seed: 1 }, store.reads().load().unwrap());
         let mut player = Self { engine, store, server: Server::default(), now: Moment::default() };
-        player.settle([Input::Stage(Stage::Foreground)].into());
+        player.configure([Input::Stage(Stage::Foreground)].into());
         player
     }
 
@@ -155,18 +155,18 @@ impl Player {
         self.server.store(&step.stored);
         self.server.answers.clone_from(&step.answers);
         let mut inputs: VecDeque<Input> = step.pushed.iter().map(push).collect();
-        inputs.extend(step.resync.then(|| heard(&json!({ "type": "resync", "data": { "reason": "overflow" } }))));
+        inputs.extend(step.resync.then(|| received(&json!({ "type": "resync", "data": { "reason": "overflow" } }))));
         inputs.extend(step.reconnect.then_some(Input::Closed { code: Some(1001) }));
         for text in &step.send {
             let command =
                 Command::Send(SendMessage { to: Some(BEA), content: Some(text.clone()), ..SendMessage::default() });
             let draft = Draft { conversation: conversation(), command, encrypts: false };
-            inputs.push_back(Input::Said(self.store.say(draft, text, 0).unwrap().0));
+            inputs.push_back(Input::Enqueued(self.store.enqueue(draft, text, 0).unwrap().0));
         }
-        self.settle(inputs);
+        self.configure(inputs);
     }
 
-    fn settle(&mut self, mut inputs: VecDeque<Input>) {
+    fn configure(&mut self, mut inputs: VecDeque<Input>) {
         for _ in 0..1000 {
             if inputs.is_empty() {
                 if self.engine.is_settled() {
@@ -175,14 +175,14 @@ impl Player {
                 self.now = self.now.max(self.engine.wakes_at().unwrap());
             }
             let mut effects = Vec::new();
-            self.engine.step(self.now, inputs.pop_front().unwrap_or(Input::Woken), &mut effects);
+            self.engine.step(self.now, inputs.pop_front().unwrap_or(Input::Tick), &mut effects);
             for effect in effects {
                 match effect {
                     Effect::Commit(changes) => drop(self.store.commit(&changes).unwrap()),
                     Effect::GetToken { .. } => inputs.push_back(Input::Token(Some("token".into()))),
                     Effect::Open => inputs.push_back(Input::Opened),
                     Effect::Send(id, command) => inputs.push_back(self.server.answer(id, command)),
-                    Effect::Close | Effect::Seal(_) | Effect::Tell(_) => {}
+                    Effect::Close | Effect::Seal(_) | Effect::Notify(_) => {}
                 }
             }
         }

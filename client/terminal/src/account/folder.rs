@@ -16,7 +16,7 @@ use super::AccountError;
 use crate::arguments::AccountArgs;
 
 /// How long to wait for the lock. A process that is quitting holds it until its connection is closed.
-const LOCK_LIMIT: Duration = Duration::from_secs(2);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 const LOCK_EVERY: Duration = Duration::from_millis(20);
 
 /// Returns the `--data` folder, or a default named after the first router, so that two clusters never share a database.
@@ -51,7 +51,7 @@ pub fn lock(folder: &Path, user: UserId) -> Result<File, AccountError> {
     let failed = |source| AccountError::Folder { path: path.clone(), source };
     let open = OpenOptions::new().create(true).read(true).write(true).truncate(false).mode(0o600).open(&path);
     let mut file = open.map_err(failed)?;
-    let until = Instant::now() + LOCK_LIMIT;
+    let until = Instant::now() + LOCK_TIMEOUT;
     let locked = loop {
         match file.try_lock() {
             Err(TryLockError::WouldBlock) if Instant::now() < until => thread::sleep(LOCK_EVERY),

@@ -50,7 +50,7 @@ impl AccountError {
 const DEVICE_NAME: &str = "terminal";
 
 /// Called with the result of each attempt to get a token.
-pub type Tell = Arc<dyn Fn(Result<(), String>) + Send + Sync>;
+pub type SignInListener = Arc<dyn Fn(Result<(), String>) + Send + Sync>;
 
 pub struct Account {
     pub client: Client,
@@ -64,7 +64,7 @@ pub struct Account {
 impl Account {
     /// # Errors
     /// If the arguments, the folder or the database are unusable, or another process holds the lock.
-    pub fn open(arguments: &AccountArgs, tell: Tell) -> Result<Self, AccountError> {
+    pub fn open(arguments: &AccountArgs, on_sign_in: SignInListener) -> Result<Self, AccountError> {
         for router in &arguments.router {
             if !["ws", "wss", "http", "https"].iter().any(|scheme| router.trim().starts_with(&format!("{scheme}://"))) {
                 return Err(AccountError::Router(router.clone()));
@@ -88,7 +88,7 @@ impl Account {
             device_name: Some(DEVICE_NAME.into()),
             ..Options::new(folder.join(format!("{user}.db")), user, arguments.router.clone())
         };
-        let tokens = Tokens::new(sign_in, arguments.router.clone(), trust, first, tell);
+        let tokens = Tokens::new(sign_in, arguments.router.clone(), trust, first, on_sign_in);
         let client = Client::open(options, tokens)?;
         let people = Directory { client: client.clone(), is_development: name.is_some() };
         Ok(Self { client, people, name: name.map(|name| name.as_str().to_owned()), _lock: lock })

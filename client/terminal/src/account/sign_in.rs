@@ -14,9 +14,9 @@ use serde_json::Value;
 use tertulia_client::{TokenSource, Trust, UserId};
 use tertulia_shard_map::DevName;
 
-use super::Tell;
+use super::SignInListener;
 
-const LOGIN_LIMIT: Duration = Duration::from_secs(5);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// The file that records the user of the last token, so that the chat can start offline.
 const LAST_USER: &str = "last-user";
 
@@ -33,12 +33,18 @@ pub struct Tokens {
     trust: Trust,
     /// The token obtained at startup, until it is used. The lock also allows only one token request at a time.
     first: Mutex<Option<String>>,
-    tell: Tell,
+    on_sign_in: SignInListener,
 }
 
 impl Tokens {
-    pub fn new(sign_in: SignIn, routers: Vec<String>, trust: Trust, first: Option<String>, tell: Tell) -> Self {
-        Self { sign_in, routers, trust, first: Mutex::new(first), tell }
+    pub fn new(
+        sign_in: SignIn,
+        routers: Vec<String>,
+        trust: Trust,
+        first: Option<String>,
+        on_sign_in: SignInListener,
+    ) -> Self {
+        Self { sign_in, routers, trust, first: Mutex::new(first), on_sign_in }
     }
 }
 
@@ -52,7 +58,7 @@ impl TokenSource for Tokens {
             SignIn::Development(name) => log_in(name, &self.routers, &self.trust),
             SignIn::Command { command, claim } => run(command, claim),
         };
-        (self.tell)(token.as_ref().map(|_| ()).map_err(Clone::clone));
+        (self.on_sign_in)(token.as_ref().map(|_| ()).map_err(Clone::clone));
         token.ok()
     }
 }
@@ -66,7 +72,7 @@ struct LoggedIn {
 fn log_in(name: &DevName, routers: &[String], trust: &Trust) -> Result<String, String> {
     let failed = |error: &dyn std::error::Error| super::explain(error);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|error| failed(&error))?;
-    let mut http = reqwest::Client::builder().timeout(LOGIN_LIMIT).no_proxy();
+    let mut http = reqwest::Client::builder().timeout(LOGIN_TIMEOUT).no_proxy();
     if let Trust::Only(pem) = trust {
         http = http.tls_certs_only(reqwest::Certificate::from_pem_bundle(pem).map_err(|error| failed(&error))?);
     }

@@ -1,6 +1,6 @@
 //! Slash commands.
 //!
-//! A new one needs a line in [`COMMANDS`], a variant in [`Command`], an arm in [`Command::of`] and an arm in `obey.rs`.
+//! A new one needs a line in [`COMMANDS`], a variant in [`Command`], and arms in [`Command::of`] and `submit.rs`.
 
 /// A command as the help shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,7 +90,7 @@ pub enum Command {
     Backup,
     Restore(String),
     Search(String),
-    Errand(Errand),
+    ConversationCommand(ConversationCommand),
     Join(String),
     Privacy(String),
     Lookup(Lookup),
@@ -100,7 +100,7 @@ pub enum Command {
 
 /// A command about the open conversation that changes nothing on screen by itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Errand {
+pub enum ConversationCommand {
     Thread(Option<String>),
     Threads,
     Forward(String),
@@ -178,22 +178,22 @@ impl Command {
             "edit" => Self::Edit(optional()),
             "delete" => Self::Delete,
             "react" => Self::React(text()?),
-            "thread" => Self::Errand(Errand::Thread(optional())),
-            "threads" => Self::Errand(Errand::Threads),
-            "forward" => Self::Errand(Errand::Forward(bare(&text()?).to_owned())),
-            "pin" => Self::Errand(Errand::Pin),
-            "all" => Self::Errand(Errand::All(text()?)),
-            "later" => Self::Errand(Errand::Later(optional())),
-            "cancel" => Self::Errand(Errand::Cancel(text()?)),
-            "info" => Self::Errand(Errand::Info),
-            "option" => Self::Errand(Errand::Option(text()?)),
-            "invite" => Self::Errand(Errand::Invite(optional())),
-            "void" => Self::Errand(Errand::Void(text()?)),
-            "keep" => Self::Errand(Errand::Keep(text()?)),
-            "report" => Self::Errand(Errand::Report(text()?)),
-            "online" => Self::Errand(Errand::Online),
-            "who" => Self::Errand(Errand::WhoReacted),
-            "clear" => Self::Errand(Errand::Clear(text()?)),
+            "thread" => Self::ConversationCommand(ConversationCommand::Thread(optional())),
+            "threads" => Self::ConversationCommand(ConversationCommand::Threads),
+            "forward" => Self::ConversationCommand(ConversationCommand::Forward(bare(&text()?).to_owned())),
+            "pin" => Self::ConversationCommand(ConversationCommand::Pin),
+            "all" => Self::ConversationCommand(ConversationCommand::All(text()?)),
+            "later" => Self::ConversationCommand(ConversationCommand::Later(optional())),
+            "cancel" => Self::ConversationCommand(ConversationCommand::Cancel(text()?)),
+            "info" => Self::ConversationCommand(ConversationCommand::Info),
+            "option" => Self::ConversationCommand(ConversationCommand::Option(text()?)),
+            "invite" => Self::ConversationCommand(ConversationCommand::Invite(optional())),
+            "void" => Self::ConversationCommand(ConversationCommand::Void(text()?)),
+            "keep" => Self::ConversationCommand(ConversationCommand::Keep(text()?)),
+            "report" => Self::ConversationCommand(ConversationCommand::Report(text()?)),
+            "online" => Self::ConversationCommand(ConversationCommand::Online),
+            "who" => Self::ConversationCommand(ConversationCommand::WhoReacted),
+            "clear" => Self::ConversationCommand(ConversationCommand::Clear(text()?)),
             "join" => Self::Join(text()?),
             "privacy" => Self::Privacy(text()?),
             "find" => Self::Lookup(Lookup::Messages(text()?)),
@@ -262,21 +262,21 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_says_how_it_would_be_right() {
+    fn an_invalid_command_shows_its_usage() {
         assert!(matches!(Line::of("/dm"), Line::Wrong(reason) if reason.starts_with("/dm NAME")));
         assert!(matches!(Line::of("/group team"), Line::Wrong(reason) if reason.contains("a,b,c")));
         assert!(matches!(Line::of("/nonsense"), Line::Wrong(reason) if reason.contains("/help")));
     }
 
     #[test]
-    fn what_begins_with_a_slash_can_be_said_all_the_same() {
+    fn a_message_can_begin_with_a_slash() {
         assert_eq!(Line::of("//dm"), Line::Message("/dm".into()));
         assert_eq!(Line::of("/etc\n/var"), Line::Message("/etc\n/var".into()));
         assert_eq!(Line::of("\n  a\n b \n"), Line::Message("  a\n b".into()));
     }
 
     #[test]
-    fn a_recovery_key_of_several_lines_is_said_to_nobody() {
+    fn a_recovery_key_of_several_lines_is_never_sent() {
         assert_eq!(command("/restore ABCD-EFGH\n  JKMN-PQRS\n"), Command::Restore("ABCD-EFGH\n  JKMN-PQRS".into()));
         assert_eq!(command("/restore\nABCD"), Command::Restore("ABCD".into()));
         assert!(matches!(Line::of("/restore"), Line::Wrong(_)));

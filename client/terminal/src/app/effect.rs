@@ -2,7 +2,7 @@
 
 use tertulia_client::{ConversationId, EventId, KeptChange, MessageId, Order, ReactionChange, Seq, UserId};
 
-use super::{Errand, Lookup};
+use super::{ConversationCommand, Lookup};
 
 /// An action for the effect runner.
 #[derive(Debug, Clone, PartialEq)]
@@ -28,7 +28,7 @@ pub enum Effect {
         is_typing: bool,
     },
     Watch(Vec<UserId>),
-    Say {
+    Send {
         conversation: ConversationId,
         peer: Option<UserId>,
         text: String,
@@ -44,8 +44,8 @@ pub enum Effect {
         emoji: String,
         change: ReactionChange,
     },
-    Retry(Refused),
-    Withdraw(Refused),
+    Retry(FailedItem),
+    Withdraw(FailedItem),
     Direct(String),
     Group {
         name: String,
@@ -81,7 +81,7 @@ pub enum Effect {
         encrypts: bool,
     },
     /// Read these users' verification states from the local database.
-    ReadStandings(Vec<UserId>),
+    ReadVerifications(Vec<UserId>),
     /// Fetch a user's safety number and devices.
     Identify(UserId),
     IdentifyNamed(String),
@@ -97,10 +97,10 @@ pub enum Effect {
     /// Restore keys from the backup with this recovery key.
     Restore(String),
     /// Run a command in a conversation. `message` is the selected message, or else the newest.
-    Errand {
+    ConversationCommand {
         conversation: ConversationId,
         message: Option<MessageId>,
-        errand: Errand,
+        action: ConversationCommand,
     },
     Keep {
         conversation: ConversationId,
@@ -116,7 +116,7 @@ pub enum Effect {
 
 /// A message or command that the server refused permanently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Refused {
+pub enum FailedItem {
     Message(MessageId),
     Command(Order),
 }

@@ -24,20 +24,20 @@ pub struct Identity {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Backup {
     /// Waiting for the user to confirm.
-    Asks { replaces: bool },
+    Confirming { replaces: bool },
     /// Waiting for the server.
-    Begins,
+    Creating,
     /// The backup exists. Its recovery key is shown only this once.
-    Begun { recovery_key: String },
+    Created { recovery_key: String },
 }
 
 impl App {
     // --- commands ---
 
     pub(super) fn encrypt(&mut self, encrypts: bool, effects: &mut Vec<Effect>) {
-        let Some(thread) = &self.thread else { return self.complain("open a conversation first") };
+        let Some(thread) = &self.thread else { return self.show_error("open a conversation first") };
         if thread.summary.as_ref().is_some_and(|summary| !summary.is_member) {
-            return self.complain("you are not in this group any more");
+            return self.show_error("you are not in this group any more");
         }
         let (conversation, peer) = (thread.id, thread.peer);
         effects.push(Effect::Encrypt { conversation, peer, encrypts });
@@ -47,7 +47,7 @@ impl App {
         match (name, self.thread.as_ref().and_then(|thread| thread.peer)) {
             (Some(name), _) => effects.push(Effect::IdentifyNamed(name)),
             (None, Some(user)) => effects.push(Effect::Identify(user)),
-            (None, None) => self.complain("usage: /verify NAME"),
+            (None, None) => self.show_error("usage: /verify NAME"),
         }
     }
 
@@ -75,11 +75,11 @@ impl App {
     pub(super) fn pressed_in_backup(&mut self, key: KeyCode, effects: &mut Vec<Effect>) {
         let Some(Overlay::Backup(backup)) = &mut self.overlay else { return };
         match (key, &backup) {
-            (KeyCode::Char('y' | 'Y'), Backup::Asks { .. }) => {
-                *backup = Backup::Begins;
+            (KeyCode::Char('y' | 'Y'), Backup::Confirming { .. }) => {
+                *backup = Backup::Creating;
                 effects.push(Effect::BackUp);
             }
-            (KeyCode::Char('n' | 'N' | 'q'), Backup::Asks { .. }) => self.overlay = None,
+            (KeyCode::Char('n' | 'N' | 'q'), Backup::Confirming { .. }) => self.overlay = None,
             _ => {}
         }
     }
@@ -91,11 +91,11 @@ impl App {
     // --- results ---
 
     /// Reads a user's verification state again after their keys have changed.
-    pub(super) fn read_standing(&self, user: UserId, effects: &mut Vec<Effect>) {
+    pub(super) fn read_verification(&self, user: UserId, effects: &mut Vec<Effect>) {
         // The local user's devices are part of every safety number.
-        let users = if user == self.me { self.people.with_standings() } else { vec![user] };
+        let users = if user == self.me { self.people.tracked_users() } else { vec![user] };
         if !users.is_empty() {
-            effects.push(Effect::ReadStandings(users));
+            effects.push(Effect::ReadVerifications(users));
         }
         if let Some(Overlay::Identity { identity, .. }) = &self.overlay
             && (identity.user == user || user == self.me)
@@ -105,19 +105,19 @@ impl App {
     }
 
     /// Requests the verification state of the senders here, unless it is known.
-    pub(super) fn read_standings(&mut self, effects: &mut Vec<Effect>) {
+    pub(super) fn read_verifications(&mut self, effects: &mut Vec<Effect>) {
         let Some(thread) = &self.thread else { return };
         let users = people_of(thread).into_iter().filter(|user| *user != self.me);
-        let unknown = self.people.unknown_standings(users);
+        let unknown = self.people.unknown_verifications(users);
         if !unknown.is_empty() {
-            effects.push(Effect::ReadStandings(unknown));
+            effects.push(Effect::ReadVerifications(unknown));
         }
     }
 
     pub(super) fn answered_about_keys(&mut self, answer: Answer, effects: &mut Vec<Effect>) {
         match answer {
             Answer::Encrypts { conversation, encrypts } => {
-                self.say(if encrypts {
+                self.show_notice(if encrypts {
                     "messages here are encrypted from now on; /verify compares keys"
                 } else {
                     "your messages here are not encrypted any more, until an encrypted one arrives"
@@ -126,32 +126,32 @@ impl App {
                     effects.push(thread.read());
                 }
             }
-            Answer::Standings(standings) => {
+            Answer::Verifications(verifications) => {
                 if let Some(Overlay::Identity { identity, .. }) = &mut self.overlay
-                    && let Some((_, verification)) = standings.iter().find(|(user, _)| *user == identity.user)
+                    && let Some((_, verification)) = verifications.iter().find(|(user, _)| *user == identity.user)
                 {
                     identity.verification = *verification;
                 }
-                self.people.stand(standings);
+                self.people.set_verifications(verifications);
             }
             Answer::Identity(identity) => self.show_identity(*identity),
             Answer::BackupFound { is_there } => {
-                self.overlay = Some(Overlay::Backup(Backup::Asks { replaces: is_there }));
+                self.overlay = Some(Overlay::Backup(Backup::Confirming { replaces: is_there }));
             }
             Answer::BackedUp { recovery_key } => {
-                self.overlay = Some(Overlay::Backup(Backup::Begun { recovery_key }));
+                self.overlay = Some(Overlay::Backup(Backup::Created { recovery_key }));
             }
-            Answer::Restored(0) => self.say("no keys to restore; new keys will be backed up"),
-            Answer::Restored(1) => self.say("restored one key; new keys will be backed up"),
+            Answer::Restored(0) => self.show_notice("no keys to restore; new keys will be backed up"),
+            Answer::Restored(1) => self.show_notice("restored one key; new keys will be backed up"),
             Answer::Restored(count) => {
-                self.say(format!("restored {count} keys; new keys will be backed up"));
+                self.show_notice(format!("restored {count} keys; new keys will be backed up"));
             }
             _ => {}
         }
     }
 
     fn show_identity(&mut self, identity: Identity) {
-        self.people.stand([(identity.user, identity.verification)]);
+        self.people.set_verifications([(identity.user, identity.verification)]);
         let before = match &self.overlay {
             // Never replace an overlay that may show a recovery key.
             Some(Overlay::Backup(_)) => return,

@@ -16,9 +16,9 @@ pub enum Event {
     /// The terminal's new size, in columns and rows.
     Resized(u16, u16),
     /// The terminal has gained or lost the focus. Not all terminals report this.
-    Looked(bool),
+    FocusChanged(bool),
     /// A timer tick.
-    Woken,
+    Tick,
     Client(ClientEvent),
     Answered(Answer),
     /// The result of the last attempt to get a token.
@@ -62,7 +62,7 @@ pub enum Answer {
         conversation: ConversationId,
         encrypts: bool,
     },
-    Standings(Standings),
+    Verifications(Verifications),
     Identity(Box<Identity>),
     BackupFound {
         is_there: bool,
@@ -88,7 +88,7 @@ pub enum Answer {
 }
 
 pub type Names = Vec<(UserId, String)>;
-pub type Standings = Vec<(UserId, Verification)>;
+pub type Verifications = Vec<(UserId, Verification)>;
 
 /// The newest stored events of a conversation.
 #[derive(Debug, Clone, PartialEq)]

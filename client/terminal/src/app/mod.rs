@@ -9,15 +9,15 @@ mod conversations;
 mod effect;
 mod encryption;
 mod event;
-mod heard;
 mod kept;
 mod keys;
-mod obey;
 mod people;
 mod search;
+mod submit;
 #[cfg(test)]
 mod tests;
 mod thread;
+mod updates;
 
 use std::collections::HashMap;
 
@@ -26,10 +26,10 @@ use tertulia_client::{Connection, ConversationId, Seq, UserId};
 
 use crate::view;
 
-pub use command::{COMMANDS, Errand, Lookup, matching};
+pub use command::{COMMANDS, ConversationCommand, Lookup, matching};
 pub use composer::Composer;
 pub use conversations::Conversations;
-pub use effect::{Effect, Refused};
+pub use effect::{Effect, FailedItem};
 pub use encryption::{Backup, Identity};
 pub use event::{Answer, Event, Names, Page};
 pub use keys::QUICK_REACTIONS;
@@ -90,7 +90,7 @@ pub struct App {
     /// The number of events handled so far.
     turn: u64,
     pub size: (u16, u16),
-    pub is_looked_at: bool,
+    pub has_focus: bool,
     last_input_ms: i64,
     /// Whether the terminal has lost the focus, or has had no input for a while.
     is_idle: bool,
@@ -121,7 +121,7 @@ impl App {
             now_ms,
             turn: 0,
             size,
-            is_looked_at: true,
+            has_focus: true,
             last_input_ms: now_ms,
             is_idle: false,
             connection: Connection::Offline,
@@ -146,22 +146,22 @@ impl App {
         self.people.forget_typing(now_ms);
         self.notice.take_if(|notice| notice.until_ms <= now_ms);
         effects.extend(self.thread.as_mut().and_then(|thread| thread.typing_again(now_ms)));
-        if matches!(event, Event::Key(_) | Event::Paste(_) | Event::Looked(true)) {
+        if matches!(event, Event::Key(_) | Event::Paste(_) | Event::FocusChanged(true)) {
             self.last_input_ms = now_ms;
         }
         match event {
             Event::Key(key) => self.pressed(key, effects),
             Event::Paste(text) => self.pasted(&text, effects),
             Event::Resized(columns, rows) => self.size = (columns, rows),
-            Event::Looked(is_looked_at) => self.is_looked_at = is_looked_at,
-            Event::Woken => {}
-            Event::Client(event) => self.heard(event, effects),
+            Event::FocusChanged(has_focus) => self.has_focus = has_focus,
+            Event::Tick => {}
+            Event::Client(event) => self.on_client_event(event, effects),
             Event::Answered(answer) => self.answered(answer, effects),
             Event::SignedIn(result) => self.no_token = result.err(),
             Event::Unreachable(reason) => self.unreachable = reason,
             Event::Ended => self.quit(effects),
         }
-        let is_idle = !self.is_looked_at || now_ms >= self.last_input_ms + IDLE_AFTER_MS;
+        let is_idle = !self.has_focus || now_ms >= self.last_input_ms + IDLE_AFTER_MS;
         if std::mem::replace(&mut self.is_idle, is_idle) != is_idle {
             effects.push(Effect::SetIdle(is_idle));
         }
@@ -177,7 +177,7 @@ impl App {
         }
     }
 
-    /// When [`Event::Woken`] is due, because something on screen expires.
+    /// When [`Event::Tick`] is due, because something on screen expires.
     pub fn wakes_at(&self) -> Option<i64> {
         let trouble = self.connection_since_ms + TROUBLE_AFTER_MS;
         let trouble = (self.connection != Connection::Online && trouble > self.now_ms).then_some(trouble);
@@ -196,11 +196,11 @@ impl App {
         self.thread.is_some() && (self.has_two_panes() || self.focus == Focus::Thread)
     }
 
-    pub fn say(&mut self, text: impl Into<String>) {
+    pub fn show_notice(&mut self, text: impl Into<String>) {
         self.notice = Some(Notice { text: text.into(), is_bad: false, until_ms: self.now_ms + NOTICE_MS });
     }
 
-    pub fn complain(&mut self, text: impl Into<String>) {
+    pub fn show_error(&mut self, text: impl Into<String>) {
         self.notice = Some(Notice { text: text.into(), is_bad: true, until_ms: self.now_ms + 2 * NOTICE_MS });
     }
 

@@ -17,7 +17,7 @@ struct Typing {
 /// The most users whose presence is watched. The server allows 200.
 const WATCHED_MAX: usize = 150;
 /// The most users whose verification state is cached.
-const STANDINGS_MAX: usize = 1_000;
+const VERIFICATIONS_MAX: usize = 1_000;
 
 #[derive(Debug, Default)]
 pub struct People {
@@ -28,7 +28,7 @@ pub struct People {
     typing: Vec<Typing>,
     watched: HashSet<UserId>,
     /// The verification states that have been requested.
-    standings: HashMap<UserId, Verification>,
+    verifications: HashMap<UserId, Verification>,
 }
 
 impl People {
@@ -68,7 +68,7 @@ impl People {
     }
 
     /// Clears the user's typing indicator if it arrived before `turn`, the turn of their new message.
-    pub fn said(&mut self, conversation: ConversationId, user: UserId, turn: u64) {
+    pub fn end_typing(&mut self, conversation: ConversationId, user: UserId, turn: u64) {
         self.typing.retain(|it| it.conversation != conversation || it.user != user || it.turn >= turn);
     }
 
@@ -85,31 +85,31 @@ impl People {
     }
 
     /// Returns the users whose verification state is not tracked yet, and starts tracking it.
-    pub fn unknown_standings(&mut self, users: impl Iterator<Item = UserId>) -> Vec<UserId> {
-        let mut unknown: Vec<UserId> = users.filter(|user| !self.standings.contains_key(user)).collect();
+    pub fn unknown_verifications(&mut self, users: impl Iterator<Item = UserId>) -> Vec<UserId> {
+        let mut unknown: Vec<UserId> = users.filter(|user| !self.verifications.contains_key(user)).collect();
         unknown.sort_unstable();
         unknown.dedup();
-        unknown.truncate(STANDINGS_MAX.saturating_sub(self.standings.len()));
-        self.standings.extend(unknown.iter().map(|user| (*user, Verification::Unverified)));
+        unknown.truncate(VERIFICATIONS_MAX.saturating_sub(self.verifications.len()));
+        self.verifications.extend(unknown.iter().map(|user| (*user, Verification::Unverified)));
         unknown
     }
 
-    pub fn with_standings(&self) -> Vec<UserId> {
-        let mut users: Vec<UserId> = self.standings.keys().copied().collect();
+    pub fn tracked_users(&self) -> Vec<UserId> {
+        let mut users: Vec<UserId> = self.verifications.keys().copied().collect();
         users.sort_unstable();
         users
     }
 
-    pub fn stand(&mut self, standings: impl IntoIterator<Item = (UserId, Verification)>) {
-        self.standings.extend(standings);
+    pub fn set_verifications(&mut self, verifications: impl IntoIterator<Item = (UserId, Verification)>) {
+        self.verifications.extend(verifications);
     }
 
     pub fn verification(&self, user: UserId) -> Verification {
-        self.standings.get(&user).copied().unwrap_or_default()
+        self.verifications.get(&user).copied().unwrap_or_default()
     }
 
     pub fn has_changed(&self) -> bool {
-        self.standings.values().any(|verification| *verification == Verification::Changed)
+        self.verifications.values().any(|verification| *verification == Verification::Changed)
     }
 
     /// Adds a user to those whose presence is watched. Returns false if already watched, or if the limit is reached.

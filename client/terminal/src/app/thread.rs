@@ -42,7 +42,7 @@ pub enum Older {
     /// There may be older events.
     There,
     /// Older events have been requested.
-    Asked,
+    Requested,
     /// This is the beginning of what this user may read.
     Nothing,
 }
@@ -85,8 +85,8 @@ pub struct Thread {
 /// The state of the local user's typing indicator.
 #[derive(Debug, Clone, Copy, Default)]
 struct Typing {
-    is_told: bool,
-    told_ms: i64,
+    is_sent: bool,
+    sent_at_ms: i64,
     /// When to send a throttled indicator, if the user is still typing then.
     due_ms: Option<i64>,
 }
@@ -152,7 +152,7 @@ impl Thread {
             let first_before = self.summary.as_ref().map(|before| before.first_seq);
             let has_older = summary.is_member && summary.first_seq > summary.joined_seq.max(Seq::new(1));
             if !is_all || has_older {
-                if self.older != Older::Asked || first_before != Some(summary.first_seq) {
+                if self.older != Older::Requested || first_before != Some(summary.first_seq) {
                     self.older = Older::There;
                 }
             } else {
@@ -185,7 +185,7 @@ impl Thread {
         if !self.is_all {
             return Some(self.read());
         }
-        self.older = Older::Asked;
+        self.older = Older::Requested;
         Some(Effect::LoadOlder(self.id))
     }
 
@@ -258,15 +258,15 @@ impl Thread {
         if self.composer.is_empty() || self.composer.text().starts_with('/') {
             return self.stop_typing();
         }
-        let since = now_ms - self.typing.told_ms;
-        if self.typing.is_told && since < TYPING_EVERY_MS {
+        let since = now_ms - self.typing.sent_at_ms;
+        if self.typing.is_sent && since < TYPING_EVERY_MS {
             return None;
         }
         if since < TYPING_SOONEST_MS {
-            self.typing.due_ms = Some(self.typing.told_ms + TYPING_SOONEST_MS);
+            self.typing.due_ms = Some(self.typing.sent_at_ms + TYPING_SOONEST_MS);
             return None;
         }
-        self.typing = Typing { is_told: true, told_ms: now_ms, due_ms: None };
+        self.typing = Typing { is_sent: true, sent_at_ms: now_ms, due_ms: None };
         Some(Effect::Typing { conversation: self.id, is_typing: true })
     }
 
@@ -282,8 +282,8 @@ impl Thread {
 
     pub fn stop_typing(&mut self) -> Option<Effect> {
         self.typing.due_ms = None;
-        let was_told = std::mem::take(&mut self.typing.is_told);
-        was_told.then_some(Effect::Typing { conversation: self.id, is_typing: false })
+        let was_sent = std::mem::take(&mut self.typing.is_sent);
+        was_sent.then_some(Effect::Typing { conversation: self.id, is_typing: false })
     }
 }
 
@@ -298,7 +298,7 @@ pub fn is_failed(message: &Message) -> bool {
 
 fn first_unread(messages: &[Message], unread: u64) -> Option<MessageId> {
     let unread = usize::try_from(unread).ok()?.checked_sub(1)?;
-    let said =
+    let counts =
         |message: &&Message| message.kind == ClientEventKind::Message && message.seq.is_some() && !message.silent;
-    messages.iter().rev().filter(said).nth(unread).map(|message| message.id)
+    messages.iter().rev().filter(counts).nth(unread).map(|message| message.id)
 }

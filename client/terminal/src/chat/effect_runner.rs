@@ -13,7 +13,7 @@ use tertulia_wire::client::SendMessage;
 
 use crate::{
     account::{Directory, explain},
-    app::{Answer, Effect, Errand, Event, Names, Page, Refused},
+    app::{Answer, ConversationCommand, Effect, Event, FailedItem, Names, Page},
 };
 
 /// The most conversations in the list.
@@ -34,10 +34,10 @@ impl EffectRunner {
     pub fn start(client: Client, people: Directory, events: SyncSender<Event>) -> io::Result<Self> {
         let (effects, to_do) = mpsc::channel();
         let (questions, asked) = mpsc::channel();
-        let clerk = Clerk { client, people, events };
-        let other = clerk.clone();
+        let worker = EffectWorker { client, people, events };
+        let other = worker.clone();
         thread::Builder::new().name("questions".into()).spawn(move || other.answer_all(&asked))?;
-        let thread = thread::Builder::new().name("effects".into()).spawn(move || clerk.work(&to_do, &questions))?;
+        let thread = thread::Builder::new().name("effects".into()).spawn(move || worker.work(&to_do, &questions))?;
         Ok(Self { effects, thread })
     }
 
@@ -55,7 +55,7 @@ impl EffectRunner {
 }
 
 #[derive(Clone)]
-pub(super) struct Clerk {
+pub(super) struct EffectWorker {
     pub(super) client: Client,
     pub(super) people: Directory,
     events: SyncSender<Event>,
@@ -85,7 +85,7 @@ impl From<String> for Failure {
 
 pub(super) type Done = Result<Option<Answer>, Failure>;
 
-const fn asks_the_server(effect: &Effect) -> bool {
+const fn needs_server(effect: &Effect) -> bool {
     matches!(
         effect,
         Effect::Members(_)
@@ -94,8 +94,12 @@ const fn asks_the_server(effect: &Effect) -> bool {
             | Effect::Blocked
             | Effect::Privacy(_)
             | Effect::Lookup(_)
-            | Effect::Errand {
-                errand: Errand::Threads | Errand::Later(_) | Errand::Cancel(_) | Errand::Online | Errand::WhoReacted,
+            | Effect::ConversationCommand {
+                action: ConversationCommand::Threads
+                    | ConversationCommand::Later(_)
+                    | ConversationCommand::Cancel(_)
+                    | ConversationCommand::Online
+                    | ConversationCommand::WhoReacted,
                 ..
             }
             | Effect::Identify(_)
@@ -106,30 +110,30 @@ const fn asks_the_server(effect: &Effect) -> bool {
     )
 }
 
-impl Clerk {
+impl EffectWorker {
     fn work(&self, to_do: &Receiver<Effect>, questions: &Sender<Effect>) {
         for effect in to_do {
             match effect {
                 Effect::Quit => return,
-                effect if asks_the_server(&effect) => {
+                effect if needs_server(&effect) => {
                     let _ = questions.send(effect);
                 }
-                effect => self.tell(effect),
+                effect => self.execute_and_reply(effect),
             }
         }
     }
 
     fn answer_all(&self, asked: &Receiver<Effect>) {
-        asked.iter().for_each(|effect| self.tell(effect));
+        asked.iter().for_each(|effect| self.execute_and_reply(effect));
     }
 
-    fn tell(&self, effect: Effect) {
+    fn execute_and_reply(&self, effect: Effect) {
         let text = match &effect {
-            Effect::Say { text, .. } => Some(text.clone()),
+            Effect::Send { text, .. } => Some(text.clone()),
             Effect::Restore(recovery_key) => Some(format!("/restore {recovery_key}")),
             _ => None,
         };
-        let answer = match self.carry_out(effect) {
+        let answer = match self.execute(effect) {
             Ok(None) => return,
             Ok(Some(answer)) => answer,
             Err(Failure(reason)) => Answer::Failed { reason, text },
@@ -137,7 +141,7 @@ impl Clerk {
         let _ = self.events.send(Event::Answered(answer));
     }
 
-    fn carry_out(&self, effect: Effect) -> Done {
+    fn execute(&self, effect: Effect) -> Done {
         let client = &self.client;
         match effect {
             Effect::ReadList => return self.read_list(),
@@ -150,7 +154,7 @@ impl Clerk {
             Effect::See { conversation, seq } => client.see(conversation, seq)?,
             Effect::Typing { conversation, is_typing } => client.typing(conversation, is_typing),
             Effect::Watch(users) => client.watch(users),
-            Effect::Say { conversation, peer, text, reply_to } => {
+            Effect::Send { conversation, peer, text, reply_to } => {
                 let message = SendMessage { content: Some(text), reply_to, ..SendMessage::default() };
                 match self.addressee(conversation, peer)? {
                     Some(peer) => client.send_message_to(peer, message)?,
@@ -193,7 +197,9 @@ impl Clerk {
                 let names = self.names(users.iter().copied());
                 return Ok(Some(Answer::Blocked { users, names }));
             }
-            Effect::Errand { conversation, message, errand } => return self.errand(conversation, message, errand),
+            Effect::ConversationCommand { conversation, message, action } => {
+                return self.run_conversation_command(conversation, message, action);
+            }
             Effect::Keep { conversation, change } => client.keep(conversation, change)?,
             Effect::Join(link) => return self.join(&link),
             Effect::Privacy(who) => return self.privacy(&who),
@@ -285,10 +291,10 @@ impl Clerk {
         Ok(None)
     }
 
-    fn order(&self, what: Refused) -> Result<Order, Failure> {
+    fn order(&self, what: FailedItem) -> Result<Order, Failure> {
         match what {
-            Refused::Command(order) => Ok(order),
-            Refused::Message(id) => {
+            FailedItem::Command(order) => Ok(order),
+            FailedItem::Message(id) => {
                 self.client.order_of(id)?.ok_or_else(|| Failure("this message has no failed changes".into()))
             }
         }

@@ -2,10 +2,10 @@
 
 use tertulia_client::{Authorship, ClientError, ClientEventKind, DecryptState, Message, MessageId, UserId};
 
-use super::effect_runner::{Clerk, Done, Failure};
+use super::effect_runner::{Done, EffectWorker, Failure};
 use crate::app::{Answer, Effect, Identity};
 
-impl Clerk {
+impl EffectWorker {
     pub(super) fn about_keys(&self, effect: Effect) -> Done {
         let client = &self.client;
         Ok(Some(match effect {
@@ -16,7 +16,7 @@ impl Clerk {
                 }
                 Answer::Encrypts { conversation, encrypts }
             }
-            Effect::ReadStandings(users) => return self.standings(users),
+            Effect::ReadVerifications(users) => return self.verifications(users),
             Effect::Identify(user) => return self.identity(user),
             Effect::IdentifyNamed(name) => return self.identity(self.people.user(&name)?),
             Effect::Verify { user, number } => {
@@ -24,11 +24,11 @@ impl Clerk {
                     ClientError::NotTheSame(_) => Failure("the safety number has changed: compare it again".into()),
                     error => error.into(),
                 })?;
-                return self.standings(vec![user]);
+                return self.verifications(vec![user]);
             }
             Effect::Unverify(user) => {
                 client.unverify(user)?;
-                return self.standings(vec![user]);
+                return self.verifications(vec![user]);
             }
             Effect::LookForBackup => Answer::BackupFound { is_there: client.has_backup()? },
             Effect::BackUp => Answer::BackedUp { recovery_key: client.create_backup()?.to_string() },
@@ -37,9 +37,9 @@ impl Clerk {
         }))
     }
 
-    fn standings(&self, users: Vec<UserId>) -> Done {
-        let standings = users.into_iter().map(|user| Ok((user, self.client.verification(user)?)));
-        Ok(Some(Answer::Standings(standings.collect::<Result<_, ClientError>>()?)))
+    fn verifications(&self, users: Vec<UserId>) -> Done {
+        let verifications = users.into_iter().map(|user| Ok((user, self.client.verification(user)?)));
+        Ok(Some(Answer::Verifications(verifications.collect::<Result<_, ClientError>>()?)))
     }
 
     fn identity(&self, user: UserId) -> Done {

@@ -7,14 +7,14 @@ use jiff::{
 };
 use tertulia_client::{ConversationId, ScheduledMessage, SendMessage};
 
-use super::effect_runner::{Clerk, Done, Failure};
+use super::effect_runner::{Done, EffectWorker, Failure};
 use crate::{app::Answer, view::time};
 
 const USAGE: &str = "expected a time (18:30, 2h or 2030-01-31T09:00), then the text";
 /// How many trailing characters of a `temp_id` identify a message in the list.
 const ID_CHARACTERS: usize = 4;
 
-impl Clerk {
+impl EffectWorker {
     /// Schedules a message. `words` are `[#ID] TIME TEXT`, where the id names a scheduled message to replace.
     pub(super) fn schedule(&self, id: ConversationId, words: &str) -> Done {
         let (old, words) = match words.split_once(' ') {

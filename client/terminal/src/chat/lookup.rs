@@ -3,13 +3,13 @@
 use jiff::tz::TimeZone;
 use tertulia_client::protocol::{FoundMessage, Profile, SearchMessages, SearchPeople};
 
-use super::effect_runner::{Clerk, Done, Failure};
+use super::effect_runner::{Done, EffectWorker, Failure};
 use crate::{
     app::{Answer, Lookup, short},
     view::time,
 };
 
-impl Clerk {
+impl EffectWorker {
     pub(super) fn look_up(&self, lookup: Lookup) -> Done {
         let lines: Vec<String> = match lookup {
             Lookup::Messages(text) => {

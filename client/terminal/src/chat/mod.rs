@@ -1,8 +1,8 @@
 //! Runs the chat on a real terminal: input threads, a worker, and the event loop between them.
 
+mod conversation_commands;
 mod effect_runner;
 mod encryption;
-mod errands;
 mod later;
 mod lookup;
 mod report;
@@ -43,19 +43,20 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
         );
     }
     let (events, happened) = mpsc::sync_channel(EVENTS_MAX);
-    let told = events.clone();
+    let sign_in_events = events.clone();
     // The result is only displayed, so it may be dropped if the queue is full or closed.
-    let account = Account::open(arguments, Arc::new(move |result| drop(told.try_send(Event::SignedIn(result)))))?;
+    let account =
+        Account::open(arguments, Arc::new(move |result| drop(sign_in_events.try_send(Event::SignedIn(result)))))?;
     let client = account.client.clone();
-    sources::hear_client(&client, events.clone())?;
+    sources::forward_client_events(&client, events.clone())?;
     let runner = EffectRunner::start(client.clone(), account.people.clone(), events.clone())?;
     let mut screen = Screen::enter()?;
-    sources::hear_terminal(events.clone())?;
-    sources::hear_signals(events)?;
+    sources::forward_terminal_input(events.clone())?;
+    sources::forward_signals(events)?;
     let mut app = App::new(client.user(), account.name.clone(), TimeZone::system(), screen.size()?, now_ms());
     runner.perform(Effect::ReadList);
     client.set_stage(Stage::Foreground);
-    let ended = converse(&mut app, &mut screen, &happened, &runner);
+    let ended = event_loop(&mut app, &mut screen, &happened, &runner);
     drop(screen);
     // Save the last messages before closing the client.
     runner.finish();
@@ -68,7 +69,7 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn converse(
+fn event_loop(
     app: &mut App,
     screen: &mut Screen,
     happened: &mpsc::Receiver<Event>,
@@ -82,7 +83,7 @@ fn converse(
             .map_or(IDLE, |at| Duration::from_millis(u64::try_from(at - now_ms()).unwrap_or(0)).min(IDLE));
         match happened.recv_timeout(wait) {
             Ok(event) => app.update(now_ms(), event, &mut effects),
-            Err(mpsc::RecvTimeoutError::Timeout) => app.update(now_ms(), Event::Woken, &mut effects),
+            Err(mpsc::RecvTimeoutError::Timeout) => app.update(now_ms(), Event::Tick, &mut effects),
             Err(mpsc::RecvTimeoutError::Disconnected) => return Ok(()),
         }
         for event in happened.try_iter().take(TURN_MAX) {

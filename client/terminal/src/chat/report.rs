@@ -2,10 +2,10 @@
 
 use tertulia_client::{ConversationId, Message, ReportReason, ReportTarget};
 
-use super::effect_runner::{Clerk, Done, Failure};
+use super::effect_runner::{Done, EffectWorker, Failure};
 use crate::app::Answer;
 
-impl Clerk {
+impl EffectWorker {
     /// `words` are `[user|chat] REASON [COMMENT]`. `user` is the sender of the message.
     pub(super) fn report(&self, conversation: ConversationId, message: Result<Message, Failure>, words: &str) -> Done {
         let (target, words) = match first_word(words) {

@@ -11,7 +11,7 @@ use crate::app::Event;
 const WAIT: Duration = Duration::from_secs(3_600);
 
 /// Forwards the client's events until it is closed.
-pub fn hear_client(client: &Client, events: SyncSender<Event>) -> io::Result<()> {
+pub fn forward_client_events(client: &Client, events: SyncSender<Event>) -> io::Result<()> {
     let (mut changes, client) = (client.changes(), client.clone());
     thread::Builder::new().name("changes".into()).spawn(move || {
         loop {
@@ -33,15 +33,15 @@ pub fn hear_client(client: &Client, events: SyncSender<Event>) -> io::Result<()>
 }
 
 /// Forwards the user's input until the terminal is gone.
-pub fn hear_terminal(events: SyncSender<Event>) -> io::Result<()> {
+pub fn forward_terminal_input(events: SyncSender<Event>) -> io::Result<()> {
     thread::Builder::new().name("terminal".into()).spawn(move || {
         loop {
             let event = match event::read() {
                 Ok(Heard::Key(key)) => Event::Key(key),
                 Ok(Heard::Paste(text)) => Event::Paste(text),
                 Ok(Heard::Resize(columns, rows)) => Event::Resized(columns, rows),
-                Ok(Heard::FocusGained) => Event::Looked(true),
-                Ok(Heard::FocusLost) => Event::Looked(false),
+                Ok(Heard::FocusGained) => Event::FocusChanged(true),
+                Ok(Heard::FocusLost) => Event::FocusChanged(false),
                 Ok(Heard::Mouse(_)) => continue,
                 Err(_) => Event::Ended,
             };
@@ -55,10 +55,10 @@ pub fn hear_terminal(events: SyncSender<Event>) -> io::Result<()> {
 }
 
 /// Forwards the process's signals.
-pub fn hear_signals(events: SyncSender<Event>) -> io::Result<()> {
+pub fn forward_signals(events: SyncSender<Event>) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     thread::Builder::new().name("signals".into()).spawn(move || {
-        let heard = runtime.block_on(async {
+        let received = runtime.block_on(async {
             let mut end = signal(SignalKind::terminate())?;
             let mut hang_up = signal(SignalKind::hangup())?;
             let mut interrupt = signal(SignalKind::interrupt())?;
@@ -70,11 +70,11 @@ pub fn hear_signals(events: SyncSender<Event>) -> io::Result<()> {
                     _ = interrupt.recv() => return Ok(()),
                     // `event::read` can miss a resize that coincides with a key press. The event loop checks the size
                     // whenever it wakes.
-                    _ = resized.recv() => drop(events.try_send(Event::Woken)),
+                    _ = resized.recv() => drop(events.try_send(Event::Tick)),
                 }
             }
         });
-        if heard.is_ok() {
+        if received.is_ok() {
             let _ = events.send(Event::Ended);
         }
     })?;

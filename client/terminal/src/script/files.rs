@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context as _;
 use tertulia_client::{DecryptState, FILE_BYTES_MAX, FilePart, NewFile, Seq};
 
-use super::{LOOK_EVERY, ScriptSession, next};
+use super::{POLL_INTERVAL, ScriptSession, next};
 use crate::arguments::{AccountArgs, DownloadArgs};
 
 /// Media types by extension. A cluster refuses most others unless they are encrypted.
@@ -56,7 +56,7 @@ pub fn download(account: &AccountArgs, arguments: &DownloadArgs) -> anyhow::Resu
             None => client.load_older(conversation),
         }
         anyhow::ensure!(Instant::now() < until, "the message is not on this device, or its key has not arrived");
-        next(&mut changes, until.min(Instant::now() + LOOK_EVERY));
+        next(&mut changes, until.min(Instant::now() + POLL_INTERVAL));
     };
     let bytes = client.download(message.id, arguments.index, FilePart::File)?;
     client.close();

@@ -7,7 +7,7 @@ use std::{
 
 use tertulia_client::{Client, ClientError, DeviceState, UserId};
 
-use super::{KEPT, LOOK_EVERY, Misuse, ScriptSession, next, print_json, print_line, words, zone};
+use super::{KEPT, Misuse, POLL_INTERVAL, ScriptSession, next, print_json, print_line, words, zone};
 use crate::{
     arguments::{
         AccountArgs, KeysApproveArgs, KeysBackupArgs, KeysCommand, KeysRemoveArgs, KeysRestoreArgs, KeysShowArgs,
@@ -47,16 +47,16 @@ fn show(session: &ScriptSession, arguments: &KeysShowArgs) -> anyhow::Result<Exi
         Err(ClientError::NotHere(_)) => None,
         Err(error) => return Err(error.into()),
     };
-    let (devices, standing) = (client.devices(user)?, client.verification(user)?);
+    let (devices, state) = (client.devices(user)?, client.verification(user)?);
     let verified = client.verified_devices(user)?;
     if arguments.output.json {
         let name = session.account.people.name(user);
-        print_json(&IdentityLine::of(user, name, number.as_deref(), standing, &devices, &verified))?;
+        print_json(&IdentityLine::of(user, name, number.as_deref(), state, &devices, &verified))?;
     } else {
         match &number {
-            Some(number) => print_line(&format!("{number}  {}", verification(standing)))?,
+            Some(number) => print_line(&format!("{number}  {}", verification(state)))?,
             None if user == client.user() => {}
-            None => print_line(&format!("no device with keys  {}", verification(standing)))?,
+            None => print_line(&format!("no device with keys  {}", verification(state)))?,
         }
         for device in &devices {
             let since = if device.state == DeviceState::Known {
@@ -99,7 +99,7 @@ fn approve(session: &ScriptSession, arguments: &KeysApproveArgs) -> anyhow::Resu
         return Ok(ExitCode::SUCCESS);
     }
     session.client().approve_device(arguments.device, &arguments.number.concat())?;
-    Ok(tell_others(session, arguments.wait))
+    Ok(flush_statements(session, arguments.wait))
 }
 
 fn remove(session: &ScriptSession, arguments: &KeysRemoveArgs) -> anyhow::Result<ExitCode> {
@@ -108,11 +108,11 @@ fn remove(session: &ScriptSession, arguments: &KeysRemoveArgs) -> anyhow::Result
     let is_own = client.devices(client.user())?.iter().any(|it| it.address.device == arguments.device);
     anyhow::ensure!(is_own, "you have no other device with this id");
     client.forget_device(arguments.device)?;
-    Ok(tell_others(session, arguments.wait))
+    Ok(flush_statements(session, arguments.wait))
 }
 
 /// Waits until the server has the messages that tell other devices of an approval or a removal.
-fn tell_others(session: &ScriptSession, wait: WaitArgs) -> ExitCode {
+fn flush_statements(session: &ScriptSession, wait: WaitArgs) -> ExitCode {
     if session.flush(wait) {
         return ExitCode::SUCCESS;
     }
@@ -159,7 +159,7 @@ fn is_in_backup(client: &Client, limit: Duration) -> Result<bool, ClientError> {
         if Instant::now() >= until {
             return Ok(false);
         }
-        let look = until.min(Instant::now() + LOOK_EVERY);
+        let look = until.min(Instant::now() + POLL_INTERVAL);
         while next(&mut changes, look).is_some() {}
     }
 }

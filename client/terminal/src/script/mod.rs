@@ -37,7 +37,7 @@ pub const KEPT: u8 = 3;
 /// The most bytes read from standard input, far more than any valid message.
 const INPUT_BYTES_MAX: u64 = 1024 * 1024;
 /// How often to poll the database, in case an event was missed.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// An error in the command-line arguments.
 #[derive(Debug, thiserror::Error)]
@@ -54,11 +54,11 @@ struct ScriptSession {
 impl ScriptSession {
     fn open(arguments: &AccountArgs) -> anyhow::Result<Self> {
         let problem = Arc::new(Mutex::new(None));
-        let told = problem.clone();
-        let tell = move |result: Result<(), String>| {
-            *told.lock().unwrap_or_else(PoisonError::into_inner) = result.err();
+        let last_problem = problem.clone();
+        let on_sign_in = move |result: Result<(), String>| {
+            *last_problem.lock().unwrap_or_else(PoisonError::into_inner) = result.err();
         };
-        let account = Account::open(arguments, Arc::new(tell))?;
+        let account = Account::open(arguments, Arc::new(on_sign_in))?;
         let names = Names { directory: account.people.clone(), known: HashMap::new() };
         Ok(Self { account, problem, names })
     }

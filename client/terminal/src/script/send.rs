@@ -11,7 +11,7 @@ use tertulia_client::{
     Stage,
 };
 
-use super::{KEPT, LOOK_EVERY, Misuse, ScriptSession, files, next, print_json, print_line, words};
+use super::{KEPT, Misuse, POLL_INTERVAL, ScriptSession, files, next, print_json, print_line, words};
 use crate::{
     account::explain,
     arguments::{AccountArgs, SendArgs},
@@ -117,7 +117,7 @@ fn wait(
         if message.status != MessageStatus::Pending || Instant::now() >= limit {
             return Ok(message);
         }
-        let until = limit.min(Instant::now() + LOOK_EVERY);
+        let until = limit.min(Instant::now() + POLL_INTERVAL);
         if let Some(ClientEvent::Connection(Connection::Stopped(_))) = next(&mut changes, until) {
             return Ok(message);
         }

@@ -46,13 +46,17 @@ const fn stopped(reason: StopReason) -> &'static str {
 
 pub fn draw(app: &App, area: Rect, frame: &mut Frame<'_>) {
     let cells = area.width as usize;
-    let (said, style) = connection(app);
-    let said = text::cut(&said, cells.saturating_sub(2));
-    let left_cells = cells.saturating_sub(text::width(&said) + 3);
+    let (status, style) = connection(app);
+    let status = text::cut(&status, cells.saturating_sub(2));
+    let left_cells = cells.saturating_sub(text::width(&status) + 3);
     let name = text::cut(&text::one_line(&app.people.name(app.me)), left_cells);
     let title = if left_cells >= text::width(&name) + 12 { " Tertulia  " } else { " " };
-    let gap = cells.saturating_sub(text::width(title) + text::width(&name) + text::width(&said) + 1);
-    let spans =
-        vec![Span::styled(title, BOLD), Span::styled(name, DIM), Span::raw(" ".repeat(gap)), Span::styled(said, style)];
+    let gap = cells.saturating_sub(text::width(title) + text::width(&name) + text::width(&status) + 1);
+    let spans = vec![
+        Span::styled(title, BOLD),
+        Span::styled(name, DIM),
+        Span::raw(" ".repeat(gap)),
+        Span::styled(status, style),
+    ];
     put(Line::from(spans), area, frame);
 }

@@ -186,9 +186,9 @@ pub fn draw_keys(app: &App, area: Rect, frame: &mut Frame<'_>) {
             (Verification::Unverified, Some(_)) => COMPARE,
             (Verification::Changed, Some(_)) => COMPARE_CHANGED,
         },
-        (Some(Overlay::Backup(Backup::Asks { .. })), ..) => BACKUP_QUESTION,
-        (Some(Overlay::Backup(Backup::Begins)), ..) => BACKUP_BEGINS,
-        (Some(Overlay::Backup(Backup::Begun { .. })), ..) => BACKUP_BEGUN,
+        (Some(Overlay::Backup(Backup::Confirming { .. })), ..) => BACKUP_QUESTION,
+        (Some(Overlay::Backup(Backup::Creating)), ..) => BACKUP_BEGINS,
+        (Some(Overlay::Backup(Backup::Created { .. })), ..) => BACKUP_BEGUN,
         (Some(_), ..) => READ,
         (None, Some(thread), _) if thread.confirms => QUESTION,
         (None, Some(thread), Some(selected)) => {

@@ -77,7 +77,7 @@ fn rows(app: &App, thread: &Thread, cells: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     let shown: Vec<&Message> = thread.messages.iter().filter(|message| message::is_shown(message)).collect();
     if let Some(first) = shown.first().filter(|_| thread.older != Older::There) {
-        let words = if thread.older == Older::Asked { "loading older messages …" } else { "the beginning" };
+        let words = if thread.older == Older::Requested { "loading older messages …" } else { "the beginning" };
         rows.push(Row { line: centred(words, cells, DIM), message: first.id });
     }
     let mut before: Option<&Message> = None;

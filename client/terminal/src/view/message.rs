@@ -93,7 +93,7 @@ impl Block<'_> {
             rows.push(self.name());
         }
         rows.extend(self.quote());
-        rows.extend(self.said());
+        rows.extend(self.body_rows());
         rows.extend(self.remarks());
         rows.extend(self.reactions());
         rows.extend(self.trouble());
@@ -158,38 +158,38 @@ impl Block<'_> {
         (!words.is_empty()).then(|| Line::styled(format!("   {}", text::cut(&words, self.text_cells())), DIM))
     }
 
-    fn said(&self) -> Vec<Line<'static>> {
+    fn body_rows(&self) -> Vec<Line<'static>> {
         let message = self.message;
-        let mut said: Vec<Vec<Span<'static>>> = Vec::new();
+        let mut body: Vec<Vec<Span<'static>>> = Vec::new();
         match (instead(message), &message.content.text) {
             (Some(words), _) => {
                 let style = DIM.add_modifier(Modifier::ITALIC);
-                said.extend(text::wrap(words, self.text_cells()).into_iter().map(|row| vec![Span::styled(row, style)]));
+                body.extend(text::wrap(words, self.text_cells()).into_iter().map(|row| vec![Span::styled(row, style)]));
             }
             (None, Some(words)) => {
                 let names = message.content.mentions.iter().map(|user| self.app.people.name(*user));
                 let mentioned: Vec<String> =
                     names.chain(message.content.mentions_all.then(|| "all".to_owned())).collect();
-                said.extend(markup::rows(words, &mentioned, self.text_cells()));
+                body.extend(markup::rows(words, &mentioned, self.text_cells()));
             }
             (None, None) => {}
         }
         if message.deleted_at_ms.is_none() {
             for file in &message.content.attachments {
                 let words = format!("▤ {} · {}", text::one_line(&file.name), size(file.size_bytes));
-                said.push(vec![Span::raw(text::cut(&words, self.text_cells()))]);
+                body.push(vec![Span::raw(text::cut(&words, self.text_cells()))]);
             }
         }
-        if said.is_empty() {
-            said.push(Vec::new());
+        if body.is_empty() {
+            body.push(Vec::new());
         }
         let after = self.after();
         let after_cells: usize = after.iter().map(|(word, _)| text::width(word) + 1).sum();
-        let last_cells = said.last().map_or(0, |row| cells_of(row));
+        let last_cells = body.last().map_or(0, |row| cells_of(row));
         let fits = last_cells + after_cells < self.text_cells();
-        let mut rows: Vec<Line<'static>> = Vec::with_capacity(said.len());
-        for (place, row) in said.iter().enumerate() {
-            let is_last = place + 1 == said.len();
+        let mut rows: Vec<Line<'static>> = Vec::with_capacity(body.len());
+        for (place, row) in body.iter().enumerate() {
+            let is_last = place + 1 == body.len();
             let mut spans = vec![Span::raw(" ".repeat(INDENT))];
             spans.extend(row.iter().cloned());
             let mut used = cells_of(row);

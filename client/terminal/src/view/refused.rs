@@ -8,20 +8,20 @@ use super::{BAD, message::Block, text};
 impl Block<'_> {
     /// The lines that explain why a message, or a change to it, was not sent.
     pub fn trouble(&self) -> Vec<Line<'static>> {
-        let mut said = Vec::new();
+        let mut reasons = Vec::new();
         match (self.message.status, &self.message.error) {
             (MessageStatus::Failed, reason) => {
                 let reason = reason.as_deref().unwrap_or("it was refused");
-                said.push(format!("not sent: {reason} (/retry, /withdraw)"));
+                reasons.push(format!("not sent: {reason} (/retry, /withdraw)"));
             }
-            (MessageStatus::Pending, Some(reason)) => said.push(format!("not sent yet: {reason}")),
+            (MessageStatus::Pending, Some(reason)) => reasons.push(format!("not sent yet: {reason}")),
             _ => {}
         }
         let of_it = |failed: &&FailedCommand| failed.target.is_some() && failed.target == self.message.event_id;
         for failed in self.thread.failed.iter().filter(of_it) {
-            said.push(of_command(failed));
+            reasons.push(of_command(failed));
         }
-        let wrapped = said.iter().flat_map(|words| text::wrap(&text::one_line(words), self.text_cells()));
+        let wrapped = reasons.iter().flat_map(|words| text::wrap(&text::one_line(words), self.text_cells()));
         wrapped.map(|row| Line::styled(format!("   {row}"), BAD)).collect()
     }
 }

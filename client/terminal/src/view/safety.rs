@@ -33,8 +33,8 @@ pub fn identity(app: &App, identity: &Identity, screen: usize) -> Vec<Line<'stat
     let is_own = identity.user == app.me;
     let mut lines = Vec::new();
     if !is_own || identity.verification == Verification::Changed {
-        let (words, style) = standing(identity, &name);
-        lines.extend(said(&words, style, cells));
+        let (words, style) = describe_verification(identity, &name);
+        lines.extend(paragraph(&words, style, cells));
     }
     if let Some(number) = &identity.number {
         lines.push(Line::default());
@@ -44,7 +44,7 @@ pub fn identity(app: &App, identity: &Identity, screen: usize) -> Vec<Line<'stat
             "Compare it with what {name} sees, face to face or on a call, not in this chat: /verify shows it \
              there. It changes when a device is added or removed."
         );
-        lines.extend(said(&how, DIM, cells));
+        lines.extend(paragraph(&how, DIM, cells));
     }
     if !lines.is_empty() {
         lines.push(Line::default());
@@ -58,7 +58,7 @@ pub fn identity(app: &App, identity: &Identity, screen: usize) -> Vec<Line<'stat
     lines
 }
 
-fn standing(identity: &Identity, name: &str) -> (String, Style) {
+fn describe_verification(identity: &Identity, name: &str) -> (String, Style) {
     match (identity.verification, &identity.number) {
         (Verification::Verified, _) => ("Verified: you have compared it, and it is still the same.".into(), GOOD),
         (Verification::Changed, _) => (
@@ -99,8 +99,8 @@ fn one_device(app: &App, identity: &Identity, device: &KnownDevice, cells: usize
 pub fn backup(backup: &Backup, screen: usize) -> Vec<Line<'static>> {
     let cells = cells_of(screen);
     match backup {
-        Backup::Asks { replaces } => {
-            let mut lines = said(
+        Backup::Confirming { replaces } => {
+            let mut lines = paragraph(
                 "Only a recovery key opens the backup, and the key is shown once. The server stores your keys \
                  encrypted, so that a new device can read earlier messages.",
                 Style::new(),
@@ -108,7 +108,7 @@ pub fn backup(backup: &Backup, screen: usize) -> Vec<Line<'static>> {
             );
             if *replaces {
                 lines.push(Line::default());
-                lines.extend(said(
+                lines.extend(paragraph(
                     "! There is a backup already. A new one replaces it: the old recovery key stops working, and keys \
                      that exist only in the old backup are lost. Run /restore first to keep them.",
                     WARNING,
@@ -117,21 +117,21 @@ pub fn backup(backup: &Backup, screen: usize) -> Vec<Line<'static>> {
             }
             lines
         }
-        Backup::Begins => vec![Line::styled("Creating the backup …", DIM)],
-        Backup::Begun { recovery_key } => {
-            let mut lines = said("Your recovery key:", Style::new(), cells);
+        Backup::Creating => vec![Line::styled("Creating the backup …", DIM)],
+        Backup::Created { recovery_key } => {
+            let mut lines = paragraph("Your recovery key:", Style::new(), cells);
             lines.push(Line::default());
             lines.extend(grouped(recovery_key.split('-'), "-", LETTERS_A_ROW));
             lines.push(Line::default());
             let what = "Write it down and keep it safe: it is shown only once. On a new device, use /restore with \
                  this key to read your messages. Your current and future keys are backed up automatically.";
-            lines.extend(said(what, DIM, cells));
+            lines.extend(paragraph(what, DIM, cells));
             lines
         }
     }
 }
 
-fn said(words: &str, style: Style, cells: usize) -> Vec<Line<'static>> {
+fn paragraph(words: &str, style: Style, cells: usize) -> Vec<Line<'static>> {
     text::wrap(words, cells).into_iter().map(|row| Line::styled(row, style)).collect()
 }
 

@@ -7,7 +7,7 @@ use unicode_width::UnicodeWidthStr;
 
 /// Sanitises untrusted text of control characters and bidirectional overrides. Newlines stay, and tabs become spaces.
 pub fn clean(text: &str) -> Cow<'_, str> {
-    if !text.chars().any(|letter| is_obeyed(letter) && letter != '\n') {
+    if !text.chars().any(|letter| is_unsafe(letter) && letter != '\n') {
         return Cow::Borrowed(text);
     }
     let mut safe = String::with_capacity(text.len());
@@ -16,14 +16,14 @@ pub fn clean(text: &str) -> Cow<'_, str> {
             '\n' => safe.push('\n'),
             '\t' => safe.push_str("    "),
             '\r' => {}
-            letter if is_obeyed(letter) => safe.push('\u{fffd}'),
+            letter if is_unsafe(letter) => safe.push('\u{fffd}'),
             letter => safe.push(letter),
         }
     }
     Cow::Owned(safe)
 }
 
-fn is_obeyed(letter: char) -> bool {
+fn is_unsafe(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{2028}' | '\u{2029}')
 }
 

@@ -223,7 +223,7 @@ impl World {
         let Origin { device, generation, id } = origin;
         self.devices.awaited.remove(&(device, id));
         if self.weather.fate(&mut self.dice) == Fate::Arrives {
-            let heard = Input::Heard(Outbound::Reply { id: Some(id), reply });
+            let heard = Input::Received(Outbound::Reply { id: Some(id), reply });
             self.tell_device(device, DeviceEvent::Happens(generation, heard));
         } else {
             self.tell_device(device, DeviceEvent::Happens(generation, Input::Closed { code: None }));
@@ -320,13 +320,13 @@ impl World {
         for push in pushes {
             match self.weather.fate(&mut self.dice) {
                 Fate::Arrives => {
-                    self.tell_device(id, DeviceEvent::Happens(generation, Input::Heard(Outbound::Push(push))))
+                    self.tell_device(id, DeviceEvent::Happens(generation, Input::Received(Outbound::Push(push))))
                 }
                 _ if self.has(KnownFault::DroppedInSilence) => {}
                 // Dropped, and announced.
                 _ => {
                     let resync = Push::Resync(Resync { reason: ResyncReason::Overflow });
-                    self.tell_device(id, DeviceEvent::Happens(generation, Input::Heard(Outbound::Push(resync))));
+                    self.tell_device(id, DeviceEvent::Happens(generation, Input::Received(Outbound::Push(resync))));
                 }
             }
         }

@@ -186,8 +186,8 @@ impl Device {
             Command::Send(SendMessage { to: Some(peer), .. }) => DirectPair::new(self.user(), peer).conversation_id(),
             _ => field("conversation_id").parse().expect("an id"),
         };
-        let said = self.store().say(Draft { conversation, command, encrypts: false }, field("temp_id"), 0);
-        self.tell(Input::Said(said.expect("it is kept").0));
+        let said = self.store().enqueue(Draft { conversation, command, encrypts: false }, field("temp_id"), 0);
+        self.tell(Input::Enqueued(said.expect("it is kept").0));
     }
 
     /// Marks everything held of a conversation as read.
@@ -230,7 +230,7 @@ impl Device {
 
     /// Asks for what has changed, once more, and for a page of older events of each conversation. Lives until nothing is waiting.
     pub async fn catch_up(&mut self) {
-        self.tell(Input::Heard(Outbound::Push(Push::Resync(Resync { reason: ResyncReason::Overflow }))));
+        self.tell(Input::Received(Outbound::Push(Push::Resync(Resync { reason: ResyncReason::Overflow }))));
         self.run_until("to have caught up", Self::is_settled).await;
         for row in self.rows.clone().into_values().filter(|row| row.left_seq.is_none()) {
             self.tell(Input::WantsOlder(row.conversation_id));
@@ -251,11 +251,11 @@ impl Device {
             }
         };
         let input = match heard {
-            None => Input::Woken,
-            Some(Ok(Heard::Reply(id, reply))) => Input::Heard(Outbound::Reply { id: Some(id), reply }),
+            None => Input::Tick,
+            Some(Ok(Heard::Reply(id, reply))) => Input::Received(Outbound::Reply { id: Some(id), reply }),
             Some(Ok(Heard::Push(push))) => {
                 self.goaways += u32::from(matches!(push, Push::GoAway(_)));
-                Input::Heard(Outbound::Push(push))
+                Input::Received(Outbound::Push(push))
             }
             Some(Err(closed)) => {
                 let code = if let Closed::Code(code) = closed { Some(code) } else { None };
@@ -274,7 +274,7 @@ impl Device {
         for effect in effects {
             match effect {
                 Effect::Commit(changes) => self.commit(changes),
-                Effect::Tell(notice) => self.welcomes += u32::from(notice == Notice::Connection(Connection::Online)),
+                Effect::Notify(notice) => self.welcomes += u32::from(notice == Notice::Connection(Connection::Online)),
                 other => self.effects.push_back(other),
             }
         }

@@ -11,7 +11,7 @@ use tertulia_wire::client::{ErrorCode, ErrorReply, FileAttachment};
 use super::{Progress, RestError, Server};
 
 /// The timeout of one transfer to or from the bucket.
-pub const TRANSFER_LIMIT: Duration = Duration::from_secs(10 * 60);
+pub const TRANSFER_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
 #[derive(Deserialize)]
 struct Announced {
@@ -58,7 +58,8 @@ impl Server {
         let path = format!("conversations/{conversation}/messages/{}/attachments/{index}", seq.get());
         let link: Link = self.read(Method::GET, &path, None).await?;
         let range = format!("bytes=0-{}", size_bytes.saturating_sub(1));
-        let mut answer = accepted(self.http.get(link.url).timeout(TRANSFER_LIMIT).header(RANGE, range).send().await?)?;
+        let mut answer =
+            accepted(self.http.get(link.url).timeout(TRANSFER_TIMEOUT).header(RANGE, range).send().await?)?;
         // A bucket that ignores the `Range` header sends the whole object, so stop at `size_bytes`.
         let mut bytes = Vec::new();
         while bytes.len() < size_bytes

@@ -4,7 +4,7 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent};
 use tertulia_client::Message;
 
 use super::QUICK_REACTIONS;
-use crate::app::{App, Effect, Focus, Refused, Thread, composer::Direction, thread::is_failed};
+use crate::app::{App, Effect, FailedItem, Focus, Thread, composer::Direction, thread::is_failed};
 
 impl App {
     pub(super) fn pressed_in_selection(&mut self, key: KeyEvent, effects: &mut Vec<Effect>) {
@@ -47,25 +47,25 @@ impl App {
             (Some(text), Some(thread)) if is_mine && message.event_id.is_some() => {
                 thread.edit(message.id, text.clone())
             }
-            _ if !is_mine => self.complain("only your own messages can be edited"),
-            _ => self.complain("a message can be edited once it is sent"),
+            _ if !is_mine => self.show_error("only your own messages can be edited"),
+            _ => self.show_error("a message can be edited once it is sent"),
         }
     }
 
     /// Returns the message if it failed, or else a failed change to it.
-    pub(in crate::app) fn refused(&self, message: &Message) -> Option<Refused> {
+    pub(in crate::app) fn refused(&self, message: &Message) -> Option<FailedItem> {
         if is_failed(message) {
-            return Some(Refused::Message(message.id));
+            return Some(FailedItem::Message(message.id));
         }
         let failed = self.thread.as_ref()?.failed.iter().rev();
         let mut of_it = failed.filter(|failed| failed.target.is_some() && failed.target == message.event_id);
-        of_it.next().map(|failed| Refused::Command(failed.order))
+        of_it.next().map(|failed| FailedItem::Command(failed.order))
     }
 
     fn retry(&mut self, message: &Message, effects: &mut Vec<Effect>) {
         match self.refused(message) {
             Some(what) => effects.push(Effect::Retry(what)),
-            None => self.complain("this message has no failed changes"),
+            None => self.show_error("this message has no failed changes"),
         }
     }
 
@@ -73,9 +73,9 @@ impl App {
         match self.refused(message) {
             Some(what) => effects.push(Effect::Withdraw(what)),
             None if message.seq.is_none() && !message.content.attachments.is_empty() => {
-                effects.push(Effect::Withdraw(Refused::Message(message.id)));
+                effects.push(Effect::Withdraw(FailedItem::Message(message.id)));
             }
-            None => self.complain("this message has no failed changes"),
+            None => self.show_error("this message has no failed changes"),
         }
     }
 }

@@ -4,21 +4,24 @@ use tertulia_client::StreamedMessage;
 
 use super::*;
 
-fn tell_page(rig: &mut Rig, summary: Option<ConversationSummary>, streams: Vec<StreamedMessage>) {
+fn feed_page(rig: &mut Rig, summary: Option<ConversationSummary>, streams: Vec<StreamedMessage>) {
     let (messages, failed, names, confirmed) = Default::default();
     let page = Page { conversation: direct(), summary, messages, streams, is_all: true, failed, names, confirmed };
-    rig.tell(Event::Answered(Answer::Page(Box::new(page))));
+    rig.feed(Event::Answered(Answer::Page(Box::new(page))));
 }
 
 #[test]
 fn a_closed_conversation_shows_its_reason_and_takes_commands_but_no_message() {
-    let mut rig = Rig::chatting(100, 20, vec![said(1, BRUNO, "hola")]);
+    let mut rig = Rig::chatting(100, 20, vec![text_message(1, BRUNO, "hola")]);
     let mut closed = summary(direct(), &[], 0);
     (closed.settings.closed, closed.settings.closed_reason) = (true, "It was delivered.".into());
     closed.settings.key = Some("order-17".into());
-    tell_page(&mut rig, Some(closed), Vec::new());
+    feed_page(&mut rig, Some(closed), Vec::new());
     assert!(rig.shows("closed: It was delivered.") && rig.shows("bruno · order-17"));
-    assert!(matches!(rig.enters("/clear history")[..], [Effect::Errand { errand: Errand::Clear(_), .. }]));
+    assert!(matches!(
+        rig.enters("/clear history")[..],
+        [Effect::ConversationCommand { action: ConversationCommand::Clear(_), .. }]
+    ));
     assert!(rig.enters("hello?").is_empty());
 }
 
@@ -27,10 +30,10 @@ fn a_stream_is_shown_and_a_deleted_conversation_leaves_the_screen() {
     let mut rig = Rig::chatting(100, 20, Vec::new());
     let (temp_id, text) = ("s".into(), "Let me see".into());
     let stream = StreamedMessage { conversation: direct(), sender: UserId::from_u128(0), temp_id, text, thread: None };
-    tell_page(&mut rig, Some(summary(direct(), &[], 0)), vec![stream]);
+    feed_page(&mut rig, Some(summary(direct(), &[], 0)), vec![stream]);
     assert!(rig.shows("the app") && rig.shows("Let me see …"));
     rig.types("a draft");
-    tell_page(&mut rig, None, Vec::new());
+    feed_page(&mut rig, None, Vec::new());
     assert!(rig.shows("the conversation was deleted") && !rig.shows("Let me see"));
     assert_eq!(rig.done(), [Effect::Hide(direct())]);
 }

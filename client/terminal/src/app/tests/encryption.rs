@@ -8,7 +8,7 @@ const NUMBER: &str = "00001 00002 00003 00004 00005 00006 00007 00008 00009 0001
 const RECOVERY_KEY: &str = "AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGGG-HHHH-JJJJ-KKKK-MMMM-NNNN-PPPP-QQQQ";
 
 fn encrypted(place: u64, sender: UserId, text: &str) -> Message {
-    Message { decrypt_state: DecryptState::Decrypted, ..said(place, sender, text) }
+    Message { decrypt_state: DecryptState::Decrypted, ..text_message(place, sender, text) }
 }
 
 fn encrypting(messages: &[Message]) -> ConversationSummary {
@@ -39,14 +39,15 @@ fn identity(verification: Verification) -> Answer {
 
 #[test]
 fn a_conversation_says_that_it_is_encrypted_and_what_in_it_is_not() {
-    let messages = vec![said(1, BRUNO, "before"), encrypted(2, ANA, "a secret"), said(3, BRUNO, "who says this?")];
+    let messages =
+        vec![text_message(1, BRUNO, "before"), encrypted(2, ANA, "a secret"), text_message(3, BRUNO, "who says this?")];
     let mut rig = Rig::chatting(80, 17, messages.clone());
     assert!(!rig.shows("encrypted"), "{:#?}", rig.screen());
     assert_eq!(
         rig.enters("/encrypt on"),
         [Effect::Encrypt { conversation: direct(), peer: Some(BRUNO), encrypts: true }]
     );
-    rig.tell(Event::Answered(Answer::Encrypts { conversation: direct(), encrypts: true }));
+    rig.feed(Event::Answered(Answer::Encrypts { conversation: direct(), encrypts: true }));
     assert!(rig.shows("encrypted from now on") && matches!(rig.done().as_slice(), [Effect::ReadPage { .. }]));
     rig.page_of(encrypting(&messages), messages, Vec::new());
     rig.wait(10_000);
@@ -91,7 +92,7 @@ fn forty_columns_have_room_for_it() {
     let messages = vec![encrypted(1, BRUNO, "hola"), encrypted(2, ANA, "a secret")];
     let mut rig = Rig::chatting(40, 10, messages.clone());
     rig.page_of(encrypting(&messages), messages, Vec::new());
-    rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Verified)])));
+    rig.feed(Event::Answered(Answer::Verifications(vec![(BRUNO, Verification::Verified)])));
     rig.assert_shows(&[
         " Tertulia  ana                 ● online",
         " bruno  encrypted, verified",
@@ -108,9 +109,9 @@ fn forty_columns_have_room_for_it() {
 
 #[test]
 fn a_number_is_compared_and_the_comparison_taken_back() {
-    let mut rig = Rig::chatting(80, 24, vec![said(1, BRUNO, "hola")]);
+    let mut rig = Rig::chatting(80, 24, vec![text_message(1, BRUNO, "hola")]);
     assert_eq!(rig.enters("/verify"), [Effect::Identify(BRUNO)]);
-    rig.tell(Event::Answered(identity(Verification::Unverified)));
+    rig.feed(Event::Answered(identity(Verification::Unverified)));
     for words in [
         "safety number with bruno",
         "Not verified",
@@ -126,7 +127,7 @@ fn a_number_is_compared_and_the_comparison_taken_back() {
     assert!(rig.done().is_empty(), "there is nothing to take back");
     rig.types("v");
     assert_eq!(rig.done(), [Effect::Verify { user: BRUNO, number: NUMBER.into() }]);
-    rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Verified)])));
+    rig.feed(Event::Answered(Answer::Verifications(vec![(BRUNO, Verification::Verified)])));
     assert!(rig.shows("Verified: you have compared it") && rig.shows("w undo verification"));
     rig.types("vw");
     assert_eq!(rig.done(), [Effect::Unverify(BRUNO)]);
@@ -137,66 +138,66 @@ fn a_number_is_compared_and_the_comparison_taken_back() {
 
 #[test]
 fn other_keys_are_a_warning_until_something_is_done_about_it() {
-    let mut rig = Rig::chatting(80, 24, vec![said(1, BRUNO, "hola")]);
-    rig.tell(Event::Client(ClientEvent::Unverified(BRUNO)));
-    assert_eq!(rig.done(), [Effect::ReadStandings(vec![BRUNO])]);
-    rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Changed)])));
+    let mut rig = Rig::chatting(80, 24, vec![text_message(1, BRUNO, "hola")]);
+    rig.feed(Event::Client(ClientEvent::Unverified(BRUNO)));
+    assert_eq!(rig.done(), [Effect::ReadVerifications(vec![BRUNO])]);
+    rig.feed(Event::Answered(Answer::Verifications(vec![(BRUNO, Verification::Changed)])));
     rig.wait(60_000);
     assert!(rig.shows("│ ! the safety number has changed: /verify"), "{:#?}", rig.screen());
     rig.enters("/verify");
-    rig.tell(Event::Answered(identity(Verification::Changed)));
+    rig.feed(Event::Answered(identity(Verification::Changed)));
     assert!(rig.shows("! It has changed since you compared it") && rig.shows("w clear verification"));
     // The safety number on screen is refreshed when the devices change.
-    rig.tell(Event::Client(ClientEvent::Devices(BRUNO)));
-    assert_eq!(rig.done(), [Effect::ReadStandings(vec![BRUNO]), Effect::Identify(BRUNO)]);
+    rig.feed(Event::Client(ClientEvent::Devices(BRUNO)));
+    assert_eq!(rig.done(), [Effect::ReadVerifications(vec![BRUNO]), Effect::Identify(BRUNO)]);
     rig.types("v");
-    rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Verified)])));
+    rig.feed(Event::Answered(Answer::Verifications(vec![(BRUNO, Verification::Verified)])));
     rig.key(KeyCode::Esc);
     assert!(!rig.shows("has changed"), "{:#?}", rig.screen());
     rig.done();
     // The local user's devices are part of every safety number.
-    rig.tell(Event::Client(ClientEvent::Devices(ANA)));
-    assert_eq!(rig.done(), [Effect::ReadStandings(vec![BRUNO])]);
+    rig.feed(Event::Client(ClientEvent::Devices(ANA)));
+    assert_eq!(rig.done(), [Effect::ReadVerifications(vec![BRUNO])]);
 }
 
 #[test]
 fn a_group_warns_of_who_writes_there() {
     let messages = vec![
         event(1, BRUNO, ClientEventKind::Created, &[(ANA, RoleName::Member), (CARLA, RoleName::Member)]),
-        said(2, BRUNO, "hola"),
+        text_message(2, BRUNO, "hola"),
     ];
     let mut rig = Rig::new(110, 20);
     rig.list(vec![summary(group(), &messages, 0)]);
     rig.key(KeyCode::Enter);
     rig.page(group(), messages.clone());
-    assert!(rig.done().contains(&Effect::ReadStandings(vec![BRUNO, CARLA])), "each is looked at once");
+    assert!(rig.done().contains(&Effect::ReadVerifications(vec![BRUNO, CARLA])), "each is looked at once");
     rig.page(group(), messages);
-    assert!(rig.done().iter().all(|effect| !matches!(effect, Effect::ReadStandings(_))));
-    rig.tell(Event::Answered(Answer::Standings(vec![(CARLA, Verification::Changed)])));
+    assert!(rig.done().iter().all(|effect| !matches!(effect, Effect::ReadVerifications(_))));
+    rig.feed(Event::Answered(Answer::Verifications(vec![(CARLA, Verification::Changed)])));
     assert!(rig.shows("! the safety number with carla has changed: /verify carla"), "{:#?}", rig.screen());
-    rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Changed)])));
+    rig.feed(Event::Answered(Answer::Verifications(vec![(BRUNO, Verification::Changed)])));
     assert!(rig.shows("! the safety numbers with bruno and 1 more have changed: /verify bruno"), "{:#?}", rig.screen());
     assert!(rig.enters("/verify").is_empty() && rig.shows("usage: /verify NAME"));
 }
 
 #[test]
 fn a_backup_is_asked_about_and_its_key_stays_on_screen_until_it_is_written_down() {
-    let mut rig = Rig::chatting(80, 24, vec![said(1, BRUNO, "hola")]);
+    let mut rig = Rig::chatting(80, 24, vec![text_message(1, BRUNO, "hola")]);
     assert_eq!(rig.enters("/backup"), [Effect::LookForBackup]);
-    rig.tell(Event::Answered(Answer::BackupFound { is_there: true }));
+    rig.feed(Event::Answered(Answer::BackupFound { is_there: true }));
     assert!(rig.shows("! There is a backup already.") && rig.shows(" y create it  n cancel"));
     rig.types("n");
     assert!(rig.done().is_empty() && !rig.shows("backup of keys"));
-    rig.tell(Event::Answered(Answer::BackupFound { is_there: false }));
+    rig.feed(Event::Answered(Answer::BackupFound { is_there: false }));
     assert!(!rig.shows("already"));
     rig.types("y");
     assert_eq!(rig.done(), [Effect::BackUp]);
-    rig.tell(Event::Answered(Answer::BackedUp { recovery_key: RECOVERY_KEY.into() }));
+    rig.feed(Event::Answered(Answer::BackedUp { recovery_key: RECOVERY_KEY.into() }));
     rig.with(KeyModifiers::CONTROL, KeyCode::Char('f'));
     rig.key(KeyCode::F(1));
     rig.types("ynq ");
     rig.key(KeyCode::Enter);
-    rig.tell(Event::Answered(identity(Verification::Unverified)));
+    rig.feed(Event::Answered(identity(Verification::Unverified)));
     for words in ["AAAA-BBBB-CCCC-DDDD-EEEE-FFFF-GGGG", "HHHH-JJJJ-KKKK-MMMM-NNNN-PPPP-QQQQ", "Esc it is written down"]
     {
         assert!(rig.shows(words), "{words}: {:#?}", rig.screen());
@@ -205,23 +206,23 @@ fn a_backup_is_asked_about_and_its_key_stays_on_screen_until_it_is_written_down(
     rig.key(KeyCode::Esc);
     assert!(!rig.shows("AAAA"));
     // If the backup cannot be created, the overlay stops waiting.
-    rig.tell(Event::Answered(Answer::BackupFound { is_there: false }));
+    rig.feed(Event::Answered(Answer::BackupFound { is_there: false }));
     rig.types("y");
-    rig.tell(Event::Answered(Answer::Failed { reason: "not connected".into(), text: None }));
+    rig.feed(Event::Answered(Answer::Failed { reason: "not connected".into(), text: None }));
     assert!(rig.app.overlay.is_none() && rig.shows("not connected"));
 }
 
 #[test]
 fn a_recovery_key_as_it_is_on_screen_restores_and_can_be_mended() {
-    let mut rig = Rig::chatting(80, 24, vec![said(1, BRUNO, "hola")]);
+    let mut rig = Rig::chatting(80, 24, vec![text_message(1, BRUNO, "hola")]);
     rig.types("/restore ");
-    rig.tell(Event::Paste("AAAA-BBBB\n  CCCC-DDDD\n".into()));
+    rig.feed(Event::Paste("AAAA-BBBB\n  CCCC-DDDD\n".into()));
     rig.key(KeyCode::Enter);
     assert_eq!(rig.done(), [Effect::Restore("AAAA-BBBB\n  CCCC-DDDD".into())]);
     let text = Some("/restore AAAA-BBBB".to_owned());
-    rig.tell(Event::Answered(Answer::Failed { reason: "a letter is wrong".into(), text }));
+    rig.feed(Event::Answered(Answer::Failed { reason: "a letter is wrong".into(), text }));
     assert!(rig.shows("› /restore AAAA-BBBB") && rig.shows("a letter is wrong"));
-    rig.tell(Event::Answered(Answer::Restored(3)));
+    rig.feed(Event::Answered(Answer::Restored(3)));
     assert!(rig.shows("restored 3 keys"));
 }
 
@@ -236,7 +237,7 @@ fn an_encrypted_group_says_which_additions_a_device_has_confirmed() {
     let (summary, failed, names) = (Some(encrypting(&messages)), Vec::new(), Vec::new());
     let page =
         Page { conversation: direct(), summary, messages, is_all: true, failed, names, confirmed, streams: Vec::new() };
-    rig.tell(Event::Answered(Answer::Page(Box::new(page))));
+    rig.feed(Event::Answered(Answer::Page(Box::new(page))));
     for words in ["by a verified device, 2026-11-28 14:00", "by an unverified device", "! no device has confirmed this"]
     {
         assert!(rig.shows(words), "{words}: {:#?}", rig.screen());

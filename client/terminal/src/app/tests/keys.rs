@@ -4,61 +4,61 @@ use tertulia_client::ReactionChange;
 
 use super::*;
 
-fn say(text: &str) -> Effect {
-    Effect::Say { conversation: direct(), peer: Some(BRUNO), text: text.to_owned(), reply_to: None }
+fn send(text: &str) -> Effect {
+    Effect::Send { conversation: direct(), peer: Some(BRUNO), text: text.to_owned(), reply_to: None }
 }
 
 #[test]
-fn what_is_typed_is_said() {
-    let mut rig = Rig::chatting(80, 20, vec![said(1, BRUNO, "hola")]);
-    assert_eq!(rig.enters("¿qué tal?"), [say("¿qué tal?")]);
+fn typed_text_is_sent() {
+    let mut rig = Rig::chatting(80, 20, vec![text_message(1, BRUNO, "hola")]);
+    assert_eq!(rig.enters("¿qué tal?"), [send("¿qué tal?")]);
     assert!(rig.enters("   ").is_empty());
     rig.with(KeyModifiers::CONTROL, KeyCode::Char('u'));
-    rig.tell(Event::Paste("one\r\ntwo".into()));
+    rig.feed(Event::Paste("one\r\ntwo".into()));
     rig.with(KeyModifiers::ALT, KeyCode::Enter);
-    assert_eq!(rig.enters("three"), [say("one\ntwo\nthree")]);
-    assert_eq!(rig.enters("//not a command"), [say("/not a command")]);
+    assert_eq!(rig.enters("three"), [send("one\ntwo\nthree")]);
+    assert_eq!(rig.enters("//not a command"), [send("/not a command")]);
     // A message that could not be saved goes back into the input.
-    rig.tell(Event::Answered(Answer::Failed { reason: "too much waits".into(), text: Some("again".into()) }));
+    rig.feed(Event::Answered(Answer::Failed { reason: "too much waits".into(), text: Some("again".into()) }));
     assert!(rig.shows("› again") && rig.shows("too much waits"), "{:#?}", rig.screen());
 }
 
 #[test]
-fn the_others_are_told_of_typing_now_and_then_and_of_its_end() {
-    let mut rig = Rig::chatting(80, 20, vec![said(1, BRUNO, "hola")]);
-    let told = |rig: &mut Rig| {
-        let told: Vec<bool> = std::mem::take(&mut rig.effects)
+fn typing_indicators_are_throttled_and_ended() {
+    let mut rig = Rig::chatting(80, 20, vec![text_message(1, BRUNO, "hola")]);
+    let indicators = |rig: &mut Rig| {
+        let indicators: Vec<bool> = std::mem::take(&mut rig.effects)
             .iter()
             .filter_map(|effect| match effect {
                 Effect::Typing { is_typing, .. } => Some(*is_typing),
                 _ => None,
             })
             .collect();
-        told
+        indicators
     };
     rig.now_ms += 10_000;
     rig.types("abc");
-    assert_eq!(told(&mut rig), [true]);
+    assert_eq!(indicators(&mut rig), [true]);
     rig.wait(3_000);
     rig.types("d");
-    assert_eq!(told(&mut rig), [true], "it lasts");
+    assert_eq!(indicators(&mut rig), [true], "it lasts");
     rig.key(KeyCode::Enter);
-    assert_eq!(told(&mut rig), [false]);
+    assert_eq!(indicators(&mut rig), [false]);
     rig.types("e");
-    assert_eq!(told(&mut rig), [] as [bool; 0], "so soon it would be passed over");
+    assert_eq!(indicators(&mut rig), [] as [bool; 0], "so soon it would be passed over");
     rig.now_ms = rig.app.wakes_at().expect("it is said later");
-    rig.tell(Event::Woken);
-    assert_eq!(told(&mut rig), [true]);
+    rig.feed(Event::Tick);
+    assert_eq!(indicators(&mut rig), [true]);
     rig.key(KeyCode::Backspace);
-    assert_eq!(told(&mut rig), [false]);
+    assert_eq!(indicators(&mut rig), [false]);
     rig.wait(5_000);
     rig.types("/dm");
-    assert_eq!(told(&mut rig), [] as [bool; 0], "a command is nobody's business");
+    assert_eq!(indicators(&mut rig), [] as [bool; 0], "a command is nobody's business");
 }
 
 #[test]
 fn a_message_is_chosen_answered_edited_and_deleted() {
-    let mut rig = Rig::chatting(80, 20, vec![said(1, ANA, "hola"), said(2, BRUNO, "¿qué tal?")]);
+    let mut rig = Rig::chatting(80, 20, vec![text_message(1, ANA, "hola"), text_message(2, BRUNO, "¿qué tal?")]);
     rig.types("a draft");
     rig.key(KeyCode::Up);
     assert!(rig.shows("▌  ¿qué tal?"), "{:#?}", rig.screen());
@@ -66,7 +66,7 @@ fn a_message_is_chosen_answered_edited_and_deleted() {
     assert!(rig.shows("reply to: ¿qué tal?") && rig.shows("› a draft"));
     rig.key(KeyCode::Enter);
     let reply_to = Some(EventId::from_u128(2));
-    let reply = Effect::Say { conversation: direct(), peer: Some(BRUNO), text: "a draft".into(), reply_to };
+    let reply = Effect::Send { conversation: direct(), peer: Some(BRUNO), text: "a draft".into(), reply_to };
     assert_eq!(rig.done(), [reply]);
 
     rig.types("draft");
@@ -95,7 +95,7 @@ fn a_message_is_chosen_answered_edited_and_deleted() {
 
 #[test]
 fn reactions_are_one_key_away_and_taken_back_by_the_same() {
-    let mut mine = said(1, BRUNO, "hola");
+    let mut mine = text_message(1, BRUNO, "hola");
     mine.reactions = vec![tertulia_client::Reactions { emoji: "👍".into(), count: 1, mine: true }];
     let mut rig = Rig::chatting(80, 20, vec![mine]);
     let react = |emoji: &str, change| Effect::React { message: MessageId(1), emoji: emoji.into(), change };
@@ -110,7 +110,7 @@ fn reactions_are_one_key_away_and_taken_back_by_the_same() {
 
 #[test]
 fn commands_do_what_they_say() {
-    let mut rig = Rig::chatting(80, 20, vec![said(1, ANA, "hola"), said(2, BRUNO, "¿qué tal?")]);
+    let mut rig = Rig::chatting(80, 20, vec![text_message(1, ANA, "hola"), text_message(2, BRUNO, "¿qué tal?")]);
     assert_eq!(rig.enters("/dm carla"), [Effect::Direct("carla".into())]);
     let members = vec!["bruno".to_owned(), "carla".to_owned()];
     let group_made = Effect::Group { name: "The team".into(), members };
@@ -153,7 +153,7 @@ fn commands_of_a_group_are_about_the_open_one() {
 
 #[test]
 fn commands_are_shown_while_they_are_typed_and_completed() {
-    let mut rig = Rig::chatting(80, 20, vec![said(1, ANA, "hola")]);
+    let mut rig = Rig::chatting(80, 20, vec![text_message(1, ANA, "hola")]);
     rig.types("/re");
     for command in ["/remove", "/rename", "/react", "/retry"] {
         assert!(rig.shows(command), "{command}: {:#?}", rig.screen());
@@ -174,15 +174,15 @@ fn without_a_conversation_commands_have_a_line_of_their_own() {
     rig.key(KeyCode::Enter);
     assert_eq!(rig.done(), [Effect::Direct("bruno".into())]);
     let name = "bruno".to_owned();
-    rig.tell(Event::Answered(Answer::Open { conversation: direct(), peer: Some(BRUNO), name }));
+    rig.feed(Event::Answered(Answer::Open { conversation: direct(), peer: Some(BRUNO), name }));
     assert!(rig.done().contains(&Effect::Show(direct())));
     assert!(rig.shows(" bruno"), "as the user has called them: {:#?}", rig.screen());
-    assert_eq!(rig.enters("hola"), [say("hola")]);
+    assert_eq!(rig.enters("hola"), [send("hola")]);
 }
 
 #[test]
 fn a_draft_stays_with_its_conversation() {
-    let messages = vec![said(1, BRUNO, "hola")];
+    let messages = vec![text_message(1, BRUNO, "hola")];
     let mut rig = Rig::chatting(80, 20, messages.clone());
     rig.list(vec![summary(direct(), &messages, 0), summary(group(), &[], 0)]);
     rig.types("half a");
@@ -200,8 +200,8 @@ fn an_end_that_was_asked_for_is_one() {
         Event::Key(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL)),
         Event::Key(KeyEvent::new(KeyCode::Char('q'), KeyModifiers::CONTROL)),
     ] {
-        let mut rig = Rig::chatting(80, 20, vec![said(1, BRUNO, "hola")]);
-        rig.tell(event);
+        let mut rig = Rig::chatting(80, 20, vec![text_message(1, BRUNO, "hola")]);
+        rig.feed(event);
         assert!(rig.app.is_over && rig.done() == [Effect::Quit]);
     }
 }

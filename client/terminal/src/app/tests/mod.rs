@@ -34,7 +34,7 @@ const fn group() -> ConversationId {
     ConversationId::from_u128(77)
 }
 
-fn said(place: u64, sender: UserId, text: &str) -> Message {
+fn text_message(place: u64, sender: UserId, text: &str) -> Message {
     Message {
         id: MessageId(place as i64),
         conversation: direct(),
@@ -72,7 +72,7 @@ fn said(place: u64, sender: UserId, text: &str) -> Message {
 fn event(place: u64, sender: UserId, kind: ClientEventKind, members: &[(UserId, RoleName)]) -> Message {
     let members = members.iter().map(|(user_id, role)| MemberRole { user_id: *user_id, role: *role }).collect();
     let content = Content::default();
-    Message { kind, content, members, name: Some("The team".into()), ..said(place, sender, "") }
+    Message { kind, content, members, name: Some("The team".into()), ..text_message(place, sender, "") }
 }
 
 fn summary(id: ConversationId, messages: &[Message], unread: u64) -> ConversationSummary {
@@ -111,7 +111,7 @@ impl Rig {
     fn new(columns: u16, rows: u16) -> Self {
         let app = App::new(ANA, Some("ana".into()), TimeZone::UTC, (columns, rows), NOW_MS);
         let mut rig = Self { app, effects: Vec::new(), now_ms: NOW_MS };
-        rig.tell(Event::Client(ClientEvent::Connection(Connection::Online)));
+        rig.feed(Event::Client(ClientEvent::Connection(Connection::Online)));
         rig
     }
 
@@ -125,21 +125,21 @@ impl Rig {
         rig
     }
 
-    fn tell(&mut self, event: Event) {
+    fn feed(&mut self, event: Event) {
         self.app.update(self.now_ms, event, &mut self.effects);
     }
 
     fn wait(&mut self, ms: i64) {
         self.now_ms += ms;
-        self.tell(Event::Woken);
+        self.feed(Event::Tick);
     }
 
     fn key(&mut self, code: KeyCode) {
-        self.tell(Event::Key(KeyEvent::new(code, KeyModifiers::NONE)));
+        self.feed(Event::Key(KeyEvent::new(code, KeyModifiers::NONE)));
     }
 
     fn with(&mut self, modifiers: KeyModifiers, code: KeyCode) {
-        self.tell(Event::Key(KeyEvent::new(code, modifiers)));
+        self.feed(Event::Key(KeyEvent::new(code, modifiers)));
     }
 
     fn types(&mut self, text: &str) {
@@ -162,7 +162,7 @@ impl Rig {
 
     fn list(&mut self, items: Vec<ConversationSummary>) {
         let names = vec![(BRUNO, "bruno".into()), (CARLA, "carla".into())];
-        self.tell(Event::Answered(Answer::List { items, waiting: 0, names }));
+        self.feed(Event::Answered(Answer::List { items, waiting: 0, names }));
     }
 
     fn page(&mut self, conversation: ConversationId, messages: Vec<Message>) {
@@ -184,7 +184,7 @@ impl Rig {
             confirmed: Vec::new(),
             streams: Vec::new(),
         };
-        self.tell(Event::Answered(Answer::Page(Box::new(page))));
+        self.feed(Event::Answered(Answer::Page(Box::new(page))));
     }
 
     /// The rows on screen, without trailing spaces.

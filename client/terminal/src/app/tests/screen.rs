@@ -22,16 +22,16 @@ fn a_first_start_says_what_can_be_done() {
 
 #[test]
 fn a_conversation_has_names_times_ticks_and_what_became_of_messages() {
-    let mut first = said(1, BRUNO, "hola, ana");
+    let mut first = text_message(1, BRUNO, "hola, ana");
     first.reactions = vec![Reactions { emoji: "👍".into(), count: 2, mine: true }];
-    let mut second = said(2, ANA, "¿qué tal?");
+    let mut second = text_message(2, ANA, "¿qué tal?");
     second.status = MessageStatus::Read;
-    let mut third = said(3, ANA, "all is well here, and I hope that it is there");
+    let mut third = text_message(3, ANA, "all is well here, and I hope that it is there");
     third.edited_at_ms = Some(NOW_MS);
-    let mut fourth = said(4, BRUNO, "");
+    let mut fourth = text_message(4, BRUNO, "");
     fourth.content = Content::default();
     fourth.deleted_at_ms = Some(NOW_MS);
-    let mut fifth = said(5, ANA, "yes");
+    let mut fifth = text_message(5, ANA, "yes");
     fifth.content.reply_to = first.event_id;
     fifth.status = MessageStatus::Pending;
     (fifth.seq, fifth.event_id) = (None, None);
@@ -65,7 +65,11 @@ fn a_conversation_has_names_times_ticks_and_what_became_of_messages() {
 
 #[test]
 fn forty_columns_show_one_thing_at_a_time() {
-    let mut rig = Rig::chatting(40, 10, vec![said(1, BRUNO, "hola"), said(2, ANA, "and a text of some more words")]);
+    let mut rig = Rig::chatting(
+        40,
+        10,
+        vec![text_message(1, BRUNO, "hola"), text_message(2, ANA, "and a text of some more words")],
+    );
     rig.assert_shows(&[
         " Tertulia  ana                 ● online",
         " bruno",
@@ -84,7 +88,7 @@ fn forty_columns_show_one_thing_at_a_time() {
 
 #[test]
 fn what_is_new_is_marked_and_seen_when_it_is_on_screen() {
-    let messages = vec![said(1, ANA, "one"), said(2, BRUNO, "two"), said(3, BRUNO, "three")];
+    let messages = vec![text_message(1, ANA, "one"), text_message(2, BRUNO, "two"), text_message(3, BRUNO, "three")];
     let mut rig = Rig::new(80, 20);
     rig.list(vec![summary(direct(), &messages, 2)]);
     assert!(rig.shows(" 2"), "{:#?}", rig.screen());
@@ -97,14 +101,14 @@ fn what_is_new_is_marked_and_seen_when_it_is_on_screen() {
     assert_eq!(rig.done().last(), Some(&seen));
 
     // Nothing is marked as read while the terminal has no focus.
-    rig.tell(Event::Looked(false));
-    rig.page(direct(), [messages, vec![said(4, BRUNO, "four")]].concat());
+    rig.feed(Event::FocusChanged(false));
+    rig.page(direct(), [messages, vec![text_message(4, BRUNO, "four")]].concat());
     assert!(!rig.done().iter().any(|effect| matches!(effect, Effect::See { .. })));
-    rig.tell(Event::Looked(true));
+    rig.feed(Event::FocusChanged(true));
     assert_eq!(rig.done(), [Effect::SetIdle(false), Effect::See { conversation: direct(), seq: Seq::new(4) }]);
 
     rig.now_ms = rig.app.wakes_at().expect("it becomes idle without input");
-    rig.tell(Event::Woken);
+    rig.feed(Event::Tick);
     assert_eq!(rig.done(), [Effect::SetIdle(true)]);
 }
 
@@ -137,65 +141,68 @@ fn a_group_says_what_happened_to_it() {
 #[test]
 fn a_connection_that_is_away_shows_after_a_moment_and_how_much_waits() {
     let mut rig = Rig::new(80, 10);
-    rig.tell(Event::Client(ClientEvent::Connection(Connection::Connecting)));
+    rig.feed(Event::Client(ClientEvent::Connection(Connection::Connecting)));
     assert!(!rig.shows("connecting"), "most come back at once");
     rig.now_ms = rig.app.wakes_at().expect("it is to be drawn then");
-    rig.tell(Event::Woken);
+    rig.feed(Event::Tick);
     assert!(rig.shows("◌ connecting …"));
-    rig.tell(Event::Answered(Answer::List { items: Vec::new(), waiting: 3, names: Vec::new() }));
+    rig.feed(Event::Answered(Answer::List { items: Vec::new(), waiting: 3, names: Vec::new() }));
     assert!(rig.shows("◌ connecting … · 3 waiting"));
-    rig.tell(Event::Unreachable(Some("the router answers 404 Not Found".into())));
+    rig.feed(Event::Unreachable(Some("the router answers 404 Not Found".into())));
     assert!(rig.shows("◌ connecting … the router answers 404 Not Found · 3 waiting"));
-    rig.tell(Event::SignedIn(Err("no answer from 127.0.0.1:8001".into())));
+    rig.feed(Event::SignedIn(Err("no answer from 127.0.0.1:8001".into())));
     assert!(rig.shows("○ not signed in: no answer from 127.0.0.1:8001 · 3 waiting"));
-    rig.tell(Event::Client(ClientEvent::Connection(Connection::Online)));
+    rig.feed(Event::Client(ClientEvent::Connection(Connection::Online)));
     assert!(rig.shows("● online · 3 waiting"));
-    rig.tell(Event::Client(ClientEvent::Connection(Connection::Stopped(StopReason::Outdated))));
+    rig.feed(Event::Client(ClientEvent::Connection(Connection::Stopped(StopReason::Outdated))));
     assert!(rig.shows("stopped: this program is too old"));
     let narrow = Rig { app: App { size: (40, 10), ..rig.app }, ..rig };
     assert!(narrow.screen()[0].ends_with('…'), "{:#?}", narrow.screen());
 }
 
 #[test]
-fn typing_shows_until_it_is_over_or_said() {
-    let mut rig = Rig::chatting(80, 12, vec![said(1, BRUNO, "hola")]);
+fn typing_shows_until_it_ends_or_the_message_arrives() {
+    let mut rig = Rig::chatting(80, 12, vec![text_message(1, BRUNO, "hola")]);
     let typing = |is_typing| ClientEvent::Typing { conversation: direct(), user: BRUNO, is_typing, expires_ms: 6_000 };
-    rig.tell(Event::Client(typing(true)));
+    rig.feed(Event::Client(typing(true)));
     assert!(rig.shows("bruno is typing …") && rig.shows("▌ typing …"), "{:#?}", rig.screen());
     assert_eq!(rig.app.wakes_at(), Some(NOW_MS + 6_000));
     rig.wait(6_000);
     assert!(!rig.shows("typing"));
-    rig.tell(Event::Client(typing(true)));
-    rig.tell(Event::Client(typing(false)));
+    rig.feed(Event::Client(typing(true)));
+    rig.feed(Event::Client(typing(false)));
     assert!(!rig.shows("typing"));
 
     // A message ends an earlier typing indicator, but not a later one.
-    rig.tell(Event::Client(typing(true)));
-    rig.tell(Event::Client(ClientEvent::Conversation(direct())));
-    rig.page(direct(), vec![said(1, BRUNO, "hola"), said(2, BRUNO, "ana")]);
+    rig.feed(Event::Client(typing(true)));
+    rig.feed(Event::Client(ClientEvent::Conversation(direct())));
+    rig.page(direct(), vec![text_message(1, BRUNO, "hola"), text_message(2, BRUNO, "ana")]);
     assert!(!rig.shows("typing"));
-    rig.tell(Event::Client(ClientEvent::Conversation(direct())));
-    rig.tell(Event::Client(typing(true)));
-    rig.page(direct(), vec![said(1, BRUNO, "hola"), said(2, BRUNO, "ana"), said(3, BRUNO, "!")]);
+    rig.feed(Event::Client(ClientEvent::Conversation(direct())));
+    rig.feed(Event::Client(typing(true)));
+    rig.page(
+        direct(),
+        vec![text_message(1, BRUNO, "hola"), text_message(2, BRUNO, "ana"), text_message(3, BRUNO, "!")],
+    );
     assert!(rig.shows("typing"));
 }
 
 #[test]
 fn presence_shows_beside_names() {
-    let mut rig = Rig::chatting(80, 12, vec![said(1, BRUNO, "hola")]);
+    let mut rig = Rig::chatting(80, 12, vec![text_message(1, BRUNO, "hola")]);
     let is = |online, last_seen_ms| PresenceState { user_id: BRUNO, online, last_seen_ms };
-    rig.tell(Event::Client(ClientEvent::Presence(is(true, None))));
+    rig.feed(Event::Client(ClientEvent::Presence(is(true, None))));
     assert!(rig.shows("bruno  ● online") && rig.shows("▌ bruno ●"), "{:#?}", rig.screen());
-    rig.tell(Event::Client(ClientEvent::Presence(is(false, Some(NOW_MS - 60 * MINUTE_MS)))));
+    rig.feed(Event::Client(ClientEvent::Presence(is(false, Some(NOW_MS - 60 * MINUTE_MS)))));
     assert!(rig.shows("bruno  last seen 13:00"));
 }
 
 #[test]
 fn what_was_refused_says_why_and_what_can_be_done() {
-    let mut refused = said(2, ANA, "hello?");
+    let mut refused = text_message(2, ANA, "hello?");
     (refused.seq, refused.event_id, refused.status) = (None, None, MessageStatus::Failed);
     refused.error = Some("one of the two users has blocked the other".into());
-    let mut first = said(1, ANA, "hola");
+    let mut first = text_message(1, ANA, "hola");
     first.status = MessageStatus::Read;
     let target = first.event_id;
     let messages = vec![first, refused];
@@ -214,40 +221,40 @@ fn what_was_refused_says_why_and_what_can_be_done() {
     rig.key(KeyCode::Up);
     assert!(rig.shows(" t try again  w take back  Esc back"), "{:#?}", rig.screen());
     rig.types("t");
-    assert_eq!(rig.done(), [Effect::Retry(Refused::Message(MessageId(2)))]);
+    assert_eq!(rig.done(), [Effect::Retry(FailedItem::Message(MessageId(2)))]);
     rig.key(KeyCode::Up);
     rig.types("w");
-    assert_eq!(rig.done(), [Effect::Withdraw(Refused::Command(Order(9)))]);
+    assert_eq!(rig.done(), [Effect::Withdraw(FailedItem::Command(Order(9)))]);
 }
 
 #[test]
-fn what_cannot_be_read_is_said_to_be_so() {
+fn an_unreadable_message_shows_a_placeholder() {
     let states = [
         (DecryptState::Waiting, "encrypted, not decrypted yet"),
         (DecryptState::KeyMissing, "encrypted: its key was requested"),
         (DecryptState::Failed, "encrypted: it cannot be read"),
     ];
     for (state, words) in states {
-        let mut sealed = said(1, BRUNO, "");
+        let mut sealed = text_message(1, BRUNO, "");
         (sealed.content, sealed.decrypt_state) = (Content::default(), state);
         let rig = Rig::chatting(90, 12, vec![sealed]);
         assert!(rig.shows(words), "{words}: {:#?}", rig.screen());
     }
-    let mut read = said(1, BRUNO, "a secret");
+    let mut read = text_message(1, BRUNO, "a secret");
     read.decrypt_state = DecryptState::Decrypted;
     assert!(Rig::chatting(90, 12, vec![read]).shows("a secret"));
 }
 
 #[test]
 fn nothing_that_others_wrote_reaches_the_terminal_as_a_command() {
-    let rig = Rig::chatting(80, 12, vec![said(1, BRUNO, "\u{1b}]0;title\u{7}\u{1b}[2J and so on")]);
+    let rig = Rig::chatting(80, 12, vec![text_message(1, BRUNO, "\u{1b}]0;title\u{7}\u{1b}[2J and so on")]);
     let screen = rig.screen().join("\n");
     assert!(screen.contains("and so on") && !screen.contains('\u{1b}') && !screen.contains('\u{7}'), "{screen}");
 }
 
 #[test]
 fn the_history_is_scrolled_stays_where_it_is_and_is_continued_at_its_top() {
-    let messages: Vec<Message> = (10..70).map(|place| said(place, BRUNO, &format!("line {place}"))).collect();
+    let messages: Vec<Message> = (10..70).map(|place| text_message(place, BRUNO, &format!("line {place}"))).collect();
     let mut rig = Rig::chatting(80, 20, messages.clone());
     let mut newest = summary(direct(), &messages, 0);
     newest.first_seq = Seq::new(10);
@@ -258,7 +265,7 @@ fn the_history_is_scrolled_stays_where_it_is_and_is_continued_at_its_top() {
     let top = |rig: &Rig| rig.screen()[3].clone();
     assert!(!rig.shows("│   line 69") && rig.shows("newer messages are below"), "{:#?}", rig.screen());
     let first = top(&rig);
-    rig.page(direct(), [messages.clone(), vec![said(70, BRUNO, "line 70")]].concat());
+    rig.page(direct(), [messages.clone(), vec![text_message(70, BRUNO, "line 70")]].concat());
     assert_eq!(top(&rig), first, "what comes does not move what is read");
     assert!(rig.done().iter().all(|effect| !matches!(effect, Effect::See { .. })), "it is not on screen");
     for _ in 0..6 {
@@ -270,7 +277,7 @@ fn the_history_is_scrolled_stays_where_it_is_and_is_continued_at_its_top() {
     assert_eq!(done.iter().filter(|effect| **effect == Effect::LoadOlder(direct())).count(), 1, "{done:?}");
     assert!(rig.shows("loading older messages"), "{:#?}", rig.screen());
     let first = rig.screen().into_iter().find(|row| row.contains("line")).unwrap();
-    let older: Vec<Message> = (1..10).map(|place| said(place, BRUNO, &format!("line {place}"))).collect();
+    let older: Vec<Message> = (1..10).map(|place| text_message(place, BRUNO, &format!("line {place}"))).collect();
     newest.first_seq = Seq::new(1);
     rig.page_of(newest, [older, messages].concat(), Vec::new());
     assert_eq!(rig.screen().into_iter().find(|row| row.contains("line")).unwrap(), first);
@@ -280,15 +287,15 @@ fn the_history_is_scrolled_stays_where_it_is_and_is_continued_at_its_top() {
 
 #[test]
 fn search_finds_and_goes_there() {
-    let messages: Vec<Message> = (1..60).map(|place| said(place, BRUNO, &format!("line {place}"))).collect();
+    let messages: Vec<Message> = (1..60).map(|place| text_message(place, BRUNO, &format!("line {place}"))).collect();
     let mut rig = Rig::chatting(80, 20, messages.clone());
     rig.with(KeyModifiers::CONTROL, KeyCode::Char('f'));
     rig.types("line 7");
     assert_eq!(rig.done().last(), Some(&Effect::Search("line 7".into())));
     let hits = vec![Hit { message: messages[6].clone(), excerpt: "[line] [7]".into() }];
-    rig.tell(Event::Answered(Answer::Found { words: "line".into(), hits: Vec::new(), names: Vec::new() }));
+    rig.feed(Event::Answered(Answer::Found { words: "line".into(), hits: Vec::new(), names: Vec::new() }));
     assert!(!rig.shows("no results"), "an answer to what is not asked any more");
-    rig.tell(Event::Answered(Answer::Found { words: "line 7".into(), hits, names: Vec::new() }));
+    rig.feed(Event::Answered(Answer::Found { words: "line 7".into(), hits, names: Vec::new() }));
     assert!(rig.shows("bruno") && rig.shows("2026-11-28 13:50"), "{:#?}", rig.screen());
     rig.key(KeyCode::Enter);
     let read = rig.done().pop();
@@ -299,10 +306,10 @@ fn search_finds_and_goes_there() {
 
 #[test]
 fn whatever_the_size_it_is_drawn() {
-    let long = said(3, BRUNO, &"日本語 and words ".repeat(12));
-    let mut rig = Rig::chatting(80, 20, vec![said(1, BRUNO, "hola"), said(2, ANA, "¿qué tal?"), long]);
+    let long = text_message(3, BRUNO, &"日本語 and words ".repeat(12));
+    let mut rig = Rig::chatting(80, 20, vec![text_message(1, BRUNO, "hola"), text_message(2, ANA, "¿qué tal?"), long]);
     rig.types("one\ntwo and a rather long line of words that goes on and on");
-    rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, tertulia_client::Verification::Changed)])));
+    rig.feed(Event::Answered(Answer::Verifications(vec![(BRUNO, tertulia_client::Verification::Changed)])));
     let overlays = [
         None,
         Some(Overlay::Help { scroll: 3 }),
@@ -318,16 +325,16 @@ fn whatever_the_size_it_is_drawn() {
             },
             scroll: 2,
         }),
-        Some(Overlay::Backup(Backup::Asks { replaces: true })),
-        Some(Overlay::Backup(Backup::Begins)),
-        Some(Overlay::Backup(Backup::Begun { recovery_key: "ABCD-".repeat(14) })),
+        Some(Overlay::Backup(Backup::Confirming { replaces: true })),
+        Some(Overlay::Backup(Backup::Creating)),
+        Some(Overlay::Backup(Backup::Created { recovery_key: "ABCD-".repeat(14) })),
         Some(Overlay::Text { title: "members".into(), lines: vec!["ana".into()], scroll: 9 }),
     ];
     for overlay in overlays {
         rig.app.overlay = overlay;
         for columns in (1..100).step_by(13) {
             for rows in (1..30).step_by(5) {
-                rig.tell(Event::Resized(columns, rows));
+                rig.feed(Event::Resized(columns, rows));
                 rig.key(KeyCode::PageUp);
                 rig.screen();
             }

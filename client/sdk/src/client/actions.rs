@@ -23,20 +23,24 @@ use super::{Client, ClientError};
 use crate::driver::Request;
 
 impl Client {
-    fn say(&self, conversation: ConversationId, command: Command) -> Result<(Order, Option<MessageId>), ClientError> {
-        self.say_as(conversation, command, Ulid::generate().to_string())
+    fn enqueue(
+        &self,
+        conversation: ConversationId,
+        command: Command,
+    ) -> Result<(Order, Option<MessageId>), ClientError> {
+        self.enqueue_as(conversation, command, Ulid::generate().to_string())
     }
 
-    pub(super) fn say_as(
+    pub(super) fn enqueue_as(
         &self,
         conversation: ConversationId,
         command: Command,
         temp_id: String,
     ) -> Result<(Order, Option<MessageId>), ClientError> {
-        self.say_with(conversation, command, temp_id, Vec::new())
+        self.enqueue_with(conversation, command, temp_id, Vec::new())
     }
 
-    pub(super) fn say_with(
+    pub(super) fn enqueue_with(
         &self,
         conversation: ConversationId,
         command: Command,
@@ -46,7 +50,7 @@ impl Client {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let draft = Draft { conversation, command, encrypts: false };
         let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
-        self.write(|answer| Request::Say { draft: Box::new(draft), files, temp_id, now_ms, answer })?
+        self.write(|answer| Request::Enqueue { draft: Box::new(draft), files, temp_id, now_ms, answer })?
     }
 
     /// Stores a text message as pending, and sends it as soon as possible.
@@ -62,7 +66,7 @@ impl Client {
     /// # Errors
     /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send_message(&self, conversation: ConversationId, message: SendMessage) -> Result<MessageId, ClientError> {
-        let (_, message) = self.say(conversation, Command::Send(self.addressed(conversation, message)?))?;
+        let (_, message) = self.enqueue(conversation, Command::Send(self.addressed(conversation, message)?))?;
         message.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
 
@@ -98,7 +102,7 @@ impl Client {
     /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send_message_to(&self, user: UserId, message: SendMessage) -> Result<MessageId, ClientError> {
         let message = SendMessage { conversation_id: None, to: Some(user), ..message };
-        let (_, message) = self.say(self.direct(user), Command::Send(message))?;
+        let (_, message) = self.enqueue(self.direct(user), Command::Send(message))?;
         message.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
 
@@ -126,7 +130,7 @@ impl Client {
         // The server keeps `app_data`, and refuses it from a user.
         (content.content, content.app_data) = (Some(text.to_owned()), None);
         let edit = EditMessage::to(conversation, message_id, SendMessage::default().with_content(content));
-        self.say(conversation, Command::Edit(edit)).map(|_| ())
+        self.enqueue(conversation, Command::Edit(edit)).map(|_| ())
     }
 
     /// Forwards a message's text, files, link card and `custom` to a conversation, naming the original sender, and
@@ -157,7 +161,7 @@ impl Client {
     pub fn delete(&self, id: MessageId) -> Result<(), ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
         let delete = DeleteMessage { conversation_id, message_id, temp_id: String::new() };
-        self.say(conversation_id, Command::Delete(delete)).map(|_| ())
+        self.enqueue(conversation_id, Command::Delete(delete)).map(|_| ())
     }
 
     /// Adds or removes a reaction.
@@ -168,7 +172,7 @@ impl Client {
         let (conversation_id, message_id) = self.sent(id)?;
         let react =
             ReactToMessage { conversation_id, message_id, temp_id: String::new(), emoji: emoji.to_owned(), change };
-        self.say(conversation_id, Command::React(react)).map(|_| ())
+        self.enqueue(conversation_id, Command::React(react)).map(|_| ())
     }
 
     /// Retries a failed command.
@@ -215,7 +219,7 @@ impl Client {
             user_ids: members,
             settings: (!settings.is_empty()).then_some(settings),
         };
-        self.say(conversation, Command::Create(create))?;
+        self.enqueue(conversation, Command::Create(create))?;
         Ok(conversation)
     }
 
@@ -225,7 +229,7 @@ impl Client {
     /// As for [`send`](Self::send).
     pub fn rename_group(&self, conversation_id: ConversationId, name: &str) -> Result<(), ClientError> {
         let rename = RenameConversation { conversation_id, temp_id: String::new(), name: name.to_owned() };
-        self.say(conversation_id, Command::Rename(rename)).map(|_| ())
+        self.enqueue(conversation_id, Command::Rename(rename)).map(|_| ())
     }
 
     /// Adds members to a group.
@@ -234,7 +238,7 @@ impl Client {
     /// As for [`send`](Self::send).
     pub fn add_members(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
-        self.say(conversation_id, Command::AddMembers(change)).map(|_| ())
+        self.enqueue(conversation_id, Command::AddMembers(change)).map(|_| ())
     }
 
     /// Removes members from a group.
@@ -243,7 +247,7 @@ impl Client {
     /// As for [`send`](Self::send).
     pub fn remove_members(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
-        self.say(conversation_id, Command::RemoveMembers(change)).map(|_| ())
+        self.enqueue(conversation_id, Command::RemoveMembers(change)).map(|_| ())
     }
 
     /// Bans users from a group, and removes those who are members.
@@ -253,7 +257,7 @@ impl Client {
     #[cfg(feature = "v0_4")]
     pub fn ban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
-        self.say(conversation_id, Command::Ban(change)).map(|_| ())
+        self.enqueue(conversation_id, Command::Ban(change)).map(|_| ())
     }
 
     /// Lifts bans from a group.
@@ -263,7 +267,7 @@ impl Client {
     #[cfg(feature = "v0_4")]
     pub fn unban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
-        self.say(conversation_id, Command::Unban(change)).map(|_| ())
+        self.enqueue(conversation_id, Command::Unban(change)).map(|_| ())
     }
 
     /// Sets a member's role.
@@ -277,7 +281,7 @@ impl Client {
         role: RoleName,
     ) -> Result<(), ClientError> {
         let change = RoleChange { conversation_id, temp_id: String::new(), user_id, role };
-        self.say(conversation_id, Command::SetRole(change)).map(|_| ())
+        self.enqueue(conversation_id, Command::SetRole(change)).map(|_| ())
     }
 
     /// Leaves a group.
@@ -286,7 +290,7 @@ impl Client {
     /// As for [`send`](Self::send).
     pub fn leave_group(&self, conversation_id: ConversationId) -> Result<(), ClientError> {
         let leave = LeaveConversation { conversation_id, temp_id: String::new() };
-        self.say(conversation_id, Command::Leave(leave)).map(|_| ())
+        self.enqueue(conversation_id, Command::Leave(leave)).map(|_| ())
     }
 
     /// Creates an invitation and returns its code. Until it expires, anyone with the code and the group's id may
@@ -307,7 +311,7 @@ impl Client {
     /// As for [`send`](Self::send).
     pub fn join_group(&self, conversation_id: ConversationId, code: Option<String>) -> Result<(), ClientError> {
         let join = JoinConversation { conversation_id, temp_id: String::new(), code };
-        self.say(conversation_id, Command::Join(join)).map(|_| ())
+        self.enqueue(conversation_id, Command::Join(join)).map(|_| ())
     }
 
     // --- any conversation ---
@@ -322,7 +326,7 @@ impl Client {
         change: ConversationChange,
     ) -> Result<(), ClientError> {
         let update = UpdateConversation { conversation_id, temp_id: String::new(), change };
-        self.say(conversation_id, Command::Update(update)).map(|_| ())
+        self.enqueue(conversation_id, Command::Update(update)).map(|_| ())
     }
 
     /// Changes the user's own state of a conversation on all devices. The change is shown at once. The draft of an
@@ -331,7 +335,7 @@ impl Client {
     /// # Errors
     /// As for [`send`](Self::send).
     pub fn keep(&self, conversation: ConversationId, change: KeptChange) -> Result<(), ClientError> {
-        self.say(conversation, Command::Keep(KeepConversation::new(conversation, change))).map(|_| ())
+        self.enqueue(conversation, Command::Keep(KeepConversation::new(conversation, change))).map(|_| ())
     }
 
     /// Permanently removes the history so far for this user: here at once, and then on all devices. Unsent messages stay.
@@ -362,6 +366,6 @@ impl Client {
         let threads_read = vec![ThreadMark { thread_seq, read_seq }];
         let keep =
             KeepConversation { conversation_id: first.conversation, change: KeptChange::default(), threads_read };
-        self.say(first.conversation, Command::Keep(keep)).map(|_| ())
+        self.enqueue(first.conversation, Command::Keep(keep)).map(|_| ())
     }
 }

@@ -23,7 +23,7 @@ const ALL_BROKEN: &str = "UPDATE encryption_devices SET is_broken = 1, claimed_a
 impl Encryption {
     /// Checks a message of this device that came from the server. If the device does not know it, all sessions are
     /// replaced.
-    pub(crate) fn meets_own(
+    pub(crate) fn detect_rollback(
         &self,
         transaction: &Transaction<'_>,
         (session_id, index): (&str, u32),

@@ -5,7 +5,7 @@ use tertulia_client::{ClientEvent, Connection, Seq, UserId};
 use super::{Answer, App, Backup, Effect, Focus, Names, Overlay, Page, Scroll};
 
 impl App {
-    pub(super) fn heard(&mut self, event: ClientEvent, effects: &mut Vec<Effect>) {
+    pub(super) fn on_client_event(&mut self, event: ClientEvent, effects: &mut Vec<Effect>) {
         match event {
             ClientEvent::List => {
                 effects.push(Effect::ReadList);
@@ -30,34 +30,38 @@ impl App {
             }
             ClientEvent::Block(block) => {
                 let name = self.people.name(block.user_id);
-                self.say(if block.blocked { format!("{name} is blocked") } else { format!("{name} is not blocked") });
+                self.show_notice(if block.blocked {
+                    format!("{name} is blocked")
+                } else {
+                    format!("{name} is not blocked")
+                });
             }
             ClientEvent::StorageFailed { reason } => {
-                self.complain(format!("cannot save to disk: {reason}"));
+                self.show_error(format!("cannot save to disk: {reason}"));
             }
             ClientEvent::Missed => {
                 effects.push(Effect::ReadList);
                 self.read_thread(effects);
-                self.read_standing(self.me, effects);
+                self.read_verification(self.me, effects);
             }
             ClientEvent::Devices(user) => {
                 let name = self.people.name(user);
-                self.say(format!("{name}: a device was added or removed"));
-                self.read_standing(user, effects);
+                self.show_notice(format!("{name}: a device was added or removed"));
+                self.read_verification(user, effects);
             }
             ClientEvent::Unverified(user) => {
                 let name = self.people.name(user);
-                self.complain(format!("{name} is not verified any more: the safety number has changed"));
-                self.read_standing(user, effects);
+                self.show_error(format!("{name} is not verified any more: the safety number has changed"));
+                self.read_verification(user, effects);
             }
             ClientEvent::DeviceRemoved => {
-                self.complain("this device was removed: it cannot read new encrypted messages")
+                self.show_error("this device was removed: it cannot read new encrypted messages")
             }
             ClientEvent::BackupReplaced => {
-                self.complain("your key backup was replaced: /restore with the new recovery key to resume backups");
+                self.show_error("your key backup was replaced: /restore with the new recovery key to resume backups");
             }
             ClientEvent::BackupFull => {
-                self.complain("your key backup is full: new keys are stored only on this device");
+                self.show_error("your key backup is full: new keys are stored only on this device");
             }
             ClientEvent::Flushed { .. } => {}
         }
@@ -129,16 +133,16 @@ impl App {
                 let mut lines: Vec<String> = users.iter().map(|user| self.people.name(*user)).collect();
                 lines.sort();
                 if lines.is_empty() {
-                    self.say("you have blocked nobody");
+                    self.show_notice("you have blocked nobody");
                 } else {
                     self.overlay = Some(Overlay::Text { title: "blocked by you".into(), lines, scroll: 0 });
                 }
             }
             Answer::Text { title, lines } => self.overlay = Some(Overlay::Text { title, lines, scroll: 0 }),
-            Answer::Done(words) => self.say(words),
+            Answer::Done(words) => self.show_notice(words),
             Answer::Failed { reason, text } => {
-                self.complain(reason);
-                self.overlay.take_if(|overlay| *overlay == Overlay::Backup(Backup::Begins));
+                self.show_error(reason);
+                self.overlay.take_if(|overlay| *overlay == Overlay::Backup(Backup::Creating));
                 if let Some((text, thread)) = text.zip(self.thread.as_mut())
                     && thread.composer.is_empty()
                 {
@@ -159,7 +163,7 @@ impl App {
         if thread.summary.is_some() && page.summary.is_none() {
             effects.push(Effect::Hide(page.conversation));
             (self.thread, self.focus) = (None, Focus::List);
-            return self.say("the conversation was deleted");
+            return self.show_notice("the conversation was deleted");
         }
         let newest = |thread: &super::Thread| thread.messages.iter().filter_map(|message| message.seq).max();
         let before = newest(thread);
@@ -167,10 +171,10 @@ impl App {
         thread.take(page);
         // A new message ends its sender's typing indicator.
         for message in thread.messages.iter().filter(|message| message.seq > before) {
-            self.people.said(thread.id, message.sender, thread.changed_turn);
+            self.people.end_typing(thread.id, message.sender, thread.changed_turn);
         }
         let until = thread.until.take();
-        self.read_standings(effects);
+        self.read_verifications(effects);
         if let Some(seq) = until {
             self.jump_to(seq);
         }
@@ -182,7 +186,7 @@ impl App {
     fn jump_to(&mut self, seq: Seq) {
         let Some(thread) = &mut self.thread else { return };
         let Some(id) = thread.messages.iter().find(|message| message.seq == Some(seq)).map(|message| message.id) else {
-            return self.complain("that message is not here any more");
+            return self.show_error("that message is not here any more");
         };
         thread.selected = Some(id);
         self.show_selected();

@@ -80,9 +80,9 @@ impl KeysRequest {
 }
 
 /// A query about a user's current devices, which cached data cannot answer.
-pub struct Question {
+pub struct DeviceQuery {
     about: About,
-    look: Look,
+    look: QueryState,
 }
 
 enum About {
@@ -92,13 +92,13 @@ enum About {
 
 /// The progress of the query's request to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Look {
+enum QueryState {
     NotYet,
     Underway,
     Done,
 }
 
-impl Question {
+impl DeviceQuery {
     const fn user(&self) -> UserId {
         match &self.about {
             About::Devices { user, .. } | About::SafetyNumber { user, .. } => *user,
@@ -129,7 +129,7 @@ fn number(encryption: &Encryption, store: &mut Store, user: UserId) -> Result<Sa
 }
 
 impl Encrypter {
-    pub fn asked(&mut self, request: KeysRequest, store: &mut Store) {
+    pub fn handle_request(&mut self, request: KeysRequest, store: &mut Store) {
         self.is_due = true;
         if request.wants_server() && self.is_publishing() {
             return self.early.push(request);
@@ -222,12 +222,12 @@ impl Encrypter {
     /// Handles the requests that arrived before this device was published, or fails them if there is no connection.
     pub(super) fn answer_early(&mut self, store: &mut Store) {
         if !self.is_publishing() {
-            std::mem::take(&mut self.early).into_iter().for_each(|request| self.asked(request, store));
+            std::mem::take(&mut self.early).into_iter().for_each(|request| self.handle_request(request, store));
         }
     }
 
     fn question(&mut self, about: About) {
-        self.questions.push(Question { about, look: Look::NotYet });
+        self.questions.push(DeviceQuery { about, look: QueryState::NotYet });
     }
 
     /// Answers queries once the server has listed the devices, or from stored data if there is no connection.
@@ -237,12 +237,12 @@ impl Encrypter {
             return;
         }
         let (known, mut others): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.questions).into_iter().partition(|question| question.look == Look::Done);
+            std::mem::take(&mut self.questions).into_iter().partition(|question| question.look == QueryState::Done);
         known.into_iter().for_each(|question| question.answer(&self.encryption, store));
-        if !others.is_empty() && !self.is_looking {
-            self.is_looking = true;
-            others.iter_mut().for_each(|question| question.look = Look::Underway);
-            let mut users: BTreeSet<UserId> = others.iter().map(Question::user).collect();
+        if !others.is_empty() && !self.is_querying {
+            self.is_querying = true;
+            others.iter_mut().for_each(|question| question.look = QueryState::Underway);
+            let mut users: BTreeSet<UserId> = others.iter().map(DeviceQuery::user).collect();
             users.insert(self.encryption.user());
             self.tasks.devices(server, users.into_iter().collect());
         }
@@ -251,8 +251,8 @@ impl Encrypter {
 
     /// Records that the request for devices has succeeded or failed.
     pub(super) fn looked_for_questions(&mut self, is_answered: bool) {
-        for question in self.questions.iter_mut().filter(|question| question.look == Look::Underway) {
-            question.look = if is_answered { Look::Done } else { Look::NotYet };
+        for question in self.questions.iter_mut().filter(|question| question.look == QueryState::Underway) {
+            question.look = if is_answered { QueryState::Done } else { QueryState::NotYet };
         }
     }
 

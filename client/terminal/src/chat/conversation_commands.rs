@@ -7,9 +7,9 @@ use tertulia_client::{
     ProfileChange, SendMessage, Seq, SettingsChange, UserId,
 };
 
-use super::effect_runner::{Clerk, Done, Failure, LIST_MAX, READ_MAX};
+use super::effect_runner::{Done, EffectWorker, Failure, LIST_MAX, READ_MAX};
 use crate::{
-    app::{Answer, Errand, short},
+    app::{Answer, ConversationCommand, short},
     view::without_text,
 };
 
@@ -18,47 +18,54 @@ const INVITATION_HOURS: u32 = 7 * 24;
 /// 1 January 3000.
 const FOR_EVER_MS: i64 = 32_503_680_000_000;
 
-impl Clerk {
-    pub(super) fn errand(&self, id: ConversationId, message: Option<MessageId>, errand: Errand) -> Done {
+impl EffectWorker {
+    pub(super) fn run_conversation_command(
+        &self,
+        id: ConversationId,
+        message: Option<MessageId>,
+        action: ConversationCommand,
+    ) -> Done {
         let client = &self.client;
         let summary = client.conversation(id)?.ok_or_else(|| Failure("send a message here first".into()))?;
         let message = message.map(|id| client.message(id)).transpose()?.flatten();
         let message = message.ok_or_else(|| Failure("there is no message here".into()));
         let text = |text| SendMessage { content: Some(text), ..SendMessage::default() };
         let no_change = ConversationChange::default();
-        match errand {
-            Errand::Thread(None) => return self.thread(&message?),
-            Errand::Thread(Some(words)) => {
+        match action {
+            ConversationCommand::Thread(None) => return self.thread(&message?),
+            ConversationCommand::Thread(Some(words)) => {
                 let Message { thread, event_id, .. } = message?;
                 client.send_message(id, SendMessage { thread: thread.or(event_id), ..text(words) })?;
             }
-            Errand::Report(words) => return self.report(id, message, &words),
-            Errand::Threads => return self.threads(id),
-            Errand::Forward(name) => return self.forward(message?.id, &name),
-            Errand::Pin => {
+            ConversationCommand::Report(words) => return self.report(id, message, &words),
+            ConversationCommand::Threads => return self.threads(id),
+            ConversationCommand::Forward(name) => return self.forward(message?.id, &name),
+            ConversationCommand::Pin => {
                 let event = message?.event_id;
                 let is_pinned = summary.settings.pinned.iter().any(|pin| Some(pin.message_id) == event);
                 let (pin, unpin) = if is_pinned { (None, event) } else { (event, None) };
                 client.update_conversation(id, ConversationChange { pin, unpin, ..no_change })?;
             }
-            Errand::All(words) => drop(client.send_message(id, SendMessage { mentions_all: true, ..text(words) })?),
-            Errand::Later(None) => return self.scheduled(id),
-            Errand::Later(Some(words)) => return self.schedule(id, &words),
-            Errand::Cancel(name) => return self.cancel(id, &name),
-            Errand::Info => return self.info(&summary),
-            Errand::Option(words) => client.update_conversation(id, option(&words)?.into())?,
-            Errand::Invite(hours) => return self.invite(id, hours),
-            Errand::Void(it) => {
+            ConversationCommand::All(words) => {
+                client.send_message(id, SendMessage { mentions_all: true, ..text(words) })?;
+            }
+            ConversationCommand::Later(None) => return self.scheduled(id),
+            ConversationCommand::Later(Some(words)) => return self.schedule(id, &words),
+            ConversationCommand::Cancel(name) => return self.cancel(id, &name),
+            ConversationCommand::Info => return self.info(&summary),
+            ConversationCommand::Option(words) => client.update_conversation(id, option(&words)?.into())?,
+            ConversationCommand::Invite(hours) => return self.invite(id, hours),
+            ConversationCommand::Void(it) => {
                 client.update_conversation(id, ConversationChange { withdraw: Some(it), ..no_change })?
             }
-            Errand::Online => {
+            ConversationCommand::Online => {
                 let lines: Vec<String> = client.online_members(id)?.into_iter().map(|it| self.name(it)).collect();
                 return Ok(Some(Answer::Text { title: format!("{} online", lines.len()), lines }));
             }
-            Errand::WhoReacted => return self.who_reacted(message?.id),
-            Errand::Clear(what) if what == "history" => client.clear_history(id)?,
-            Errand::Clear(_) => return Err(Failure("this cannot be undone: type /clear history".into())),
-            Errand::Keep(how) => client.keep(id, toggled(&summary, &how)?)?,
+            ConversationCommand::WhoReacted => return self.who_reacted(message?.id),
+            ConversationCommand::Clear(what) if what == "history" => client.clear_history(id)?,
+            ConversationCommand::Clear(_) => return Err(Failure("this cannot be undone: type /clear history".into())),
+            ConversationCommand::Keep(how) => client.keep(id, toggled(&summary, &how)?)?,
         }
         Ok(None)
     }

@@ -2,7 +2,7 @@
 
 use std::{sync::mpsc, time::Duration};
 
-use tertulia_client_engine::AskFailure;
+use tertulia_client_engine::RequestFailure;
 use tertulia_client_store::MessageId;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::client::{
@@ -26,13 +26,13 @@ pub struct GroupMember {
 }
 
 impl Client {
-    pub(super) fn ask(&self, command: Command) -> Result<Reply, ClientError> {
+    pub(super) fn call(&self, command: Command) -> Result<Reply, ClientError> {
         let (answer, answered) = mpsc::sync_channel(1);
-        self.0.requests.send(Request::Ask { command: Box::new(command), answer })?;
+        self.0.requests.send(Request::Call { command: Box::new(command), answer })?;
         match answered.recv_timeout(ASK_LIMIT) {
             Ok(Ok(reply)) => Ok(reply),
-            Ok(Err(AskFailure::Refused(error))) => Err(ClientError::Refused(error)),
-            Ok(Err(AskFailure::Offline)) | Err(mpsc::RecvTimeoutError::Timeout) => Err(ClientError::Offline),
+            Ok(Err(RequestFailure::Refused(error))) => Err(ClientError::Refused(error)),
+            Ok(Err(RequestFailure::Offline)) | Err(mpsc::RecvTimeoutError::Timeout) => Err(ClientError::Offline),
             Err(mpsc::RecvTimeoutError::Disconnected) => Err(self.0.requests.unanswered()),
         }
     }
@@ -48,7 +48,7 @@ impl Client {
         if let Command::Relayed(relayed) = &command {
             relayed.validate().map_err(ClientError::Refused)?;
         }
-        C::Reply::of(self.ask(command)?).ok_or(ClientError::Offline)
+        C::Reply::of(self.call(command)?).ok_or(ClientError::Offline)
     }
 
     /// Fetches all members, with their roles and watermarks.
@@ -59,7 +59,7 @@ impl Client {
         let (mut members, mut after) = (Vec::new(), None);
         loop {
             let query = MembersQuery { conversation_id, after, limit: None };
-            let Reply::MemberPage(page) = self.ask(Command::Members(query))? else { return Err(ClientError::Offline) };
+            let Reply::MemberPage(page) = self.call(Command::Members(query))? else { return Err(ClientError::Offline) };
             members.extend(page.members.iter().map(|it| GroupMember {
                 user: it.user_id,
                 role: it.role,
@@ -78,7 +78,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, this user is not a member, or the group is large.
     pub fn online_members(&self, conversation_id: ConversationId) -> Result<Vec<UserId>, ClientError> {
-        match self.ask(Command::Online(ConversationQuery { conversation_id }))? {
+        match self.call(Command::Online(ConversationQuery { conversation_id }))? {
             Reply::Online(online) => Ok(online.user_ids),
             _ => Err(ClientError::Offline),
         }
@@ -97,7 +97,7 @@ impl Client {
         let (conversation_id, message_id) = self.sent(id)?;
         let query = ReactionsQuery { conversation_id, message_id, emoji, after, limit: None };
         query.validate().map_err(ClientError::Refused)?;
-        match self.ask(Command::Reactions(query))? {
+        match self.call(Command::Reactions(query))? {
             Reply::ReactionPage(page) => Ok(page),
             _ => Err(ClientError::Offline),
         }
@@ -108,7 +108,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn set_profile(&self, change: ProfileChange) -> Result<Profile, ClientError> {
-        match self.ask(Command::SetProfile(change))? {
+        match self.call(Command::SetProfile(change))? {
             Reply::Profile(profile) => Ok(profile),
             _ => Err(ClientError::Offline),
         }
@@ -119,7 +119,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn block(&self, user_id: UserId) -> Result<(), ClientError> {
-        self.ask(Command::Block(BlockQuery { user_id })).map(|_| ())
+        self.call(Command::Block(BlockQuery { user_id })).map(|_| ())
     }
 
     /// Unblocks a user.
@@ -127,7 +127,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn unblock(&self, user_id: UserId) -> Result<(), ClientError> {
-        self.ask(Command::Unblock(BlockQuery { user_id })).map(|_| ())
+        self.call(Command::Unblock(BlockQuery { user_id })).map(|_| ())
     }
 
     /// Fetches the users whom this user has blocked.
@@ -137,7 +137,7 @@ impl Client {
     pub fn blocked(&self) -> Result<Vec<UserId>, ClientError> {
         let (mut users, mut after) = (Vec::new(), None);
         loop {
-            let Reply::Blocks(page) = self.ask(Command::Blocks(ListBlocks { after, limit: None }))? else {
+            let Reply::Blocks(page) = self.call(Command::Blocks(ListBlocks { after, limit: None }))? else {
                 return Err(ClientError::Offline);
             };
             after = page.user_ids.last().copied();
@@ -153,7 +153,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or this user is not a member.
     pub fn threads(&self, conversation_id: ConversationId) -> Result<Vec<ThreadSummary>, ClientError> {
-        match self.ask(Command::Threads(ConversationQuery { conversation_id }))? {
+        match self.call(Command::Threads(ConversationQuery { conversation_id }))? {
             Reply::Threads(list) => Ok(list.threads),
             _ => Err(ClientError::Offline),
         }
@@ -164,7 +164,7 @@ impl Client {
     /// # Errors
     /// If there is no connection.
     pub fn profile(&self, user: UserId) -> Result<Option<Profile>, ClientError> {
-        match self.ask(Command::Profiles(ProfileQuery { user_ids: vec![user] }))? {
+        match self.call(Command::Profiles(ProfileQuery { user_ids: vec![user] }))? {
             Reply::Profiles(mut list) => Ok(list.users.pop()),
             _ => Err(ClientError::Offline),
         }

@@ -20,20 +20,20 @@ fn online(conversations: &[ConversationId], newest: u64) -> Rig {
         last_at_ms: 1,
         first: Seq::new(1),
         last: Seq::new(3),
-        told: Some((Seq::new(3), EventId::from_u128(3))),
-        is_doubted: false,
+        row_newest: Some((Seq::new(3), EventId::from_u128(3))),
+        is_unconfirmed: false,
         delivered: Seq::new(3),
         read: Seq::new(3),
         seen: Seq::new(3),
         settings: Seq::ZERO,
-        told_settings: Seq::ZERO,
+        row_settings: Seq::ZERO,
         cleared: Seq::ZERO,
         deleted: Seq::ZERO,
     };
     let conversations = conversations.iter().map(held).collect();
     let mut rig = Rig::with(Loaded { rev: Rev::new(9), conversations, ..loaded() });
     rig.take(Input::Stage(Stage::Foreground));
-    rig.greet(5);
+    rig.send_hello(5);
     rig
 }
 
@@ -84,7 +84,7 @@ fn fetched(rig: &Rig) -> BTreeMap<ConversationId, Option<Seq>> {
 }
 
 #[test]
-fn what_the_server_still_has_stays_and_the_rest_is_fetched_anew() {
+fn events_that_the_server_still_has_stay_and_the_rest_is_refetched() {
     let [same, shorter, other, longer] = [2, 3, 4, 5].map(with);
     let mut rig = online(&[same, shorter, other, longer], 3);
     sync(&mut rig, Vec::new(), true);
@@ -150,12 +150,12 @@ fn nothing_is_added_to_what_the_server_may_have_lost() {
 }
 
 #[test]
-fn what_is_held_before_the_mailbox_has_told_anything_is_doubted_where_its_owner_may_have_changed() {
+fn events_from_before_the_first_sync_are_unconfirmed_after_an_owner_change() {
     let changed = |rig: &mut Rig| rig.push(Push::Resync(Resync { reason: ResyncReason::OwnerChanged }));
     let connected_again = |rig: &mut Rig| {
         rig.take(Input::Closed { code: None });
         rig.wait(1);
-        rig.greet(2);
+        rig.send_hello(2);
     };
     for happens in [&changed as &dyn Fn(&mut Rig), &connected_again] {
         let mut rig = Rig::online(0);

@@ -15,13 +15,13 @@ use crate::{
 };
 
 /// The most bytes of statements in one device message, which keeps the message below the server's limit.
-const LETTER_BYTES: usize = 4_000;
+const STATEMENTS_BYTES_MAX: usize = 4_000;
 /// The most users who are sent statements in one turn.
 const USERS_MAX: u32 = 50;
 
 const LAST: &str = "SELECT coalesce(max(place), 0) FROM encryption_statements WHERE user_id = ?1";
 /// Devices that lack statements, and that share a session with this one or belong to this user or a verified one.
-const UNTOLD: &str = "FROM encryption_devices d WHERE state = 1 AND told < ?1 AND (\
+const LACKING_STATEMENTS: &str = "FROM encryption_devices d WHERE state = 1 AND told < ?1 AND (\
         EXISTS (SELECT 1 FROM encryption_olm s WHERE s.user_id = d.user_id AND s.device_id = d.device_id) \
         OR (claimed_at_ms NOT BETWEEN ?3 AND ?4 \
             AND (user_id = ?2 OR EXISTS (SELECT 1 FROM encryption_compared c WHERE c.other_id = d.user_id))))";
@@ -31,14 +31,19 @@ const REMOVALS: &str = "SELECT place, statement FROM encryption_statements WHERE
 
 impl Encryption {
     /// Users with a device that should be sent statements now. Check [`needs`](Self::needs) for them, then call
-    /// [`tell`](Self::tell).
+    /// [`send_statements`](Self::send_statements).
     ///
     /// # Errors
     /// If the database fails.
-    pub fn to_be_told(&self, connection: &Connection, now_ms: i64) -> Result<Vec<UserId>, EncryptionError> {
+    pub fn users_lacking_statements(
+        &self,
+        connection: &Connection,
+        now_ms: i64,
+    ) -> Result<Vec<UserId>, EncryptionError> {
         let values =
             (self.last_statement(connection)?, Id(self.user()), now_ms - CLAIM_AGAIN_MS + 1, now_ms, USERS_MAX);
-        let mut untold = connection.prepare_cached(&format!("SELECT DISTINCT user_id {UNTOLD} LIMIT ?5"))?;
+        let mut untold =
+            connection.prepare_cached(&format!("SELECT DISTINCT user_id {LACKING_STATEMENTS} LIMIT ?5"))?;
         let users = untold.query_map(values, |row| row.get(0).map(|Id(user)| user))?;
         Ok(users.collect::<Result<_, _>>()?)
     }
@@ -47,7 +52,12 @@ impl Encryption {
     ///
     /// # Errors
     /// If the database fails.
-    pub fn tell(&self, connection: &mut Connection, users: &[UserId], now_ms: i64) -> Result<bool, EncryptionError> {
+    pub fn send_statements(
+        &self,
+        connection: &mut Connection,
+        users: &[UserId],
+        now_ms: i64,
+    ) -> Result<bool, EncryptionError> {
         let transaction = begin(connection)?;
         let last = self.last_statement(&transaction)?;
         let mut is_queued = false;
@@ -62,7 +72,7 @@ impl Encryption {
                 })?
                 .collect::<Result<_, _>>()?;
             for (to, told) in behind {
-                let (up_to, statements) = self.a_letter_of(&transaction, AFTER, told)?;
+                let (up_to, statements) = self.statement_batch(&transaction, AFTER, told)?;
                 if self.write_with(&transaction, to, &Body::Statements, statements, now_ms)? {
                     let told = "UPDATE encryption_devices SET told = ?3 WHERE user_id = ?1 AND device_id = ?2";
                     transaction.prepare_cached(told)?.execute((Id(to.user), Id(to.device), up_to))?;
@@ -76,7 +86,7 @@ impl Encryption {
 
     /// The removals that accompany a session key.
     pub(crate) fn newest_removals(&self, connection: &Connection) -> Result<Vec<Statement>, EncryptionError> {
-        Ok(self.a_letter_of(connection, REMOVALS, 0)?.1)
+        Ok(self.statement_batch(connection, REMOVALS, 0)?.1)
     }
 
     /// Stores the statements that a device of this user has sent. Returns whether any is new.
@@ -102,7 +112,7 @@ impl Encryption {
     }
 
     /// As many of the query's statements as fit into one message, and the place of the last.
-    fn a_letter_of(
+    fn statement_batch(
         &self,
         connection: &Connection,
         query: &str,
@@ -114,7 +124,7 @@ impl Encryption {
         while let Some(row) = rows.next()? {
             let json: String = row.get(1)?;
             bytes += json.len() + 1;
-            if bytes > LETTER_BYTES {
+            if bytes > STATEMENTS_BYTES_MAX {
                 break;
             }
             last = row.get(0)?;

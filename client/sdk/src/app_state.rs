@@ -15,7 +15,7 @@ use tokio::time::Instant;
 const MET_MAX: usize = 1_000;
 
 #[derive(Debug)]
-pub struct Wishes {
+pub struct AppState {
     stage: Stage,
     is_idle: bool,
     /// The deadline for the background flush.
@@ -25,7 +25,7 @@ pub struct Wishes {
     met: BTreeSet<UserId>,
 }
 
-impl Default for Wishes {
+impl Default for AppState {
     fn default() -> Self {
         Self {
             stage: Stage::Offline,
@@ -38,8 +38,8 @@ impl Default for Wishes {
     }
 }
 
-impl Wishes {
-    pub fn heard(&mut self, input: &Input, now: Instant) {
+impl AppState {
+    pub fn observe(&mut self, input: &Input, now: Instant) {
         match input {
             Input::Stage(stage) => {
                 self.stage = *stage;
@@ -74,7 +74,7 @@ impl Wishes {
     }
 
     /// Returns true once, when the background time runs out.
-    pub fn flushes_no_more(&mut self, now: Instant) -> bool {
+    pub fn flush_timed_out(&mut self, now: Instant) -> bool {
         let is_over = self.flush_until.is_some_and(|until| until <= now);
         if is_over {
             self.flushed();
@@ -83,7 +83,7 @@ impl Wishes {
     }
 
     /// Returns the inputs that replay this state to a new engine.
-    pub fn again(&self, now: Instant) -> Vec<Input> {
+    pub fn replay(&self, now: Instant) -> Vec<Input> {
         let stage = match (self.stage, self.flush_until) {
             (Stage::Background { .. }, Some(until)) => {
                 let rest = until.saturating_duration_since(now).as_millis();
@@ -114,8 +114,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_engine_is_told_what_counts_still() {
-        let (mut wishes, now) = (Wishes::default(), Instant::now());
+    fn the_current_state_is_replayed_to_a_new_engine() {
+        let (mut app_state, now) = (AppState::default(), Instant::now());
         let [ana, bea] = [1, 2].map(UserId::from_u128);
         let shown = ConversationId::from_u128(3);
         for input in [
@@ -127,11 +127,11 @@ mod tests {
             Input::Met(vec![ana]),
             Input::Stage(Stage::Background { flush_ms: 5_000 }),
         ] {
-            wishes.heard(&input, now);
+            app_state.observe(&input, now);
         }
         let later = now + Duration::from_secs(2);
-        assert!(!wishes.flushes_no_more(later));
-        let again = wishes.again(later);
+        assert!(!app_state.flush_timed_out(later));
+        let again = app_state.replay(later);
         assert!(
             matches!(
                 &again[..],
@@ -141,7 +141,7 @@ mod tests {
             "{again:?}"
         );
         let late = now + Duration::from_secs(6);
-        assert!(wishes.flushes_no_more(late) && !wishes.flushes_no_more(late), "once");
-        assert!(matches!(wishes.again(late)[..], [.., Input::Stage(Stage::Offline)]));
+        assert!(app_state.flush_timed_out(late) && !app_state.flush_timed_out(late), "once");
+        assert!(matches!(app_state.replay(late)[..], [.., Input::Stage(Stage::Offline)]));
     }
 }

@@ -9,7 +9,7 @@ use tertulia_wire::client::{ErrorCode, ErrorReply};
 use tokio::time::Instant;
 
 use super::{
-    Came, Encrypter, Fetch, RestError, now_ms,
+    Encrypter, Fetch, RestError, TaskResult, now_ms,
     rest::{EntryPage, MessagePage},
     steps::ENTRIES_MAX,
     tasks::Restoring,
@@ -17,83 +17,83 @@ use super::{
 use crate::changes::ClientEvent;
 
 /// The delay before background work is retried after the server did not answer.
-const AGAIN: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The longest retry delay, even if the server asks for more.
-const AGAIN_MOST: Duration = Duration::from_secs(600);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(600);
 
 impl Encrypter {
     /// Handles a task's result.
     ///
     /// # Errors
     /// If the database fails. The result is then dropped and requested again.
-    pub fn came(&mut self, came: Came, store: &mut Store) -> Result<(), EncryptionError> {
+    pub fn on_task_result(&mut self, result: TaskResult, store: &mut Store) -> Result<(), EncryptionError> {
         let now_ms = now_ms();
         self.is_due = true;
-        match came {
-            Came::Published(Ok(left)) => {
-                self.is_looking = false;
+        match result {
+            TaskResult::Published(Ok(left)) => {
+                self.is_querying = false;
                 // If there are more keys to publish, that comes before any other work.
                 self.is_published = !self.encryption.uploaded(store.connection(), left)?;
             }
-            Came::Published(Err(error)) => self.not_published(error),
-            Came::Devices { users, found } => {
-                self.is_looking = false;
+            TaskResult::Published(Err(error)) => self.not_published(error),
+            TaskResult::Devices { users, found } => {
+                self.is_querying = false;
                 match found {
                     Ok(devices) => {
-                        self.looked_at(&users, &devices, store, now_ms)?;
+                        self.store_device_lists(&users, &devices, store, now_ms)?;
                         self.looked_for_questions(true);
                     }
                     Err(error) => self.not_answered(error, store),
                 }
             }
-            Came::Keys { asked, claimed } => {
-                self.is_looking = false;
+            TaskResult::Keys { asked, claimed } => {
+                self.is_querying = false;
                 match claimed {
                     Ok(keys) => self.encryption.begin_sessions(store.connection(), &asked, &keys, now_ms)?,
                     Err(error) => self.not_answered(error, store),
                 }
             }
-            Came::Sent { messages, results } => {
+            TaskResult::Sent { messages, results } => {
                 self.is_sending = false;
                 match results {
                     Ok(results) => self.encryption.sent(store.connection(), &results, now_ms)?,
                     Err(error) => {
                         self.encryption.not_sent(store.connection(), &messages, now_ms)?;
-                        self.be_quiet(&error);
+                        self.back_off(&error);
                     }
                 }
             }
-            Came::Messages(Ok(page)) => self.has_page(page, store, now_ms)?,
-            Came::Messages(Err(error)) => {
+            TaskResult::Messages(Ok(page)) => self.has_page(page, store, now_ms)?,
+            TaskResult::Messages(Err(error)) => {
                 self.fetches = Fetch::Due;
-                self.be_quiet(&error);
+                self.back_off(&error);
             }
-            Came::Strangers { users, found: Ok(devices), messages, has_more } => {
-                self.looked_at(&users, &devices, store, now_ms)?;
+            TaskResult::Strangers { users, found: Ok(devices), messages, has_more } => {
+                self.store_device_lists(&users, &devices, store, now_ms)?;
                 self.receive(MessagePage { messages, has_more }, store, now_ms)?;
             }
-            Came::Strangers { found: Err(error), .. } => {
+            TaskResult::Strangers { found: Err(error), .. } => {
                 self.fetches = Fetch::Due;
-                self.be_quiet(&error);
+                self.back_off(&error);
             }
-            Came::Acknowledged | Came::Answered => {}
-            Came::BackupChecked(header) => self.backup_checked(header, store)?,
-            Came::BackupLookedFor { found, answer } => {
+            TaskResult::Acknowledged | TaskResult::Answered => {}
+            TaskResult::BackupChecked(header) => self.backup_checked(header, store)?,
+            TaskResult::BackupLookedFor { found, answer } => {
                 let _ = answer.send(found.map(|header| header.is_some()).map_err(Into::into));
             }
-            Came::BackedUp { backup, entries, done } => {
+            TaskResult::BackedUp { backup, entries, done } => {
                 self.is_backing_up = false;
                 self.backed_up(&backup, &entries, done, store)?;
             }
-            Came::BackupBegun { recovery, backup, answer } => {
+            TaskResult::BackupBegun { recovery, backup, answer } => {
                 self.is_backup_full = false;
                 let begun = self.encryption.use_backup(store.connection(), &backup);
                 let _ = answer.send(begun.map(|()| recovery).map_err(Into::into));
             }
-            Came::BackupNotBegun { error, answer } => drop(answer.send(Err(error.into()))),
-            Came::Restored(restoring, page) => self.restored(restoring, page, store),
-            Came::NotRestored { error, answer } => drop(answer.send(Err(error))),
-            Came::Removed { device, done, answer } => {
+            TaskResult::BackupNotBegun { error, answer } => drop(answer.send(Err(error.into()))),
+            TaskResult::Restored(restoring, page) => self.restored(restoring, page, store),
+            TaskResult::NotRestored { error, answer } => drop(answer.send(Err(error))),
+            TaskResult::Removed { device, done, answer } => {
                 let is_own = device == self.encryption.device();
                 let done = match done {
                     // This device was never published, so the server has nothing to remove.
@@ -104,10 +104,10 @@ impl Encrypter {
                     if is_own {
                         self.erase(store)?;
                     } else {
-                        self.encryption.look_again(store.connection(), self.encryption.user())?;
+                        self.encryption.expire_device_list(store.connection(), self.encryption.user())?;
                         // The removal may have made room for this device, so publish again at once.
                         if self.refused.take().is_some() {
-                            self.quiet_until = None;
+                            self.backoff_until = None;
                         }
                     }
                     Ok(())
@@ -119,8 +119,8 @@ impl Encrypter {
     }
 
     fn not_published(&mut self, error: RestError) {
-        self.is_looking = false;
-        self.be_quiet(&error);
+        self.is_querying = false;
+        self.back_off(&error);
         let RestError::Refused(error) = error else { return };
         match error.code {
             // Retry later: the next connection has a new token.
@@ -130,34 +130,34 @@ impl Encrypter {
             _ if error.retryable => {}
             ErrorCode::Conflict => {
                 self.is_removed = true;
-                self.announcer.tell(ClientEvent::DeviceRemoved);
+                self.announcer.notify(ClientEvent::DeviceRemoved);
                 self.give_up_sealing(&error);
             }
             _ => {
                 // Retry rarely: the refusal lasts until the user removes a device, here or elsewhere.
-                self.quiet_until = Some(Instant::now() + AGAIN_MOST);
-                self.announcer.tell(ClientEvent::Devices(self.encryption.user()));
+                self.backoff_until = Some(Instant::now() + RETRY_DELAY_MAX);
+                self.announcer.notify(ClientEvent::Devices(self.encryption.user()));
                 self.give_up_sealing(&error);
                 self.refused = Some(error);
             }
         }
     }
 
-    fn looked_at(
+    fn store_device_lists(
         &mut self,
         users: &[UserId],
         devices: &[DeviceKeys],
         store: &mut Store,
         now_ms: i64,
     ) -> Result<(), EncryptionError> {
-        let changes = self.encryption.looked_at(store.connection(), users, devices, now_ms)?;
+        let changes = self.encryption.store_device_lists(store.connection(), users, devices, now_ms)?;
         self.announce(changes);
         Ok(())
     }
 
     /// Fails the requests that someone waits for, and retries the rest later.
     fn not_answered(&mut self, error: RestError, store: &mut Store) {
-        self.be_quiet(&error);
+        self.back_off(&error);
         let error = match error {
             RestError::Refused(error) => ErrorReply { retryable: true, ..error },
             RestError::NoAnswer(_) => ErrorReply::new(ErrorCode::Unavailable, "failed to fetch device keys"),
@@ -166,13 +166,13 @@ impl Encrypter {
         self.give_up_questions(store);
     }
 
-    fn be_quiet(&mut self, error: &RestError) {
+    fn back_off(&mut self, error: &RestError) {
         tracing::debug!(%error, "key request failed");
         let pause = match error {
             RestError::Refused(error) => error.retry_after_ms.map(Duration::from_millis),
             RestError::NoAnswer(_) => None,
         };
-        self.quiet_until = Some(Instant::now() + pause.unwrap_or_default().clamp(AGAIN, AGAIN_MOST));
+        self.backoff_until = Some(Instant::now() + pause.unwrap_or_default().clamp(RETRY_DELAY, RETRY_DELAY_MAX));
     }
 
     fn has_page(&mut self, page: MessagePage, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
@@ -217,7 +217,7 @@ impl Encrypter {
         let here = self.encryption.backup_id(store.connection())?;
         if here.is_some_and(|here| there.is_none_or(|there| there.id() != here)) {
             self.encryption.forget_backup(store.connection())?;
-            self.announcer.tell(ClientEvent::BackupReplaced);
+            self.announcer.notify(ClientEvent::BackupReplaced);
         }
         Ok(())
     }
@@ -237,9 +237,9 @@ impl Encrypter {
         };
         let is_full = matches!(&error, RestError::Refused(error) if error.code == ErrorCode::LimitReached);
         if is_full && entries.len() == 1 {
-            self.encryption.no_place_for(store.connection(), backup, entries)?;
+            self.encryption.mark_backup_full(store.connection(), backup, entries)?;
             if !std::mem::replace(&mut self.is_backup_full, true) {
-                self.announcer.tell(ClientEvent::BackupFull);
+                self.announcer.notify(ClientEvent::BackupFull);
             }
             return Ok(());
         }
@@ -247,7 +247,7 @@ impl Encrypter {
         if is_full {
             self.entries_at_once = (entries.len() as u32 / 2).max(1);
         } else {
-            self.be_quiet(&error);
+            self.back_off(&error);
         }
         Ok(())
     }
@@ -290,7 +290,7 @@ mod tests {
     };
 
     #[tokio::test]
-    async fn where_there_are_too_many_devices_the_app_hears_so_and_removes_one() {
+    async fn with_too_many_devices_the_app_is_notified_and_can_remove_one() {
         let ana = UserId::from_u128(1);
         let mut store = Store::in_memory(ana).unwrap();
         let encryption = Encryption::open(store.connection(), ana, PickleKey::random()).unwrap();
@@ -299,19 +299,19 @@ mod tests {
         let mut changes = encrypter.announcer.observe();
         encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
         let refused = ErrorReply::new(ErrorCode::LimitReached, "too many devices");
-        encrypter.came(Came::Published(Err(RestError::Refused(refused.clone()))), &mut store).unwrap();
+        encrypter.on_task_result(TaskResult::Published(Err(RestError::Refused(refused.clone()))), &mut store).unwrap();
         assert_eq!(changes.next().await, Some(ClientEvent::Devices(ana)));
 
         let (answer, answered) = std::sync::mpsc::sync_channel(1);
-        encrypter.asked(KeysRequest::Published { answer }, &mut store);
+        encrypter.handle_request(KeysRequest::Published { answer }, &mut store);
         assert!(matches!(answered.try_recv(), Ok(Err(ClientError::Refused(error))) if error == refused));
         let (answer, answered) = std::sync::mpsc::sync_channel(1);
         let device = tertulia_shard_map::KeyDeviceId::from_u128(7);
-        encrypter.asked(KeysRequest::ForgetDevice { device, answer: answer.clone() }, &mut store);
+        encrypter.handle_request(KeysRequest::ForgetDevice { device, answer: answer.clone() }, &mut store);
         assert!(answered.try_recv().is_err(), "the server is asked");
-        encrypter.came(Came::Removed { device, done: Ok(()), answer }, &mut store).unwrap();
+        encrypter.on_task_result(TaskResult::Removed { device, done: Ok(()), answer }, &mut store).unwrap();
         assert!(answered.try_recv().unwrap().is_ok());
-        encrypter.go_on(&mut store).unwrap();
+        encrypter.run_turn(&mut store).unwrap();
         assert!(encrypter.is_publishing(), "at once");
     }
 
@@ -326,12 +326,12 @@ mod tests {
         encrypter.is_published = true;
         for _ in 0..2 {
             let (answer, answered) = std::sync::mpsc::sync_channel(1);
-            encrypter.asked(KeysRequest::Devices { user: bea, answer }, &mut store);
-            encrypter.go_on(&mut store).unwrap();
+            encrypter.handle_request(KeysRequest::Devices { user: bea, answer }, &mut store);
+            encrypter.run_turn(&mut store).unwrap();
             assert!(answered.try_recv().is_err(), "what was said a moment ago does not do");
             let users = vec![ana, bea];
-            encrypter.came(Came::Devices { users, found: Ok(Vec::new()) }, &mut store).unwrap();
-            encrypter.go_on(&mut store).unwrap();
+            encrypter.on_task_result(TaskResult::Devices { users, found: Ok(Vec::new()) }, &mut store).unwrap();
+            encrypter.run_turn(&mut store).unwrap();
             assert!(answered.try_recv().is_ok());
         }
     }
@@ -346,10 +346,10 @@ mod tests {
         let message = SendMessage { to: Some(bea), content: Some("hola".into()), ..SendMessage::default() };
         let conversation = DirectPair::new(ana, bea).conversation_id();
         let draft = Draft { conversation, command: Command::Send(message), encrypts: true };
-        let (command, _) = store.say(draft, "t1", 5).unwrap();
+        let (command, _) = store.enqueue(draft, "t1", 5).unwrap();
         encrypter.seal(command.order, &store);
         let refused = ErrorReply::new(ErrorCode::Unauthorized, "because");
-        encrypter.came(Came::Published(Err(RestError::Refused(refused))), &mut store).unwrap();
+        encrypter.on_task_result(TaskResult::Published(Err(RestError::Refused(refused))), &mut store).unwrap();
         let (inputs, _) = encrypter.take();
         assert!(matches!(&inputs[..], [Input::NotSealed { failure: SealFailure::Later(_), .. }]), "{inputs:?}");
     }

@@ -3,7 +3,7 @@
 use tertulia_client::{Message, MessageId, ReactionChange};
 
 use super::{
-    App, Composer, Effect, Focus, Intent, Overlay, Refused, Scroll,
+    App, Composer, Effect, FailedItem, Focus, Intent, Overlay, Scroll,
     command::{Command, Line},
     thread::is_failed,
 };
@@ -19,7 +19,7 @@ impl App {
         // The text of an edit is never a command, even if it starts with a slash.
         let line = if matches!(thread.intent, Intent::Edit(_)) { Line::Message(text) } else { Line::of(&text) };
         match line {
-            Line::Wrong(reason) => self.complain(reason),
+            Line::Wrong(reason) => self.show_error(reason),
             Line::Message(text) => self.send(text, effects),
             Line::Command(command) => {
                 let about = match thread.intent {
@@ -31,7 +31,7 @@ impl App {
                     thread.forget_intent();
                 }
                 self.stop_typing(effects);
-                self.obey(command, about, effects);
+                self.run_command(command, about, effects);
             }
         }
     }
@@ -41,9 +41,9 @@ impl App {
         match Line::of(line.text()) {
             Line::Command(command) => {
                 self.overlay = None;
-                self.obey(command, None, effects);
+                self.run_command(command, None, effects);
             }
-            Line::Wrong(reason) => self.complain(reason),
+            Line::Wrong(reason) => self.show_error(reason),
             Line::Message(_) => self.overlay = None,
         }
     }
@@ -51,10 +51,10 @@ impl App {
     fn send(&mut self, text: String, effects: &mut Vec<Effect>) {
         let Some(thread) = &mut self.thread else { return };
         if thread.summary.as_ref().is_some_and(|summary| !summary.is_member) {
-            return self.complain("you are not in this group any more");
+            return self.show_error("you are not in this group any more");
         }
         if let Some(closed) = thread.closed() {
-            return self.complain(closed);
+            return self.show_error(closed);
         }
         match thread.intent {
             Intent::Edit(message) => {
@@ -67,7 +67,7 @@ impl App {
                     _ => None,
                 };
                 let (conversation, peer) = (thread.id, thread.peer);
-                effects.push(Effect::Say { conversation, peer, text, reply_to });
+                effects.push(Effect::Send { conversation, peer, text, reply_to });
                 (thread.composer, thread.intent) = (Composer::default(), Intent::New);
                 (thread.scroll, thread.new_from) = (Scroll::Bottom, None);
                 effects.extend(thread.keep_draft());
@@ -77,7 +77,7 @@ impl App {
     }
 
     /// Runs a slash command. `about` is the message that it was typed for.
-    fn obey(&mut self, command: Command, about: Option<MessageId>, effects: &mut Vec<Effect>) {
+    fn run_command(&mut self, command: Command, about: Option<MessageId>, effects: &mut Vec<Effect>) {
         match command {
             Command::Direct(name) => effects.push(Effect::Direct(name)),
             Command::Group { name, members } => effects.push(Effect::Group { name, members }),
@@ -85,11 +85,11 @@ impl App {
             Command::Join(link) => effects.push(Effect::Join(link)),
             Command::Privacy(who) => effects.push(Effect::Privacy(who)),
             Command::Lookup(lookup) => effects.push(Effect::Lookup(lookup)),
-            Command::Errand(errand) => {
-                let Some(thread) = &mut self.thread else { return self.complain("open a conversation first") };
+            Command::ConversationCommand(action) => {
+                let Some(thread) = &mut self.thread else { return self.show_error("open a conversation first") };
                 let message = about.or_else(|| thread.newest(|message| message.event_id.is_some()).map(|it| it.id));
                 thread.forget_intent();
-                effects.push(Effect::Errand { conversation: thread.id, message, errand });
+                effects.push(Effect::ConversationCommand { conversation: thread.id, message, action });
             }
             Command::Help => self.help(),
             Command::Quit => self.quit(effects),
@@ -100,14 +100,14 @@ impl App {
             Command::Verify(name) => self.identify(name, effects),
             Command::Backup => effects.push(Effect::LookForBackup),
             Command::Restore(key) => {
-                self.say("the backup is being read …");
+                self.show_notice("the backup is being read …");
                 effects.push(Effect::Restore(key));
             }
             Command::Add(_) | Command::Remove(_) | Command::Rename(_) | Command::Leave | Command::Members => {
-                self.obey_in_group(command, effects);
+                self.run_group_command(command, effects);
             }
             Command::Edit(_) | Command::Delete | Command::React(_) | Command::Retry | Command::Withdraw => {
-                self.obey_about_message(command, about, effects);
+                self.run_message_command(command, about, effects);
             }
         }
     }
@@ -117,13 +117,13 @@ impl App {
         match (name, peer) {
             (Some(name), _) => effects.push(Effect::BlockNamed { name, blocks }),
             (None, Some(user)) => effects.push(Effect::Block { user, blocks }),
-            (None, None) => self.complain("usage: /block NAME"),
+            (None, None) => self.show_error("usage: /block NAME"),
         }
     }
 
-    fn obey_in_group(&mut self, command: Command, effects: &mut Vec<Effect>) {
+    fn run_group_command(&mut self, command: Command, effects: &mut Vec<Effect>) {
         let Some(conversation) = self.thread.as_ref().filter(|thread| thread.is_group()).map(|thread| thread.id) else {
-            return self.complain("open a group first");
+            return self.show_error("open a group first");
         };
         effects.push(match command {
             Command::Add(members) => Effect::Add { conversation, members },
@@ -134,9 +134,9 @@ impl App {
         });
     }
 
-    fn obey_about_message(&mut self, command: Command, about: Option<MessageId>, effects: &mut Vec<Effect>) {
+    fn run_message_command(&mut self, command: Command, about: Option<MessageId>, effects: &mut Vec<Effect>) {
         let me = self.me;
-        let Some(thread) = &self.thread else { return self.complain("open a conversation first") };
+        let Some(thread) = &self.thread else { return self.show_error("open a conversation first") };
         let of = |matches: &dyn Fn(&Message) -> bool| {
             about.and_then(|id| thread.message(id)).or_else(|| thread.newest(matches)).cloned()
         };
@@ -147,7 +147,7 @@ impl App {
                     effects.push(Effect::Edit { message: message.id, text });
                 }
                 (Some(message), _) => self.begin_edit(&message),
-                (None, _) => self.complain("you have sent no messages here yet"),
+                (None, _) => self.show_error("you have sent no messages here yet"),
             },
             Command::Delete => match (of(&is_mine), &mut self.thread) {
                 (Some(message), Some(thread)) => {
@@ -155,19 +155,19 @@ impl App {
                     self.focus = Focus::Thread;
                     self.show_selected();
                 }
-                _ => self.complain("you have sent no messages here yet"),
+                _ => self.show_error("you have sent no messages here yet"),
             },
             Command::React(emoji) => match of(&|message| message.event_id.is_some()) {
                 Some(message) => self.react(&message, &emoji, effects),
-                None => self.complain("there is no message to react to"),
+                None => self.show_error("there is no message to react to"),
             },
             command => {
                 let refused = of(&is_failed).and_then(|message| self.refused(&message));
-                let last = thread.failed.last().map(|failed| Refused::Command(failed.order));
+                let last = thread.failed.last().map(|failed| FailedItem::Command(failed.order));
                 match (refused.or(last), command) {
                     (Some(what), Command::Retry) => effects.push(Effect::Retry(what)),
                     (Some(what), _) => effects.push(Effect::Withdraw(what)),
-                    (None, _) => self.complain("nothing was refused here"),
+                    (None, _) => self.show_error("nothing was refused here"),
                 }
             }
         }
@@ -176,7 +176,7 @@ impl App {
     /// Adds a reaction, or takes one's own back.
     pub(super) fn react(&mut self, message: &Message, emoji: &str, effects: &mut Vec<Effect>) {
         if message.event_id.is_none() {
-            return self.complain("the message is not sent yet");
+            return self.show_error("the message is not sent yet");
         }
         let has_mine = message.reactions.iter().any(|it| it.emoji == emoji && it.mine);
         let change = if has_mine { ReactionChange::Remove } else { ReactionChange::Add };

@@ -1,0 +1,33 @@
+//! Requests whose results are not stored: a group's members, blocks, the user's profile. They are not retried; if one
+//! cannot be answered now, it fails at once.
+
+use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
+
+use crate::{
+    Notice, RequestFailure, Ticket,
+    engine::{Engine, InFlight, Step},
+};
+
+impl Engine {
+    pub(crate) fn send_app_request(&mut self, ticket: Ticket, command: Command, step: &mut Step<'_>) {
+        let failure = if !self.link.is_online() {
+            RequestFailure::Offline
+        } else if !self.has_room() {
+            RequestFailure::Refused(ErrorReply::new(ErrorCode::Overloaded, "too many concurrent requests: retry later"))
+        } else {
+            if let Command::AppendStream(append) = &command {
+                self.streams.writes(append);
+            }
+            return self.send_command(command, InFlight::App(ticket), step);
+        };
+        step.notify(Notice::Answered { ticket, answer: Err(failure) });
+    }
+
+    pub(crate) fn on_app_reply(ticket: Ticket, reply: Reply, step: &mut Step<'_>) {
+        let answer = match reply {
+            Reply::Error(error) => Err(RequestFailure::Refused(error)),
+            reply => Ok(reply),
+        };
+        step.notify(Notice::Answered { ticket, answer });
+    }
+}
