@@ -153,7 +153,7 @@ impl Ownership {
             .map(|(&store, slots)| self.take_some(store, slots, (!prepared.contains(&store)).then_some(map)))
             .collect();
         let mut complete = true;
-        while let Some(Portion { store, wanted, taken, rest }) = takes.next().await {
+        while let Some(TakeOverStep { store, wanted, taken, rest }) = takes.next().await {
             let (taken, cursors) = match taken {
                 Ok(taken) => taken,
                 Err(error @ (StoreError::Foreign(_) | StoreError::Migration(_))) => {
@@ -188,7 +188,7 @@ impl Ownership {
     }
 
     /// Takes the first of these slots over. With a map, the store is prepared before.
-    async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], map: Option<&ShardMap>) -> Portion<'a> {
+    async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], map: Option<&ShardMap>) -> TakeOverStep<'a> {
         let (now, rest) = slots.split_at(slots.len().min(TAKEN_AT_ONCE));
         let taking = async {
             let store = self
@@ -204,12 +204,12 @@ impl Ownership {
         };
         // A store that hangs must not keep the others' slots closed for ever.
         let taken = timeout(TAKE_TIMEOUT, taking).await.unwrap_or(Err(StoreError::Unavailable(None)));
-        Portion { store: id, wanted: now.len(), taken, rest }
+        TakeOverStep { store: id, wanted: now.len(), taken, rest }
     }
 }
 
 /// One step of a take-over in a store.
-struct Portion<'a> {
+struct TakeOverStep<'a> {
     store: StoreId,
     wanted: usize,
     taken: Result<(Vec<TakenSlot>, StoredCursors), StoreError>,

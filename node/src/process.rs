@@ -52,7 +52,7 @@ use crate::{
         notify::{self, NotifyParts, PendingSettings},
         webhooks::{self, RowWebhooks, WebhookParts},
     },
-    log::{append::Outlets, expiring::Expiring, lanes::Lanes, load::Meter},
+    log::{append::LaneOutputs, expiring::Expiring, lanes::Lanes, load::Meter},
     mailbox::{self, InboxWriterSettings, MailboxParts},
     metrics,
     ownership::{self, Ownership},
@@ -135,9 +135,15 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let meter = Meter::default();
     supervisor.spawn(TaskSpec::fatal("load"), meter.clone().run(token.clone()));
     let expiring = Expiring::default();
-    let outlets =
-        Outlets { committed, typing, live, meter: meter.clone(), losses: losses.clone(), expiring: expiring.clone() };
-    let lanes = Lanes::start(&config, &stores, outlets, peers.clone());
+    let outputs = LaneOutputs {
+        committed,
+        typing,
+        live,
+        meter: meter.clone(),
+        losses: losses.clone(),
+        expiring: expiring.clone(),
+    };
+    let lanes = Lanes::start(&config, &stores, outputs, peers.clone());
     let settings = InboxWriterSettings {
         interval: Duration::from_millis(tuning.fold_interval_ms),
         delay: Duration::from_millis(tuning.write_behind_ms),
@@ -226,7 +232,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let controller =
         Controller::new(node, raft.clone(), node_timeout, levels.clone(), store_probe.clone(), arrival.clone());
     supervisor.spawn(TaskSpec::fatal("upkeep").abort_last(), upkeep::run(raft.clone(), controller.absent()));
-    let pulses = controller.pulses();
+    let heartbeats = controller.heartbeats();
     supervisor.spawn(TaskSpec::fatal("heartbeats"), controller.clone().beat(token.clone()));
     supervisor.spawn(TaskSpec::fatal("controller"), controller.clone().run(token.clone()));
 
@@ -282,7 +288,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         peers: peers.clone(),
         stores,
         store_probe: store_probe.clone(),
-        pulses,
+        heartbeats,
         peer_versions,
         load,
         moves: progresses,

@@ -11,7 +11,7 @@ use std::{
 
 use bytes::Bytes;
 use tertulia_node::store::{
-    AppendBatch, Consumer, DuplicateKey, FoldBatch, Lane, LaneId, Layout, NewEvent, PageReach, Stamp, Store,
+    AppendBatch, Consumer, DuplicateKey, FoldBatch, LaneConnection, LaneId, Layout, NewEvent, PageReach, Stamp, Store,
     StoreError, Writer, WrittenConversation, WrittenKind, WrittenMember,
 };
 use tertulia_shard_map::{
@@ -44,7 +44,7 @@ pub fn writer(node: u32, incarnation: u64) -> Writer {
 /// A node's way into the store: opened, with the slot taken at an epoch.
 pub struct Owner {
     pub store: Store,
-    pub lane: Lane,
+    pub lane: LaneConnection,
     pub epoch: Epoch,
 }
 
@@ -64,7 +64,7 @@ impl Owner {
 
     async fn stamped(store: Store, epoch: u64, stamp: Stamp, layout: Layout) -> Self {
         store.prepare(stamp, layout).await.expect("the store is ours");
-        let mut lane = Lane::new(store.clone(), LaneId::append(0));
+        let mut lane = LaneConnection::new(store.clone(), LaneId::append(0));
         lane.reopen().await.expect("the lane opens");
         let epoch = Epoch::new(epoch);
         let taken = store.take_slots(&[(SLOT, epoch), (OTHER_SLOT, epoch)]).await.expect("the store answers");
@@ -288,7 +288,7 @@ async fn a_batch_that_never_ends_does_not_hold_a_taker_up_for_ever() {
 async fn a_lane_that_was_opened_anew_refuses_its_old_connection() {
     let cluster = Cluster::builder().start_servers().await;
     let mut owner = Owner::take(&cluster, writer(1, 1), 1).await;
-    let mut restarted = Lane::new(
+    let mut restarted = LaneConnection::new(
         Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 2), 2).expect("a sound DSN"),
         LaneId::append(0),
     );

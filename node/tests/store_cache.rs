@@ -7,8 +7,8 @@ use futures_util::future::join_all;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use redis::{AsyncCommands as _, AsyncConnectionConfig, aio::MultiplexedConnection};
 use tertulia_node::store::{
-    AppendBatch, FoldBatch, Lane, LaneId, Layout, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile, Writer,
-    WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
+    AppendBatch, FoldBatch, LaneConnection, LaneId, Layout, NameFrom, NewEvent, Stamp, Store, StoreError,
+    StoredProfile, Writer, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     cache::{self, At, Cache},
 };
 use tertulia_runtime::{config::CacheConfig, tasks::Supervisor};
@@ -34,8 +34,8 @@ const STEPS: u32 = 400;
 struct Owner {
     cluster: Cluster,
     store: Store,
-    log: Lane,
-    people: Lane,
+    log: LaneConnection,
+    people: LaneConnection,
     cache: Cache,
     redis: MultiplexedConnection,
     // Its tasks go with it.
@@ -61,16 +61,16 @@ impl Owner {
             .prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared)
             .await
             .expect("the store is ours");
-        let mut log = Lane::new(store.clone(), LaneId::append(0));
-        let mut people = Lane::new(store.clone(), LaneId::FOLD);
+        let mut log = LaneConnection::new(store.clone(), LaneId::append(0));
+        let mut people = LaneConnection::new(store.clone(), LaneId::FOLD);
         log.reopen().await.expect("the lane opens");
         people.reopen().await.expect("the lane opens");
         assert_eq!(store.take_slots(&[(SLOT, EPOCH)]).await.expect("the store answers").len(), 1);
 
         let client = redis::Client::open(format!("redis://{}/0", cluster.address(Member::Redis))).expect("a sound URL");
         // However long it takes: this is not about time.
-        let patient = AsyncConnectionConfig::new().set_response_timeout(None);
-        let redis = client.get_multiplexed_async_connection_with_config(&patient).await.expect("Redis listens");
+        let no_timeout = AsyncConnectionConfig::new().set_response_timeout(None);
+        let redis = client.get_multiplexed_async_connection_with_config(&no_timeout).await.expect("Redis listens");
         let supervisor = Supervisor::new();
         let config = CacheConfig { enabled: true, pages: true, profiles: true, ..CacheConfig::default() };
         let cache = cache::start(config, client.into(), &supervisor);
@@ -161,43 +161,43 @@ impl Owner {
         self.cache.profiles_changed(&batch);
     }
 
-    async fn change_something(&mut self, dice: &mut StdRng) {
-        let user = UserId::from_u128(dice.random_range(1..=USERS));
+    async fn change_something(&mut self, rng: &mut StdRng) {
+        let user = UserId::from_u128(rng.random_range(1..=USERS));
         let messages: Vec<u64> = (1..=self.seq).filter(|seq| self.is_message[*seq as usize - 1]).collect();
-        let message = messages.choose(dice).copied();
-        match (dice.random_range(0..10), message) {
+        let message = messages.choose(rng).copied();
+        match (rng.random_range(0..10), message) {
             (0, Some(message)) => self.append(EventKind::Edit, Some(message), |_, _| {}).await,
             (1, Some(message)) => self.append(EventKind::Delete, Some(message), |_, _| {}).await,
             (2..=4, Some(message)) => {
-                let change = if dice.random_ratio(2, 3) { ReactionChange::Add } else { ReactionChange::Remove };
-                self.react(message, user, EMOJIS.choose(dice).expect("three"), change).await;
+                let change = if rng.random_ratio(2, 3) { ReactionChange::Add } else { ReactionChange::Remove };
+                self.react(message, user, EMOJIS.choose(rng).expect("three"), change).await;
             }
             (5, _) => {
                 let joined = self.members.iter().find(|(of, _)| *of == user).map(|(_, joined)| *joined);
                 self.set_member(user, joined).await;
             }
             (6 | 7, _) => {
-                let disabled = dice.random();
-                self.set_profile(profile(user, &format!("name {}", dice.random_range(0..5)), disabled)).await;
+                let disabled = rng.random();
+                self.set_profile(profile(user, &format!("name {}", rng.random_range(0..5)), disabled)).await;
             }
             _ => self.append(EventKind::Message, None, |_, _| {}).await,
         }
     }
 
     /// Redis has something else than what was put there.
-    async fn lie(&mut self, dice: &mut StdRng, earlier: &mut Vec<(String, Vec<u8>)>) {
+    async fn corrupt_redis(&mut self, rng: &mut StdRng, earlier: &mut Vec<(String, Vec<u8>)>) {
         let mut keys: Vec<String> = self.redis.keys("tertulia:*").await.expect("Redis answers");
         keys.sort();
-        let Some(key) = keys.choose(dice).cloned() else { return };
-        let other = keys.choose(dice).expect("there are some");
-        match dice.random_range(0..7) {
+        let Some(key) = keys.choose(rng).cloned() else { return };
+        let other = keys.choose(rng).expect("there are some");
+        match rng.random_range(0..7) {
             0 => redis::cmd("FLUSHALL").query_async(&mut self.redis).await.expect("Redis forgets"),
             1 => {
                 let _: () = redis::cmd("DEL").arg(&key).query_async(&mut self.redis).await.expect("Redis deletes");
                 let _: () = self.redis.lpush(&key, "a list").await.expect("Redis writes");
             }
             2 => {
-                let garbage: Vec<u8> = (0..dice.random_range(0..200)).map(|_| dice.random()).collect();
+                let garbage: Vec<u8> = (0..rng.random_range(0..200)).map(|_| rng.random()).collect();
                 let _: () = self.redis.set(&key, garbage).await.expect("Redis writes");
             }
             3 => {
@@ -205,15 +205,15 @@ impl Owner {
                 let _: () = self.redis.set(&key, value).await.expect("Redis writes");
             }
             4 => {
-                if let Some((key, value)) = earlier.choose(dice) {
+                if let Some((key, value)) = earlier.choose(rng) {
                     let _: () = self.redis.set(key, value).await.expect("Redis writes");
                 }
             }
             5 => {
                 let mut value: Vec<u8> = self.redis.get(&key).await.unwrap_or_default();
                 if !value.is_empty() {
-                    let place = dice.random_range(0..value.len());
-                    value[place] ^= 1 << dice.random_range(0..8);
+                    let place = rng.random_range(0..value.len());
+                    value[place] ^= 1 << rng.random_range(0..8);
                     let _: () = self.redis.set(&key, value).await.expect("Redis writes");
                 }
             }
@@ -301,36 +301,36 @@ fn latest(reader: Reader) -> HistoryRead {
 async fn the_cache_says_what_the_store_says_whatever_happens_and_whatever_redis_has() {
     let seed = rand::random();
     println!("seed {seed}");
-    let mut dice = StdRng::seed_from_u64(seed);
+    let mut rng = StdRng::seed_from_u64(seed);
     let mut owner = Owner::start(16).await;
     let mut earlier = Vec::new();
     for user in 1..=2 {
         owner.set_member(UserId::from_u128(user), None).await;
     }
     for _ in 0..STEPS {
-        match dice.random_range(0..8) {
-            0 | 1 => owner.change_something(&mut dice).await,
-            2 => owner.lie(&mut dice, &mut earlier).await,
+        match rng.random_range(0..8) {
+            0 | 1 => owner.change_something(&mut rng).await,
+            2 => owner.corrupt_redis(&mut rng, &mut earlier).await,
             3 => {
                 let users: Vec<UserId> =
-                    (0..dice.random_range(1..4)).map(|_| UserId::from_u128(dice.random_range(1..=USERS))).collect();
+                    (0..rng.random_range(1..4)).map(|_| UserId::from_u128(rng.random_range(1..=USERS))).collect();
                 owner.profiles_agree(&users).await;
             }
             _ => {
-                let user = UserId::from_u128(dice.random_range(1..=USERS));
-                let reader = match dice.random_range(0..6) {
+                let user = UserId::from_u128(rng.random_range(1..=USERS));
+                let reader = match rng.random_range(0..6) {
                     0 => Reader::App,
                     1 | 2 => Reader::Mailbox(user),
                     _ => Reader::Member(user),
                 };
                 // Few ranges, so that they are asked for again.
-                let seq = Seq::new(dice.random_range(0..=owner.seq / 10 + 1) * 10);
-                let range = match dice.random_range(0..3) {
+                let seq = Seq::new(rng.random_range(0..=owner.seq / 10 + 1) * 10);
+                let range = match rng.random_range(0..3) {
                     0 => HistoryRange::Latest,
                     1 => HistoryRange::After(seq),
                     _ => HistoryRange::Before(seq),
                 };
-                let limit = *[1, 5, 50].choose(&mut dice).expect("three");
+                let limit = *[1, 5, 50].choose(&mut rng).expect("three");
                 owner.outcomes_agree(&HistoryRead { conversation: GROUP, reader, range, limit }).await;
             }
         }

@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use tertulia_node::store::{
-    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, Lane, LaneId, Layout, Stamp, Store, StoreError, StoredBlock, Writer,
+    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, LaneConnection, LaneId, Layout, Stamp, Store, StoreError,
+    StoredBlock, Writer,
 };
 use tertulia_shard_map::{
     ClusterId, DeviceMessageId, Epoch, Incarnation, KeyDeviceId, NodeId, QueuePosition, Slot, SlotCount, StoreId,
@@ -28,7 +29,7 @@ const START: QueuePosition = QueuePosition::ZERO;
 
 struct Owner {
     store: Store,
-    lane: Lane,
+    lane: LaneConnection,
 }
 
 impl Owner {
@@ -40,7 +41,7 @@ impl Owner {
             .prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared)
             .await
             .expect("the store is ours");
-        let mut lane = Lane::new(store.clone(), LaneId::KEYS);
+        let mut lane = LaneConnection::new(store.clone(), LaneId::KEYS);
         lane.reopen().await.expect("the lane opens");
         let taken = store.take_slots(&[(SLOT, epoch), (Slot::new(6), epoch)]).await.expect("the store answers");
         assert_eq!(taken.len(), 2);

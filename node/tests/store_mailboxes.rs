@@ -1,8 +1,9 @@
 //! The users' side of a store, on a real Postgres: what was folded is read as it was folded, and only by the owner.
 
 use tertulia_node::store::{
-    BlockKey, DeviceState, FoldBatch, InboxKey, Lane, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch, Sight, Stamp,
-    Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, SyncPlan, Writer, WrittenNotice,
+    BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch,
+    Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, SyncPlan, WatchPair, Writer,
+    WrittenNotice,
 };
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DirectPair, Epoch, EventId, Incarnation, MessageNo, NodeId, Rev, Seq, Slot,
@@ -23,14 +24,14 @@ fn store(cluster: &Cluster, node: u32) -> Store {
 }
 
 /// The owner of the slot, and its lane.
-pub async fn owner(cluster: &Cluster) -> (Store, Lane) {
+pub async fn owner(cluster: &Cluster) -> (Store, LaneConnection) {
     own(store(cluster, 1)).await
 }
 
-pub async fn own(store: Store) -> (Store, Lane) {
+pub async fn own(store: Store) -> (Store, LaneConnection) {
     let slots = SlotCount::try_from(16).expect("a power of two");
     store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared).await.expect("the store is ours");
-    let mut lane = Lane::new(store.clone(), LaneId::FOLD);
+    let mut lane = LaneConnection::new(store.clone(), LaneId::FOLD);
     lane.reopen().await.expect("the lane opens");
     assert_eq!(store.take_slots(&[(SLOT, EPOCH)]).await.expect("the store answers").len(), 1);
     (store, lane)
@@ -203,7 +204,7 @@ async fn pages_of_an_inbox_and_of_what_is_to_be_told_skip_nothing() {
     }
     let (mut found, mut after) = (Vec::new(), None);
     loop {
-        let page = store.untold(SLOT, 0, after, 3).await.expect("the store answers");
+        let page = store.unnotified(SLOT, 0, after, 3).await.expect("the store answers");
         found.extend(page.iter().map(|it| it.conversation.to_u128()));
         assert!(page.iter().all(|it| it.last == Seq::new(9)), "{page:?}");
         after = page.last().copied();
@@ -214,20 +215,20 @@ async fn pages_of_an_inbox_and_of_what_is_to_be_told_skip_nothing() {
     assert_eq!(found, [30, 31, 32, 33, 34, 35, 36, 50, 31]);
 
     keep_device(&mut lane, ANA, DeviceState::Active, 1_000).await;
-    let untold = async || store.untold(SLOT, 0, None, 10).await.expect("the store answers").len();
-    assert_eq!(untold().await, 9, "an app that starts again takes nothing from what its user is to be told of");
+    let unnotified = async || store.unnotified(SLOT, 0, None, 10).await.expect("the store answers").len();
+    assert_eq!(unnotified().await, 9, "an app that starts again takes nothing from what its user is to be told of");
     for state in [DeviceState::Removed, DeviceState::Active] {
         keep_device(&mut lane, ANA, state, 1_000).await;
     }
-    assert_eq!(untold().await, 1, "who signs in again is not told of what came before");
+    assert_eq!(unnotified().await, 1, "who signs in again is not told of what came before");
 }
 
 #[tokio::test]
 async fn blocks_and_profiles_decide_who_sees_whom() {
     let cluster = Cluster::builder().start_servers().await;
     let (store, mut lane) = owner(&cluster).await;
-    let sights = [BEA, CARO].map(|watcher| Sight { user: ANA, watcher });
-    let seen = async || store.presence_is_shared(SLOT, EPOCH, &sights).await.expect("the store answers");
+    let watch_pairs = [BEA, CARO].map(|watcher| WatchPair { user: ANA, watcher });
+    let seen = async || store.presence_is_shared(SLOT, EPOCH, &watch_pairs).await.expect("the store answers");
     assert_eq!(seen().await, [false, false], "strangers");
     let rows = vec![stored(direct_row(BEA, 1, 5), 1), stored(direct_row(CARO, 1, 5), 2)];
     lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
@@ -289,12 +290,12 @@ async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
     let (old, mut lane) = owner(&cluster).await;
     let taken = store(&cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
     assert_eq!(taken.len(), 1);
-    let sight = Sight { user: ANA, watcher: BEA };
+    let watch_pair = WatchPair { user: ANA, watcher: BEA };
     assert!(matches!(old.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 10).await, Err(StoreError::NotOwner)));
     assert!(matches!(old.inbox_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner)));
     assert!(matches!(old.blocks_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner)));
     assert!(matches!(old.profiles(SLOT, EPOCH, &[ANA]).await, Err(StoreError::NotOwner)));
-    assert!(matches!(old.presence_is_shared(SLOT, EPOCH, &[sight]).await, Err(StoreError::NotOwner)));
+    assert!(matches!(old.presence_is_shared(SLOT, EPOCH, &[watch_pair]).await, Err(StoreError::NotOwner)));
     for batch in [
         FoldBatch { rows: vec![stored(direct_row(BEA, 1, 5), 1)], ..batch() },
         FoldBatch { profiles: vec![(SLOT, profile(true, NameFrom::Own))], ..batch() },
@@ -318,7 +319,7 @@ fn device(number: u128, state: DeviceState) -> StoredDevice {
     }
 }
 
-async fn keep_device(lane: &mut Lane, user: UserId, state: DeviceState, registered_at_ms: i64) {
+async fn keep_device(lane: &mut LaneConnection, user: UserId, state: DeviceState, registered_at_ms: i64) {
     let device = StoredDevice { user, registered_at_ms, ..device(1, state) };
     let batch = NoticeBatch { slots: vec![(SLOT, EPOCH)], devices: vec![(SLOT, device)], ..NoticeBatch::default() };
     lane.keep_notices(&batch).await.expect("it is kept");

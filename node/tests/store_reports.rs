@@ -80,25 +80,25 @@ async fn work_is_due_until_the_owner_settles_it_and_a_resolution_in_between_is_n
     let mut old = Owner::take(&cluster, writer(1, 1), 1).await;
     file(&mut old, 1, ReportKind::User, ANA, BEA).await.unwrap();
     let (filed, ended) = (Milestones { filed: true, ended: false }, Milestones { filed: false, ended: true });
-    let told = |told| Settled { id: id(1), told, end: None, progress: None, next_ms: 500 };
-    assert_eq!(old.lane.claim_reports((SLOT, old.epoch), 10, 20).await.unwrap()[0].untold, filed);
+    let sent = |sent| Settled { id: id(1), sent, end: None, progress: None, next_ms: 500 };
+    assert_eq!(old.lane.claim_reports((SLOT, old.epoch), 10, 20).await.unwrap()[0].unsent, filed);
 
     let mut new = Owner::take(&cluster, writer(2, 1), 2).await;
     let owned = (SLOT, new.epoch);
-    let late = old.lane.settle_report((SLOT, old.epoch), 11, 20, &told(filed)).await;
+    let late = old.lane.settle_report((SLOT, old.epoch), 11, 20, &sent(filed)).await;
     assert!(matches!(late, Err(StoreError::SlotsFenced(_))));
-    assert_eq!(new.lane.claim_reports(owned, 20, 30).await.unwrap()[0].untold, filed);
+    assert_eq!(new.lane.claim_reports(owned, 20, 30).await.unwrap()[0].unsent, filed);
     resolve(&mut new, 1, 21, ReportOutcome::Actioned).await;
     resolve(&mut new, 1, 22, ReportOutcome::Dismissed).await;
-    new.lane.settle_report(owned, 23, 30, &told(filed)).await.unwrap();
-    assert_eq!(new.lane.claim_reports(owned, 24, 40).await.unwrap()[0].untold, ended);
-    new.lane.settle_report(owned, 25, 40, &told(ended)).await.unwrap();
+    new.lane.settle_report(owned, 23, 30, &sent(filed)).await.unwrap();
+    assert_eq!(new.lane.claim_reports(owned, 24, 40).await.unwrap()[0].unsent, ended);
+    new.lane.settle_report(owned, 25, 40, &sent(ended)).await.unwrap();
 
     assert_eq!(new.store.next_reports_due(&[owned]).await.unwrap(), [Some(1_000)], "the end of the evidence");
     let kept = read(&new, 1).await;
     assert!(kept.evidence.is_some() && kept.summary.resolution.unwrap().outcome == ReportOutcome::Actioned);
     assert_eq!(new.lane.claim_reports(owned, 1_000, 2_000).await.unwrap().len(), 1);
-    new.lane.settle_report(owned, 1_001, 2_000, &told(Milestones::default())).await.unwrap();
+    new.lane.settle_report(owned, 1_001, 2_000, &sent(Milestones::default())).await.unwrap();
     assert_eq!(read(&new, 1).await.evidence, None);
     assert_eq!(new.store.next_reports_due(&[owned]).await.unwrap(), [None]);
 }

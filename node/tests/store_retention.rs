@@ -87,7 +87,7 @@ impl Talk {
         self.owner.lane.append(&batch).await.unwrap();
     }
 
-    async fn say(&mut self, kind: EventKind, sender: UserId, body: &MessageBody, target: Option<u64>) {
+    async fn send(&mut self, kind: EventKind, sender: UserId, body: &MessageBody, target: Option<u64>) {
         let events = vec![self.event(kind, sender, body, target)];
         let reactions = target.filter(|_| kind == EventKind::Reaction).map(|seq| WrittenReaction {
             slot: SLOT,
@@ -100,7 +100,7 @@ impl Talk {
         self.commit(AppendBatch { events, reactions: Vec::from_iter(reactions), ..self.batch() }).await;
     }
 
-    async fn say_many(&mut self, count: u64) {
+    async fn send_many(&mut self, count: u64) {
         let events = (0..count).map(|_| self.event(EventKind::Message, ANA, &text("hi"), None)).collect();
         self.commit(AppendBatch { events, ..self.batch() }).await;
     }
@@ -149,10 +149,10 @@ impl Talk {
 #[tokio::test]
 async fn content_goes_when_it_expires_and_rows_when_their_retry_window_is_over() {
     let mut talk = Talk::begin().await;
-    talk.say_many(3).await;
-    talk.say(EventKind::Edit, ANA, &text("edited"), Some(1)).await;
-    talk.say(EventKind::Reaction, BEA, &text("!"), Some(2)).await;
-    talk.say_many(1).await;
+    talk.send_many(3).await;
+    talk.send(EventKind::Edit, ANA, &text("edited"), Some(1)).await;
+    talk.send(EventKind::Reaction, BEA, &text("!"), Some(2)).await;
+    talk.send_many(1).await;
     assert_eq!(talk.step(HOUR_MS, &rules(None, None)).await.next_ms, None, "no rule applies");
 
     let by_age = rules(Some(10_000), None);
@@ -178,7 +178,7 @@ async fn content_goes_when_it_expires_and_rows_when_their_retry_window_is_over()
 #[tokio::test]
 async fn a_backlog_goes_in_bounded_steps_behind_the_cursors_and_the_next_owner_goes_on() {
     let mut talk = Talk::begin().await;
-    talk.say_many(2_500).await;
+    talk.send_many(2_500).await;
     let by_count = rules(None, Some(2));
     let now_ms = 2 * HOUR_MS;
     let with_webhooks =
@@ -207,7 +207,7 @@ async fn a_timer_runs_from_sending_or_from_the_reading_of_the_other() {
     talk.say_timed(5, TimerStart::Sending).await;
     talk.say_timed(5, TimerStart::Reading).await;
     talk.say_timed(5, TimerStart::Reading).await;
-    talk.say_many(1).await;
+    talk.send_many(1).await;
     assert_eq!(talk.owner.store.next_expiry(&[SLOT]).await.unwrap(), [Some(7_000)]);
     assert_eq!(talk.step(20_000, &off).await.disappeared, 1);
     assert_eq!(talk.seen().await, [1, -2, 3, 4, 5]);
@@ -227,17 +227,17 @@ async fn a_timer_runs_from_sending_or_from_the_reading_of_the_other() {
 #[tokio::test]
 async fn one_senders_events_are_emptied_and_a_late_edit_or_reaction_brings_nothing_back() {
     let mut talk = Talk::begin().await;
-    talk.say_many(3).await;
-    talk.say(EventKind::Message, BEA, &text("stays"), None).await;
-    talk.say(EventKind::Edit, ANA, &text("edited"), Some(1)).await;
-    talk.say(EventKind::Reaction, BEA, &text("!"), Some(2)).await;
-    talk.say(EventKind::Reaction, ANA, &text("!"), Some(4)).await;
-    talk.say(EventKind::Reaction, BEA, &text("!"), Some(4)).await;
+    talk.send_many(3).await;
+    talk.send(EventKind::Message, BEA, &text("stays"), None).await;
+    talk.send(EventKind::Edit, ANA, &text("edited"), Some(1)).await;
+    talk.send(EventKind::Reaction, BEA, &text("!"), Some(2)).await;
+    talk.send(EventKind::Reaction, ANA, &text("!"), Some(4)).await;
+    talk.send(EventKind::Reaction, BEA, &text("!"), Some(4)).await;
     talk.empty_of(ANA, 50_000).await;
     assert_eq!((talk.seen().await, talk.count("reaction").await), (vec![-1, -2, -3, 4, -5, -6, -7, 8], 1));
 
-    talk.say(EventKind::Edit, ANA, &text("decided before"), Some(3)).await;
-    talk.say(EventKind::Reaction, BEA, &text("!"), Some(3)).await;
+    talk.send(EventKind::Edit, ANA, &text("decided before"), Some(3)).await;
+    talk.send(EventKind::Reaction, BEA, &text("!"), Some(3)).await;
     assert_eq!((&talk.seen().await[2..9], talk.count("reaction").await), (&[-3, 4, -5, -6, -7, 8, -9][..], 1));
 }
 
@@ -260,9 +260,9 @@ async fn a_file_is_released_with_its_message_and_in_use_while_another_names_it()
         };
         MessageBody { attachments: keys.iter().map(file).collect(), ..MessageBody::default() }
     };
-    talk.say(EventKind::Message, ANA, &with(&keys), None).await;
-    talk.say(EventKind::Message, BEA, &with(&keys[..1]), None).await;
-    talk.say(EventKind::Message, BEA, &text(&keys[1]), None).await;
+    talk.send(EventKind::Message, ANA, &with(&keys), None).await;
+    talk.send(EventKind::Message, BEA, &with(&keys[..1]), None).await;
+    talk.send(EventKind::Message, BEA, &text(&keys[1]), None).await;
     talk.empty_of(ANA, 9_000).await;
 
     let lookup = talk.owner.store.file_lookup().await.unwrap();
@@ -277,11 +277,11 @@ async fn a_file_is_released_with_its_message_and_in_use_while_another_names_it()
     talk.owner.lane.settle_files((SLOT, talk.owner.epoch), &released).await.unwrap();
 
     talk.expire(10_000, &rules(Some(HOUR_MS), None)).await;
-    talk.say(EventKind::Edit, BEA, &with(&keys[2..]), Some(2)).await;
+    talk.send(EventKind::Edit, BEA, &with(&keys[2..]), Some(2)).await;
     let released = lookup.released(&[SLOT], HOUR_MS, 10).await.unwrap();
     assert!(released.iter().any(|file| file.key == keys[0]), "under retention an edit releases a file");
     assert_eq!(lookup.in_use(&[SLOT], &wanted).await.unwrap(), Some([keys[2].clone()].into()));
-    talk.say(EventKind::Message.shadowed(), ANA, &with(&keys[1..2]), None).await;
+    talk.send(EventKind::Message.shadowed(), ANA, &with(&keys[1..2]), None).await;
     assert!(
         lookup.in_use(&[SLOT], &wanted).await.unwrap().unwrap().contains(&keys[1]),
         "a shadowed message keeps its file"
@@ -291,9 +291,9 @@ async fn a_file_is_released_with_its_message_and_in_use_while_another_names_it()
 #[tokio::test]
 async fn shadowed_messages_and_their_edits_expire_like_others() {
     let mut talk = Talk::begin().await;
-    talk.say(EventKind::Message.shadowed(), ANA, &text("hidden"), None).await;
-    talk.say(EventKind::Edit.shadowed(), ANA, &text("edited"), Some(1)).await;
-    talk.say_many(1).await;
+    talk.send(EventKind::Message.shadowed(), ANA, &text("hidden"), None).await;
+    talk.send(EventKind::Edit.shadowed(), ANA, &text("edited"), Some(1)).await;
+    talk.send_many(1).await;
     talk.expire(12_000, &rules(Some(10_000), None)).await;
     assert_eq!(talk.count("event WHERE body <> ''").await, 1);
 }
@@ -306,7 +306,7 @@ async fn a_store_that_has_reached_its_retention_stays_as_large_for_ten_times_as_
     let rules = RetentionRules { retry_window_ms: 2_000_000, ..rules(Some(1_000_000), None) };
     let mut sizes = Vec::new();
     for _ in 0..24 {
-        talk.say_many(1_000).await;
+        talk.send_many(1_000).await;
         talk.expire(talk.seq as i64 * 1000, &rules).await;
         sql.batch_execute("VACUUM event_s5").await.unwrap();
         sizes.push(sql.query_one("SELECT pg_total_relation_size('event_s5')", &[]).await.unwrap().get::<_, i64>(0));

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{clock, cluster::raft::Raft, store::Writer};
 
-const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 pub struct Announcement {
@@ -25,7 +25,7 @@ impl Announcement {
         loop {
             let missing = map.borrow_and_update().as_ref().and_then(|map| self.missing_in(map));
             if let Some(change) = missing.clone() {
-                match raft.propose_anywhere(change, PROPOSE_WITHIN).await {
+                match raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
                     Ok(version) => tracing::info!(%version, "announced this incarnation"),
                     // Perhaps because an earlier try was applied after all: the map, once here, tells.
                     Err(error) => tracing::debug!(error = %clock::chain(&error), "could not announce this incarnation"),

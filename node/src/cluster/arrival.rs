@@ -23,7 +23,7 @@ use crate::{
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// One process with a broken network must not keep a node idle for ever.
 const WAIT_MAX: Duration = Duration::from_secs(90);
 
@@ -84,7 +84,7 @@ impl Arrival {
     }
 
     async fn awaited_of(&self, leader: NodeId, peers: &Peers, here: &PeerVersions) -> Option<Vec<String>> {
-        let status = peers.data(leader)?.ask(call::Status, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
+        let status = peers.data(leader)?.ask(call::Status, CallOptions::within(ANSWER_TIMEOUT)).await.ok()?;
         let own = PeerName::Node(self.node).to_string();
         let connected: BTreeSet<String> = here.processes().into_iter().map(|it| it.name).chain([own]).collect();
         let known = status.levels.into_iter().flat_map(|levels| levels.processes).filter(|it| it.level >= TOPOLOGY);

@@ -17,9 +17,9 @@ use tokio::time::{Instant, sleep};
 use crate::clock;
 
 /// Longer than a process gives the services that it checks.
-const FINDINGS_WITHIN: Duration = Duration::from_secs(12);
+const FINDINGS_TIMEOUT: Duration = Duration::from_secs(12);
 /// Longer than a process waits for Redis.
-const FACTS_WITHIN: Duration = Duration::from_secs(3);
+const FACTS_TIMEOUT: Duration = Duration::from_secs(3);
 const ANSWER_POLL: Duration = Duration::from_millis(50);
 const LEFT_MAX: usize = 4_096;
 /// A lost process that is not replaced is named for this long.
@@ -82,7 +82,7 @@ impl Directory {
             // It has come back, or else it replaces the one that was lost first.
             let (name, mut lost) = (connection.peer(), self.lost_mut());
             let same = lost.iter().position(|it| it.is(name, &listing.report));
-            same.or_else(|| lost.iter().position(|it| it.has_role_of(name))).map(|place| lost.remove(place));
+            same.or_else(|| lost.iter().position(|it| it.has_role_of(name))).map(|index| lost.remove(index));
         }
         let (findings, facts) = entries.remove(&connection.id()).map(|it| (it.findings, it.facts)).unwrap_or_default();
         entries.insert(connection.id(), Entry { connection: connection.clone(), listing, findings, facts });
@@ -144,12 +144,12 @@ impl Directory {
 
     /// Has every router and worker run its checks. `None` for one that has not answered in time.
     pub async fn ask_for_findings(&self) -> BTreeMap<PeerName, Option<Vec<Check>>> {
-        self.ask(&Notice::Check, FINDINGS_WITHIN, |entry| &entry.findings).await
+        self.ask(&Notice::Check, FINDINGS_TIMEOUT, |entry| &entry.findings).await
     }
 
     /// The same for what they know about themselves.
     pub async fn ask_for_facts(&self) -> BTreeMap<PeerName, Option<ProcessFacts>> {
-        self.ask(&Notice::Describe, FACTS_WITHIN, |entry| &entry.facts).await
+        self.ask(&Notice::Describe, FACTS_TIMEOUT, |entry| &entry.facts).await
     }
 
     async fn ask<T: Clone>(

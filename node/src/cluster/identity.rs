@@ -39,7 +39,7 @@ const ADDRESS_FILE: &str = "address";
 const REFUSED_FILE: &str = "refused";
 const LOOK_EVERY: Duration = Duration::from_secs(3);
 /// Longer than asking the other nodes takes.
-const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
+const ADMISSION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Checks the folder, and counts this start in it.
 pub async fn claim(setup: &Setup, node: NodeId, address: &str) -> anyhow::Result<Incarnation> {
@@ -105,7 +105,7 @@ impl RaftGate {
     /// Whether it opens soon.
     pub async fn opens(&self) -> bool {
         self.wanted.notify_one();
-        timeout(ADMITTED_WITHIN, self.is_open.subscribe().wait_for(|is_open| *is_open)).await.is_ok()
+        timeout(ADMISSION_TIMEOUT, self.is_open.subscribe().wait_for(|is_open| *is_open)).await.is_ok()
     }
 }
 

@@ -18,11 +18,11 @@ use crate::{clock, cluster::raft::Raft};
 
 /// Each lane reports one loss at a time, and one report stands for all.
 const WAITING: usize = 8;
-const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 const SINCE_LEVEL: Level = Level::new(1);
 /// Where all processes speak it.
-const LEVEL_RISES_WITHIN: Duration = Duration::from_secs(15);
+const LEVEL_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Tells of losses. Cheap to clone.
 #[derive(Clone)]
@@ -58,13 +58,13 @@ pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyho
             () = stop.cancelled() => return Ok(()),
             Some(found) = found.0.recv() => found,
         };
-        let deadline = Instant::now() + LEVEL_RISES_WITHIN;
+        let deadline = Instant::now() + LEVEL_TIMEOUT;
         // By the time that it is told, the cluster may know.
         let unknown_to = || raft.map().borrow().clone().filter(|map| map.slot(slot).epoch <= epoch);
         while let Some(map) = unknown_to() {
             if map.level() >= SINCE_LEVEL {
                 let change = Change::GoBack { known: map.revs_from(), revs_from: new_revs() };
-                if let Err(error) = raft.propose_anywhere(change, PROPOSE_WITHIN).await {
+                if let Err(error) = raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
                     tracing::info!(error = %clock::chain(&error), "failed to record a store's data loss in the shard map; retrying");
                 }
             } else {

@@ -18,7 +18,7 @@ use tertulia_wire::cluster::{Dismissal, Introduction, LEVEL, Outdated, ProcessLe
 use tokio::time::Instant;
 
 /// How long a process that has gone still counts: long enough for a restart by a service manager.
-const AWAY_COUNTS: Duration = Duration::from_secs(10);
+const DISCONNECT_GRACE: Duration = Duration::from_secs(10);
 
 /// Cheap to clone; all clones are one.
 #[derive(Clone, Default)]
@@ -28,18 +28,18 @@ pub struct PeerVersions {
 
 #[derive(Default)]
 struct Seen {
-    here: HashMap<ConnectionId, Guest>,
+    here: HashMap<ConnectionId, InboundPeer>,
     /// Since when who has no connection any more is away.
     away: BTreeMap<PeerName, (Level, Instant)>,
 }
 
-struct Guest {
+struct InboundPeer {
     connection: Connection,
     /// `None` of the first release, which does not introduce itself.
     introduction: Option<Introduction>,
 }
 
-impl Guest {
+impl InboundPeer {
     fn level(&self) -> Level {
         self.introduction.as_ref().map_or(Level::ZERO, |it| it.level)
     }
@@ -47,18 +47,18 @@ impl Guest {
 
 impl PeerVersions {
     /// An operator's command is none of the cluster's processes, and may be of any release.
-    pub fn came(&self, connection: &Connection, introduction: Option<&Introduction>) {
+    pub fn record_connection(&self, connection: &Connection, introduction: Option<&Introduction>) {
         if connection.peer() == PeerName::Operator {
             return;
         }
-        let guest = Guest { connection: connection.clone(), introduction: introduction.cloned() };
-        self.seen().here.insert(connection.id(), guest);
+        let inbound = InboundPeer { connection: connection.clone(), introduction: introduction.cloned() };
+        self.seen().here.insert(connection.id(), inbound);
     }
 
     pub fn went(&self, connection: &Connection, now: Instant) {
         let mut seen = self.seen();
-        if let Some(guest) = seen.here.remove(&connection.id()) {
-            seen.away.insert(connection.peer(), (guest.level(), now));
+        if let Some(inbound) = seen.here.remove(&connection.id()) {
+            seen.away.insert(connection.peer(), (inbound.level(), now));
         }
     }
 
@@ -69,10 +69,10 @@ impl PeerVersions {
 
     /// Hangs up on those that this map has no use for; they learn why as they connect again.
     pub fn dismiss(&self, map: &ShardMap) {
-        for guest in
-            self.seen().here.values().filter(|guest| dismissal(map, &guest.connection, guest.level()).is_some())
+        for inbound in
+            self.seen().here.values().filter(|inbound| dismissal(map, &inbound.connection, inbound.level()).is_some())
         {
-            guest.connection.close("the process is too old, revoked or removed");
+            inbound.connection.close("the process is too old, revoked or removed");
         }
     }
 
@@ -85,22 +85,22 @@ impl PeerVersions {
     pub fn processes(&self) -> Vec<ProcessLevel> {
         let seen = self.seen();
         let mut by_name = BTreeMap::new();
-        for guest in seen.here.values() {
-            let version = guest.introduction.as_ref().map(|it| it.version.clone());
-            let name = guest.connection.peer();
-            by_name.insert(name, ProcessLevel { name: name.to_string(), version, level: guest.level() });
+        for inbound in seen.here.values() {
+            let version = inbound.introduction.as_ref().map(|it| it.version.clone());
+            let name = inbound.connection.peer();
+            by_name.insert(name, ProcessLevel { name: name.to_string(), version, level: inbound.level() });
         }
         by_name.into_values().collect()
     }
 
     /// The level that all processes of the cluster speak; `None` where one of its nodes is not there to say.
-    pub fn spoken_by_all(&self, map: &ShardMap, own: NodeId, now: Instant) -> Option<Level> {
+    pub fn supported_by_all(&self, map: &ShardMap, own: NodeId, now: Instant) -> Option<Level> {
         let mut seen = self.seen();
-        seen.away.retain(|_, (_, since)| now.saturating_duration_since(*since) < AWAY_COUNTS);
+        seen.away.retain(|_, (_, since)| now.saturating_duration_since(*since) < DISCONNECT_GRACE);
         let mut levels: BTreeMap<PeerName, Level> = BTreeMap::new();
-        for guest in seen.here.values() {
-            let level = levels.entry(guest.connection.peer()).or_insert(guest.level());
-            *level = guest.level().min(*level);
+        for inbound in seen.here.values() {
+            let level = levels.entry(inbound.connection.peer()).or_insert(inbound.level());
+            *level = inbound.level().min(*level);
         }
         for (name, (level, _)) in &seen.away {
             levels.entry(*name).or_insert(*level);

@@ -19,7 +19,7 @@ use crate::{
     clock,
     cluster::{losses::Losses, slots::SlotTable},
     metrics::STORE_COPIES_MISSING,
-    store::{PerStore, SignOfLife, Store, Stores},
+    store::{HealthCheck, PerStore, Store, Stores},
 };
 
 const PAUSE: Duration = Duration::from_millis(500);
@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 const LANES_KEPT: Duration = Duration::from_secs(5);
 /// Up to so many nodes, each may use its whole pool in every store: Postgres has the connections, and searches need them.
 const SMALL_CLUSTER_NODES: usize = 16;
-const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Cheap to clone; all clones are one.
 #[derive(Clone)]
@@ -99,13 +99,13 @@ impl StoreProbe {
 impl Prober {
     async fn watch(self, store: Store, answer: Answer, stop: CancellationToken) -> anyhow::Result<()> {
         let map = &self.map;
-        let (mut sign, trouble) = (SignOfLife::new(store.clone()), Recurring::default());
+        let (mut health_check, trouble) = (HealthCheck::new(store.clone()), Recurring::default());
         let missing = gauge!(STORE_COPIES_MISSING, "store" => store.id().to_string());
         let (mut refusal, mut served_at) = (None, std::time::Instant::now());
         loop {
             let asked = tokio::select! {
                 () = stop.cancelled() => return Ok(()),
-                asked = sign.ask(ANSWER_WITHIN) => asked,
+                asked = health_check.ask(ANSWER_TIMEOUT) => asked,
             };
             let copies = asked.as_ref().ok().copied();
             answer.set(Some(StoreSeen { store: store.id(), copies }));
@@ -141,7 +141,9 @@ impl Prober {
             store
                 .set_guest(is_idle && map.borrow().as_ref().is_some_and(|map| map.nodes().len() > SMALL_CLUSTER_NODES));
             // Its fence would refuse this owner for good. A lane notices only lost events, and only when it writes.
-            if let Some((slot, epoch)) = sign.lost_take_over(|| self.table.of_store(store.id()), ANSWER_WITHIN).await {
+            if let Some((slot, epoch)) =
+                health_check.lost_take_over(|| self.table.of_store(store.id()), ANSWER_TIMEOUT).await
+            {
                 tracing::error!(store = %store.id(), %slot, "the store has lost a slot's take-over, and perhaps messages; check whether a lagging standby was promoted or a backup restored");
                 self.losses.found(slot, epoch);
             }

@@ -35,25 +35,25 @@ pub struct Announcer {
     mailboxes: MailboxHandle,
     peers: Peers,
     interest: Interest,
-    under_way: HashMap<AnnounceCall, usize>,
+    in_flight: HashMap<AnnounceCall, usize>,
 }
 
 /// A call that is under way, or over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct AnnounceCall {
     node: NodeId,
-    what: What,
+    what: AnnounceKind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum What {
+enum AnnounceKind {
     Event,
     Live,
 }
 
 impl Announcer {
     pub fn new(node: NodeId, mailboxes: MailboxHandle, peers: Peers) -> Self {
-        Self { node, mailboxes, peers, interest: Interest::default(), under_way: HashMap::new() }
+        Self { node, mailboxes, peers, interest: Interest::default(), in_flight: HashMap::new() }
     }
 
     pub fn declare(&mut self, node: NodeId, conversations: &[ConversationId]) {
@@ -83,7 +83,7 @@ impl Announcer {
         let mut calls = Vec::new();
         for (node, list) in by_node {
             for part in parts(list) {
-                calls.extend(self.call(node, What::Event, Call::Announce(part)));
+                calls.extend(self.call(node, AnnounceKind::Event, Call::Announce(part)));
             }
         }
         calls
@@ -106,7 +106,7 @@ impl Announcer {
             let part = Box::new(DeliverLive { push: live.push.clone(), origin: live.origin, recipients });
             if node == self.node {
                 self.mailboxes.live(part);
-            } else if let Some(call) = self.call(node, What::Live, Call::DeliverLive(part)) {
+            } else if let Some(call) = self.call(node, AnnounceKind::Live, Call::DeliverLive(part)) {
                 calls.push(call);
             } else {
                 metrics::counter!(EPHEMERAL_DROPPED_TOTAL).increment(1);
@@ -116,20 +116,20 @@ impl Announcer {
     }
 
     pub fn finished(&mut self, sent: AnnounceCall) {
-        if let Some(under_way) = self.under_way.get_mut(&sent) {
-            *under_way = under_way.saturating_sub(1);
+        if let Some(in_flight) = self.in_flight.get_mut(&sent) {
+            *in_flight = in_flight.saturating_sub(1);
         }
     }
 
     /// Only over a connection that is up.
-    fn call(&mut self, node: NodeId, what: What, call: Call) -> Option<BoxFuture<'static, AnnounceCall>> {
+    fn call(&mut self, node: NodeId, what: AnnounceKind, call: Call) -> Option<BoxFuture<'static, AnnounceCall>> {
         let sent = AnnounceCall { node, what };
-        let calls_max = if what == What::Live { LIVE_CALLS_MAX } else { CALLS_MAX };
-        if self.under_way.get(&sent).is_some_and(|under_way| *under_way >= calls_max) {
+        let calls_max = if what == AnnounceKind::Live { LIVE_CALLS_MAX } else { CALLS_MAX };
+        if self.in_flight.get(&sent).is_some_and(|in_flight| *in_flight >= calls_max) {
             return None;
         }
         let client = self.peers.data(node).filter(|client| client.generation().is_some())?;
-        *self.under_way.entry(sent).or_default() += 1;
+        *self.in_flight.entry(sent).or_default() += 1;
         let calling = async move {
             // What becomes of it is nobody's concern.
             drop(client.call(call, CallOptions::within(DEADLINE)).await);

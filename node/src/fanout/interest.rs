@@ -13,7 +13,7 @@ use tertulia_wire::cluster::INTEREST_MS;
 
 /// Declarations that are remembered: a large group each, and a node.
 const DECLARATIONS_MAX: usize = 256 * 1024;
-const HOLDS: Duration = Duration::from_millis(INTEREST_MS);
+const INTEREST_TTL: Duration = Duration::from_millis(INTEREST_MS);
 
 #[derive(Default)]
 pub struct Interest {
@@ -29,9 +29,9 @@ impl Interest {
         for conversation in conversations {
             let nodes = self.until.get_mut(conversation);
             if let Some((_, until)) = nodes.and_then(|nodes| nodes.iter_mut().find(|(it, _)| *it == node)) {
-                *until = now + HOLDS;
+                *until = now + INTEREST_TTL;
             } else if self.declarations < DECLARATIONS_MAX {
-                self.until.entry(*conversation).or_default().push((node, now + HOLDS));
+                self.until.entry(*conversation).or_default().push((node, now + INTEREST_TTL));
                 self.declarations += 1;
             }
         }
@@ -68,9 +68,9 @@ mod tests {
         interest.declare(NodeId::new(1), &[GROUP], start);
         interest.declare(NodeId::new(2), &[GROUP], start);
         assert_eq!(of(&interest, start), [1, 2]);
-        interest.declare(NodeId::new(2), &[GROUP], start + HOLDS / 2);
-        assert_eq!(of(&interest, start + HOLDS), [2]);
-        assert!(of(&interest, start + 2 * HOLDS).is_empty());
+        interest.declare(NodeId::new(2), &[GROUP], start + INTEREST_TTL / 2);
+        assert_eq!(of(&interest, start + INTEREST_TTL), [2]);
+        assert!(of(&interest, start + 2 * INTEREST_TTL).is_empty());
     }
 
     #[test]
@@ -80,8 +80,8 @@ mod tests {
         interest.declare(NodeId::new(1), &groups, start);
         interest.declare(NodeId::new(1), &[GROUP], start);
         assert!(of(&interest, start).is_empty(), "full");
-        interest.declare(NodeId::new(1), &[GROUP], start + HOLDS);
-        assert_eq!(of(&interest, start + HOLDS), [1]);
+        interest.declare(NodeId::new(1), &[GROUP], start + INTEREST_TTL);
+        assert_eq!(of(&interest, start + INTEREST_TTL), [1]);
         assert_eq!(interest.declarations, 1);
     }
 }

@@ -59,7 +59,7 @@ const DECLARED_AT_ONCE: usize = 16;
 const PAGES_AT_ONCE: usize = 2;
 
 /// How often the backlog is looked at.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const MEASURE_EVERY: Duration = Duration::from_secs(1);
 
 /// Declarations of interest that wait; beyond, they are dropped and come again.
 const INTERESTS_WAITING_MAX: usize = 1024;
@@ -152,7 +152,7 @@ struct Driver {
     fanout: Fanout,
     current_map: Option<Arc<ShardMap>>,
     tails: HashMap<Slot, (StoreId, Tail)>,
-    under_way: FuturesUnordered<BoxFuture<'static, Done>>,
+    in_flight: FuturesUnordered<BoxFuture<'static, Done>>,
     announcer: Announcer,
     /// Per store: whose turn it is to read the log.
     turns: HashMap<StoreId, Arc<Semaphore>>,
@@ -170,15 +170,15 @@ pub async fn run(
     let FanoutInputs { mut control, mut interest } = inputs;
     let mut map = fanout.map.clone();
     let current_map = map.borrow_and_update().clone();
-    let (tails, under_way) = (HashMap::new(), FuturesUnordered::new());
+    let (tails, in_flight) = (HashMap::new(), FuturesUnordered::new());
     let announcer = Announcer::new(fanout.node, fanout.mailboxes.clone(), fanout.peers.clone());
-    let mut driver = Driver { fanout, current_map, tails, under_way, announcer, turns: HashMap::new() };
+    let mut driver = Driver { fanout, current_map, tails, in_flight, announcer, turns: HashMap::new() };
     if let Some(map) = &driver.current_map {
         driver.fanout.peers.connect_all(map);
     }
     let mut groups = Vec::new();
     let mut effects = Vec::new();
-    let mut looks = interval(LOOK_EVERY);
+    let mut looks = interval(MEASURE_EVERY);
     looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
@@ -211,9 +211,9 @@ pub async fn run(
                     }
                 }
             }
-            Some(done) = driver.under_way.next() => driver.done(done, &mut effects),
+            Some(done) = driver.in_flight.next() => driver.done(done, &mut effects),
             Some(Declared { node, conversations }) = interest.recv() => driver.announcer.declare(node, &conversations),
-            Some(typing) = typing.recv() => driver.tell_typing(&typing),
+            Some(typing) = typing.recv() => driver.send_typing(&typing),
             Some(live) = live.recv() => driver.deliver_live(&live),
         }
         // Commits that do not cease keep neither waiting.
@@ -222,7 +222,7 @@ pub async fn run(
             driver.announcer.declare(node, &conversations);
         }
         if let Ok(typing) = typing.try_recv() {
-            driver.tell_typing(&typing);
+            driver.send_typing(&typing);
         }
         for _ in 0..LIVE_AT_ONCE {
             let Ok(live) = live.try_recv() else { break };
@@ -234,7 +234,7 @@ pub async fn run(
             while !effects.is_empty() {
                 driver.perform(&mut effects);
             }
-            match driver.under_way.next().now_or_never() {
+            match driver.in_flight.next().now_or_never() {
                 Some(Some(done)) => driver.done(done, &mut effects),
                 _ => break,
             }
@@ -264,10 +264,10 @@ impl Driver {
     fn announce(&mut self, groups: &[Committed]) {
         let entries = groups.iter().flat_map(|group| &group.entries);
         let sent = self.announcer.announce(entries);
-        self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
+        self.in_flight.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
 
-    fn tell_typing(&self, typing: &DeliverTyping) {
+    fn send_typing(&self, typing: &DeliverTyping) {
         if let Some(map) = &self.current_map {
             self.announcer.typing(typing, map);
         }
@@ -276,7 +276,7 @@ impl Driver {
     fn deliver_live(&mut self, live: &DeliverLive) {
         let Some(map) = &self.current_map else { return };
         let sent = self.announcer.live(live, map);
-        self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
+        self.in_flight.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
 
     fn done(&mut self, done: Done, effects: &mut Vec<Effect>) {
@@ -325,7 +325,7 @@ impl Driver {
                     of_store.add(id, previous, items, priority);
                     if of_store.bytes > SEND_BYTES_MAX {
                         let full = std::mem::take(of_store);
-                        self.under_way.push(self.send(to.map(|(node, _)| node), full));
+                        self.in_flight.push(self.send(to.map(|(node, _)| node), full));
                     }
                 }
                 Effect::Read { slot, purpose, after } => {
@@ -346,14 +346,14 @@ impl Driver {
                         let page = store.log_page(slot, epoch, after, PAGE_ENTRIES).await;
                         Done::Read { slot, epoch, purpose, page }
                     };
-                    self.under_way.push(read.boxed());
+                    self.in_flight.push(read.boxed());
                 }
                 Effect::Pause { slot, purpose, number } => {
                     let Some((_, tail)) = self.tails.get(&slot) else { continue };
                     let epoch = tail.epoch();
                     let pause = BACKOFF.delay(number.saturating_sub(1));
                     let paused = move |()| Done::Paused { slot, epoch, purpose, number };
-                    self.under_way.push(sleep(pause).map(paused).boxed());
+                    self.in_flight.push(sleep(pause).map(paused).boxed());
                 }
                 Effect::Cursor { slot, epoch, event } => {
                     let Some((store, _)) = self.tails.get(&slot) else { continue };
@@ -365,7 +365,7 @@ impl Driver {
         }
         for (to, of_store) in outgoing {
             if !of_store.sends.is_empty() {
-                self.under_way.push(self.send(to.map(|(node, _)| node), of_store));
+                self.in_flight.push(self.send(to.map(|(node, _)| node), of_store));
             }
         }
         for (slot, purpose) in unreachable {
@@ -405,7 +405,7 @@ impl Driver {
 
     fn send(&self, owner: Option<NodeId>, outgoing: Outgoing) -> BoxFuture<'static, Done> {
         let Outgoing { sends, mut deliver, .. } = outgoing;
-        deliver.may_wait &= self.under_way.len() < WAITING_SENDS_MAX;
+        deliver.may_wait &= self.in_flight.len() < WAITING_SENDS_MAX;
         deliver.lower_to(self.fanout.peers.level());
         let mut steps = owner.map_or_else(Vec::new, |owner| self.follow(owner, &mut deliver));
         let answer: BoxFuture<'static, Option<Vec<StreamResult>>> = match owner {
@@ -426,11 +426,11 @@ impl Driver {
                     steps.iter_mut().for_each(|step| step.fail("not acknowledged"));
                 }
                 drop(steps);
-                let result = |place| match results.as_ref().and_then(|results| results.get(place)) {
+                let result = |index| match results.as_ref().and_then(|results| results.get(index)) {
                     Some(StreamResult::Committed) => SendOutcome::Acknowledged,
                     Some(StreamResult::Retry) | None => SendOutcome::Failed,
                 };
-                Done::Sent(sends.into_iter().enumerate().map(|(place, id)| (id, result(place))).collect())
+                Done::Sent(sends.into_iter().enumerate().map(|(index, id)| (id, result(index))).collect())
             })
             .boxed()
     }

@@ -17,13 +17,13 @@ pub struct Outgoing {
     pub sends: Vec<SendId>,
     pub deliver: Deliver,
     pub bytes: usize,
-    places: HashMap<EventId, u32>,
+    indexes: HashMap<EventId, u32>,
 }
 
 impl Default for Outgoing {
     fn default() -> Self {
         let deliver = Deliver { entries: Vec::new(), streams: Vec::new(), may_wait: true };
-        Self { sends: Vec::new(), deliver, bytes: 0, places: HashMap::new() }
+        Self { sends: Vec::new(), deliver, bytes: 0, indexes: HashMap::new() }
     }
 }
 
@@ -33,13 +33,13 @@ impl Outgoing {
         let mut deliveries = Few::with_capacity(items.len());
         for Addressed { entry, recipients } in items {
             let (entries, bytes) = (&mut self.deliver.entries, &mut self.bytes);
-            let place = *self.places.entry(entry.id()).or_insert_with(|| {
+            let index = *self.indexes.entry(entry.id()).or_insert_with(|| {
                 *bytes += ENTRY_BYTES + entry.body_bytes();
                 entries.push(entry.entry.clone());
                 (entries.len() - 1) as u32
             });
             self.bytes += RECIPIENT_BYTES * recipients.len();
-            deliveries.push(Delivery { entry: place, recipients });
+            deliveries.push(Delivery { entry: index, recipients });
         }
         self.sends.push(id);
         self.deliver.streams.push(DeliverStream { from: id.from, to: id.to, previous, deliveries });

@@ -95,7 +95,7 @@ pub struct Tail {
     unread: Option<EventId>,
     streams: HashMap<Slot, Stream>,
     /// The streams that wait for a page, the longest first.
-    hungry: VecDeque<Slot>,
+    awaiting_page: VecDeque<Slot>,
     /// The page that is being read for the first of them.
     ordered: Option<OrderedPage>,
     cursor: EventId,
@@ -154,18 +154,18 @@ struct Behind {
     after: EventId,
     /// Everything up to here has been looked at.
     scanned: EventId,
-    state: Catching,
+    state: CatchUpState,
     /// How often it has paused since it fell behind.
     pauses: u32,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Catching {
+enum CatchUpState {
     Paused,
     /// For what is unacknowledged to be settled.
     Waiting,
-    /// For a page: it is among [`Tail::hungry`].
-    Hungry,
+    /// For a page: it is among [`Tail::awaiting_page`].
+    AwaitingPage,
 }
 
 impl Tail {
@@ -178,7 +178,7 @@ impl Tail {
             reading: Reading::No,
             unread: None,
             streams: HashMap::new(),
-            hungry: VecDeque::new(),
+            awaiting_page: VecDeque::new(),
             ordered: None,
             cursor: taken.mailbox_cursor,
             sends: 0,
@@ -223,7 +223,7 @@ impl Tail {
             }
             Purpose::Stream(to) => {
                 self.ordered = None;
-                self.hungry.retain(|other| *other != to);
+                self.awaiting_page.retain(|other| *other != to);
                 self.pause(to, effects);
                 self.order_page(effects);
             }
@@ -237,7 +237,7 @@ impl Tail {
     fn pause(&mut self, to: Slot, effects: &mut Vec<Effect>) {
         let slot = self.slot;
         if let Some(behind) = self.behind(to) {
-            behind.state = Catching::Paused;
+            behind.state = CatchUpState::Paused;
             behind.pauses += 1;
             effects.push(Effect::Pause { slot, purpose: Purpose::Stream(to), number: behind.pauses });
         }
@@ -261,14 +261,14 @@ impl Tail {
 
     /// The owner of `to` may be another now: no reason to wait longer.
     pub fn resume_stream(&mut self, to: Slot, effects: &mut Vec<Effect>) {
-        if self.behind(to).is_some_and(|behind| behind.state == Catching::Paused) {
+        if self.behind(to).is_some_and(|behind| behind.state == CatchUpState::Paused) {
             self.read_stream(to, effects);
         }
     }
 
     /// Every stream that is behind and pausing.
     pub fn paused_streams(&self) -> Vec<Slot> {
-        let paused = |stream: &Stream| stream.behind.as_ref().is_some_and(|b| b.state == Catching::Paused);
+        let paused = |stream: &Stream| stream.behind.as_ref().is_some_and(|b| b.state == CatchUpState::Paused);
         self.streams.iter().filter(|(_, stream)| paused(stream)).map(|(&to, _)| to).collect()
     }
 
@@ -306,10 +306,10 @@ impl Tail {
                 if stream.unacked.is_empty() {
                     match &mut stream.behind {
                         // All of the log up to the head was looked at.
-                        Some(behind) if behind.state == Catching::Waiting && behind.scanned >= self.head => {
+                        Some(behind) if behind.state == CatchUpState::Waiting && behind.scanned >= self.head => {
                             self.streams.remove(&id.to);
                         }
-                        Some(behind) if behind.state == Catching::Waiting => {
+                        Some(behind) if behind.state == CatchUpState::Waiting => {
                             behind.after = behind.scanned;
                             self.read_stream(id.to, effects);
                         }
@@ -325,7 +325,7 @@ impl Tail {
                 stream.unacked.clear();
                 stream.entries = 0;
                 let pauses = stream.behind.as_ref().map_or(0, |behind| behind.pauses);
-                stream.behind = Some(Behind { after: first, scanned: first, state: Catching::Paused, pauses });
+                stream.behind = Some(Behind { after: first, scanned: first, state: CatchUpState::Paused, pauses });
                 self.pause(id.to, effects);
             }
         }
@@ -365,7 +365,7 @@ impl Tail {
         }
         if stream.entries + items.len() > STREAM_ENTRIES_MAX {
             let idle = stream.unacked.is_empty();
-            stream.behind = Some(Behind { after: head, scanned: head, state: Catching::Waiting, pauses: 0 });
+            stream.behind = Some(Behind { after: head, scanned: head, state: CatchUpState::Waiting, pauses: 0 });
             if idle {
                 self.pause(to, effects);
             }
@@ -412,15 +412,15 @@ impl Tail {
 
     fn read_stream(&mut self, to: Slot, effects: &mut Vec<Effect>) {
         if let Some(behind) = self.behind(to) {
-            behind.state = Catching::Hungry;
-            self.hungry.push_back(to);
+            behind.state = CatchUpState::AwaitingPage;
+            self.awaiting_page.push_back(to);
             self.order_page(effects);
         }
     }
 
     fn order_page(&mut self, effects: &mut Vec<Effect>) {
         if self.ordered.is_none()
-            && let Some(&to) = self.hungry.front()
+            && let Some(&to) = self.awaiting_page.front()
             && let Some(&mut Behind { after, .. }) = self.behind(to)
         {
             self.ordered = Some(OrderedPage { after, head: self.head });
@@ -434,17 +434,17 @@ impl Tail {
         let scanned = if entries.len() < PAGE_ENTRIES as usize { last.max(page.head) } else { last };
         let mut addressed = by_mailbox_slot(entries, self.slots);
         let mut still_hungry = Vec::new();
-        for to in std::mem::take(&mut self.hungry) {
+        for to in std::mem::take(&mut self.awaiting_page) {
             let Some(behind) = self.behind(to) else { continue };
             if !(page.after..=scanned).contains(&behind.after) {
-                self.hungry.push_back(to);
+                self.awaiting_page.push_back(to);
                 continue;
             }
             behind.scanned = scanned;
             let mut items = addressed.remove(&to).unwrap_or_default();
             items.retain(|item| item.entry.id() > behind.after);
             if !items.is_empty() {
-                behind.state = Catching::Waiting;
+                behind.state = CatchUpState::Waiting;
                 self.send_now(to, items, effects);
                 continue;
             }
@@ -455,7 +455,7 @@ impl Tail {
                 still_hungry.push(to);
             }
         }
-        self.hungry.extend(still_hungry);
+        self.awaiting_page.extend(still_hungry);
         self.order_page(effects);
         self.advance_cursor(effects);
     }

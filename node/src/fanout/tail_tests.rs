@@ -64,7 +64,7 @@ fn entry(number: u64, receiver: u64) -> LogEntry {
 #[derive(Debug, Clone, Copy)]
 enum Step {
     Commit { count: u8, receiver: u8, notified: Notified },
-    Settle { place: u8, outcome: Fate },
+    Settle { index: u8, outcome: Fate },
 }
 
 /// Whether fan-out is notified of a commit.
@@ -84,8 +84,8 @@ enum Fate {
 struct World {
     tail: Tail,
     log: Vec<LogEntry>,
-    told_up_to: EventId,
-    under_way: VecDeque<Effect>,
+    notified_up_to: EventId,
+    in_flight: VecDeque<Effect>,
     /// Per mailbox slot: the last id taken on the stream, and all ids in the order in which they were first seen.
     mailboxes: BTreeMap<Slot, (Option<EventId>, Vec<EventId>)>,
     cursor: EventId,
@@ -100,8 +100,8 @@ impl World {
         Self {
             tail,
             log: Vec::new(),
-            told_up_to: zero,
-            under_way: VecDeque::new(),
+            notified_up_to: zero,
+            in_flight: VecDeque::new(),
             mailboxes: BTreeMap::new(),
             cursor: zero,
             pages_read: 0,
@@ -122,7 +122,7 @@ impl World {
                         self.assert_received(entry);
                     }
                 }
-                other => self.under_way.push_back(other),
+                other => self.in_flight.push_back(other),
             }
         }
     }
@@ -142,18 +142,18 @@ impl World {
         if matches!(notified, Notified::No) {
             return;
         }
-        self.told_up_to = self.last_id();
+        self.notified_up_to = self.last_id();
         let mut effects = Vec::new();
         self.tail.committed(Committed { slot: SLOT, epoch: Epoch::new(1), previous, entries }, &mut effects);
         self.take(effects);
     }
 
-    fn settle(&mut self, place: u8, fate: Fate) {
-        if self.under_way.is_empty() {
+    fn settle(&mut self, index: u8, fate: Fate) {
+        if self.in_flight.is_empty() {
             return;
         }
-        let place = usize::from(place) % self.under_way.len();
-        let Some(effect) = self.under_way.remove(place) else { return };
+        let index = usize::from(index) % self.in_flight.len();
+        let Some(effect) = self.in_flight.remove(index) else { return };
         let mut effects = Vec::new();
         match effect {
             Effect::Send { id, previous, items, .. } => {
@@ -206,12 +206,12 @@ impl World {
         // The next commit that is notified of reveals what was not.
         self.commit(1, 0, Notified::Yes);
         for _ in 0..100_000 {
-            if self.under_way.is_empty() {
+            if self.in_flight.is_empty() {
                 break;
             }
             self.settle(0, Fate::Good);
         }
-        assert!(self.under_way.is_empty(), "it comes to rest");
+        assert!(self.in_flight.is_empty(), "it comes to rest");
         for entry in &self.log {
             self.assert_received(entry);
         }
@@ -224,7 +224,7 @@ fn step() -> impl Strategy<Value = Step> {
     let fate = prop_oneof![4 => Just(Fate::Good), 1 => Just(Fate::Bad)];
     prop_oneof![
         1 => (1..4_u8, 0..6_u8, notified).prop_map(|(count, receiver, notified)| Step::Commit { count, receiver, notified }),
-        2 => (any::<u8>(), fate).prop_map(|(place, outcome)| Step::Settle { place, outcome }),
+        2 => (any::<u8>(), fate).prop_map(|(index, outcome)| Step::Settle { index, outcome }),
     ]
 }
 
@@ -235,7 +235,7 @@ proptest! {
         for step in steps {
             match step {
                 Step::Commit { count, receiver, notified } => world.commit(count, receiver, notified),
-                Step::Settle { place, outcome } => world.settle(place, outcome),
+                Step::Settle { index, outcome } => world.settle(index, outcome),
             }
         }
         world.heal();
@@ -249,13 +249,13 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
     for _ in 0..20 {
         world.commit(200, 0, Notified::Yes);
         // Everybody but the slow one answers.
-        while let Some(place) =
-            world.under_way.iter().position(|e| !matches!(e, Effect::Send { id, .. } if id.to == slow))
+        while let Some(index) =
+            world.in_flight.iter().position(|e| !matches!(e, Effect::Send { id, .. } if id.to == slow))
         {
-            world.settle(place as u8, Fate::Good);
+            world.settle(index as u8, Fate::Good);
         }
     }
-    let to_slow = world.under_way.iter().filter(|e| matches!(e, Effect::Send { .. })).count();
+    let to_slow = world.in_flight.iter().filter(|e| matches!(e, Effect::Send { .. })).count();
     assert!(to_slow < 20, "at some point nothing more was sent to it");
     let sender = &world.mailboxes[&slots().of_user(SENDER)].1;
     assert_eq!(sender.len(), world.log.len(), "the others have everything");
@@ -271,7 +271,7 @@ fn all_streams_behind(entries_of_each: u8) -> World {
     for receiver in 0..60 {
         world.commit(entries_of_each, receiver, Notified::Yes);
     }
-    while matches!(world.under_way.front(), Some(Effect::Send { .. })) {
+    while matches!(world.in_flight.front(), Some(Effect::Send { .. })) {
         world.settle(0, Fate::Bad);
     }
     assert!(world.tail.streams_behind() >= 12);
@@ -280,7 +280,7 @@ fn all_streams_behind(entries_of_each: u8) -> World {
 
 fn priorities(world: &World) -> Vec<Priority> {
     let of_send = |effect: &Effect| if let Effect::Send { priority, .. } = effect { Some(*priority) } else { None };
-    world.under_way.iter().filter_map(of_send).collect()
+    world.in_flight.iter().filter_map(of_send).collect()
 }
 
 #[test]
@@ -313,7 +313,7 @@ fn streams_that_are_behind_together_share_a_page() {
 fn a_page_feeds_no_stream_that_would_skip_entries_by_it() {
     let mut world = all_streams_behind(30);
     // Who is least behind reads first.
-    world.under_way.make_contiguous().reverse();
+    world.in_flight.make_contiguous().reverse();
     world.heal();
 }
 

@@ -16,7 +16,7 @@ use tertulia_wire::{
 use crate::{
     cluster::peers::Peers,
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
-    store::{Lane, LaneId, StoreError, Stores},
+    store::{LaneConnection, LaneId, StoreError, Stores},
 };
 
 const APPEND_WITHIN: Duration = Duration::from_secs(2);
@@ -58,7 +58,7 @@ impl Writer for LogWriter {
 
     async fn commit(
         &mut self,
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         slots: &[(Slot, Epoch)],
         writes: &[(Slot, &AuditWrite)],
     ) -> Result<Vec<Answer>, StoreError> {

@@ -5,7 +5,7 @@ use tertulia_wire::cluster::Answer;
 
 use crate::{
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
-    store::{Lane, LaneId, StoreError, Stores},
+    store::{LaneConnection, LaneId, StoreError, Stores},
 };
 
 /// Users of one slot, each with the text that its id is the hash of.
@@ -26,7 +26,7 @@ impl Writer for TextWriter {
 
     async fn commit(
         &mut self,
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         slots: &[(Slot, Epoch)],
         writes: &[(Slot, &ExternalIds)],
     ) -> Result<Vec<Answer>, StoreError> {

@@ -25,13 +25,13 @@ use crate::{
     cluster::slots::{Serving, SlotTable},
     features::{personal_webhooks::PersonalWebhooks, reports::ReportsHandle},
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
-    store::{Lane, LaneId, PerStore, Store, StoreError, Stores},
+    store::{LaneConnection, LaneId, PerStore, Store, StoreError, Stores},
 };
 
 /// Covers a write that was committed after its failure was reported.
 const READ_AGAIN_AFTER: Duration = Duration::from_secs(60);
 /// A store that hangs delays the jobs of the others by so much.
-const READ_WITHIN: Duration = Duration::from_secs(4);
+const READ_TIMEOUT: Duration = Duration::from_secs(4);
 /// Routers and workers are told of an erased id for so long, and of so many at most.
 const ERASED_KEPT_MS: i64 = 60_000;
 const ERASED_MAX: usize = 1024;
@@ -39,7 +39,7 @@ const ERASED_MAX: usize = 1024;
 pub struct PersonalHandle {
     writes: BatchWriterHandle<PersonalCall>,
     written: Arc<Written>,
-    agendas: PerStore<(Store, tokio::sync::Mutex<Option<Agenda>>)>,
+    due_times_by_store: PerStore<(Store, tokio::sync::Mutex<Option<DueTimes>>)>,
 }
 
 /// What the writers tell those who read.
@@ -51,7 +51,7 @@ struct Written {
 }
 
 /// When the served slots of one store have a job due next.
-struct Agenda {
+struct DueTimes {
     served: HashSet<(Slot, Epoch)>,
     writes: u64,
     read_at: Instant,
@@ -61,10 +61,11 @@ struct Agenda {
 /// Starts the tasks.
 pub fn start(stores: &Stores, reports: &ReportsHandle, webhooks: &PersonalWebhooks) -> PersonalHandle {
     let written = Arc::<Written>::default();
-    let (told, reports, webhooks) = (written.clone(), reports.clone(), webhooks.clone());
-    let writer = move || PersonalWriter { written: told.clone(), reports: reports.clone(), webhooks: webhooks.clone() };
-    let agendas = stores.each(|store, _| (store.clone(), tokio::sync::Mutex::default()));
-    PersonalHandle { writes: batch_writer::start(stores, writer), written, agendas }
+    let (for_writer, reports, webhooks) = (written.clone(), reports.clone(), webhooks.clone());
+    let writer =
+        move || PersonalWriter { written: for_writer.clone(), reports: reports.clone(), webhooks: webhooks.clone() };
+    let due_times_by_store = stores.each(|store, _| (store.clone(), tokio::sync::Mutex::default()));
+    PersonalHandle { writes: batch_writer::start(stores, writer), written, due_times_by_store }
 }
 
 impl PersonalHandle {
@@ -75,9 +76,9 @@ impl PersonalHandle {
 
     /// The served slots that have a job to claim, in the stores that answer.
     pub async fn due(&self, table: &SlotTable) -> Vec<Slot> {
-        let (agendas, mut reads) = (self.agendas.all(), Vec::new());
-        for (store, agenda) in agendas.values().map(Arc::as_ref) {
-            reads.push(self.due_in(store, agenda, table.of_store(store.id())));
+        let (due_times_by_store, mut reads) = (self.due_times_by_store.all(), Vec::new());
+        for (store, due_times) in due_times_by_store.values().map(Arc::as_ref) {
+            reads.push(self.due_in(store, due_times, table.of_store(store.id())));
         }
         join_all(reads).await.into_iter().flatten().flatten().collect()
     }
@@ -85,16 +86,16 @@ impl PersonalHandle {
     async fn due_in(
         &self,
         store: &Store,
-        agenda: &tokio::sync::Mutex<Option<Agenda>>,
+        due_times: &tokio::sync::Mutex<Option<DueTimes>>,
         served: HashSet<(Slot, Epoch)>,
     ) -> Option<Vec<Slot>> {
         // If it is locked, another router is about to be told.
-        let mut agenda = agenda.try_lock().ok().filter(|_| !served.is_empty())?;
+        let mut due_times = due_times.try_lock().ok().filter(|_| !served.is_empty())?;
         let writes = self.written.jobs.load(Ordering::SeqCst);
-        agenda.take_if(|it| it.served != served || it.writes != writes || it.read_at.elapsed() > READ_AGAIN_AFTER);
-        if agenda.is_none() {
+        due_times.take_if(|it| it.served != served || it.writes != writes || it.read_at.elapsed() > READ_AGAIN_AFTER);
+        if due_times.is_none() {
             let slots: Vec<Slot> = served.iter().map(|(slot, _)| *slot).collect();
-            let times = match timeout(READ_WITHIN, store.next_personal_jobs(&slots)).await.ok()? {
+            let times = match timeout(READ_TIMEOUT, store.next_personal_jobs(&slots)).await.ok()? {
                 Ok(times) => times,
                 Err(error) => {
                     tracing::debug!(error = %clock::chain(&error), "failed to read exports and erasures; will retry");
@@ -102,10 +103,10 @@ impl PersonalHandle {
                 }
             };
             let due_at_ms = slots.into_iter().zip(times).filter_map(|(slot, ms)| Some((slot, ms?))).collect();
-            *agenda = Some(Agenda { served, writes, read_at: Instant::now(), due_at_ms });
+            *due_times = Some(DueTimes { served, writes, read_at: Instant::now(), due_at_ms });
         }
         let now_ms = clock::unix_ms();
-        Some(agenda.as_ref()?.due_at_ms.iter().filter(|(_, ms)| *ms <= now_ms).map(|(slot, _)| *slot).collect())
+        Some(due_times.as_ref()?.due_at_ms.iter().filter(|(_, ms)| *ms <= now_ms).map(|(slot, _)| *slot).collect())
     }
 
     /// The users whose own rows this node has erased lately, and when.
@@ -143,7 +144,7 @@ impl Writer for PersonalWriter {
 
     async fn commit(
         &mut self,
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         slots: &[(Slot, Epoch)],
         writes: &[(Slot, &PersonalCall)],
     ) -> Result<Vec<Answer>, StoreError> {

@@ -21,10 +21,10 @@ use crate::{
     clock,
     cluster::slots::SlotTable,
     jobs::{
-        scheduler::{Claim, Duty, Owned, Scheduler, Work},
+        scheduler::{Claim, DueWork, Owned, Scheduler, Work},
         webhooks::RowWebhooks,
     },
-    store::{EndingJob, JobWebhooks, Lane, LaneId, PerStore, Store, StoreError, Stores},
+    store::{EndingJob, JobWebhooks, LaneConnection, LaneId, PerStore, Store, StoreError, Stores},
 };
 
 const EVENTS: [WebhookEvent; 3] = [WebhookEvent::UserExported, WebhookEvent::UserErased, WebhookEvent::UserMerged];
@@ -102,7 +102,7 @@ impl Offers {
     }
 }
 
-impl Duty for Offers {
+impl DueWork for Offers {
     type Write = EndingJob;
     type Reply = oneshot::Sender<Result<(), Refusal>>;
     type Claimed = JobWebhooks;
@@ -115,7 +115,11 @@ impl Duty for Offers {
         Some(job.offer_at_ms)
     }
 
-    async fn write(lane: &mut Lane, owned: Owned, job: &EndingJob) -> Result<Result<(), Refusal>, StoreError> {
+    async fn write(
+        lane: &mut LaneConnection,
+        owned: Owned,
+        job: &EndingJob,
+    ) -> Result<Result<(), Refusal>, StoreError> {
         lane.expect_personal_webhook(owned, clock::unix_ms(), job).await.map(Ok)
     }
 
@@ -128,7 +132,7 @@ impl Duty for Offers {
         store.next_personal_webhooks(slots).await
     }
 
-    async fn claim(lane: &mut Lane, claim: Claim) -> Result<Vec<JobWebhooks>, StoreError> {
+    async fn claim(lane: &mut LaneConnection, claim: Claim) -> Result<Vec<JobWebhooks>, StoreError> {
         lane.claim_personal_webhooks(claim.owned, claim.now_ms, claim.again_ms).await
     }
 
@@ -136,7 +140,7 @@ impl Duty for Offers {
         futures_util::future::join_all(claimed.into_iter().map(|pending| self.offer(pending))).await
     }
 
-    async fn settle(lane: &mut Lane, claim: Claim, settled: &[Offered]) -> Result<(), StoreError> {
+    async fn settle(lane: &mut LaneConnection, claim: Claim, settled: &[Offered]) -> Result<(), StoreError> {
         for Offered { finished, next_ms } in settled {
             lane.settle_personal_webhooks(claim.owned, claim.now_ms, finished, *next_ms).await?;
         }

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     clock,
     cluster::slots::Serving,
-    store::{Lane, LaneId, PerStore, Recovery, StoreError, Stores},
+    store::{LaneConnection, LaneId, PerStore, Recovery, StoreError, Stores},
 };
 
 const RETRY_AFTER_MS: u64 = 250;
@@ -39,7 +39,7 @@ pub trait Writer: Send + 'static {
     /// Commits a round and returns an answer for each write. It is called again after an unknown outcome.
     fn commit(
         &mut self,
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         slots: &[(Slot, Epoch)],
         writes: &[(Slot, &Self::Write)],
     ) -> impl Future<Output = Result<Vec<Answer>, StoreError>> + Send;
@@ -74,7 +74,7 @@ impl<T> Work<T> {
 pub fn start<W: Writer>(stores: &Stores, writer: impl Fn() -> W + Send + 'static) -> BatchWriterHandle<W::Write> {
     let queues = stores.each(move |store, tasks| {
         let (sender, inputs) = mpsc::channel(W::WAITING_MAX);
-        let task = run(writer(), Lane::new(store.clone(), W::LANE), inputs, tasks.token());
+        let task = run(writer(), LaneConnection::new(store.clone(), W::LANE), inputs, tasks.token());
         tasks.spawn(TaskSpec::fatal(format!("{} of store {}", W::WHAT, store.id())), task);
         sender
     });
@@ -116,7 +116,7 @@ impl<T> BatchWriterHandle<T> {
 /// Runs until `stop`, or until this process is found deposed, which is an error: another incarnation of the node runs.
 async fn run<W: Writer>(
     mut writer: W,
-    mut lane: Lane,
+    mut lane: LaneConnection,
     mut inputs: mpsc::Receiver<Work<W::Write>>,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
@@ -169,7 +169,7 @@ impl<T> Round<T> {
         round
     }
 
-    async fn commit<W: Writer<Write = T>>(&mut self, writer: &mut W, lane: &mut Lane) -> anyhow::Result<()> {
+    async fn commit<W: Writer<Write = T>>(&mut self, writer: &mut W, lane: &mut LaneConnection) -> anyhow::Result<()> {
         while !self.works.is_empty() {
             let slots: Vec<(Slot, Epoch)> = self.slots.iter().map(|(&slot, &epoch)| (slot, epoch)).collect();
             let writes: Vec<(Slot, &T)> = self.works.iter().map(|it| (it.slot, &it.write)).collect();

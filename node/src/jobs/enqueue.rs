@@ -51,7 +51,7 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
         supervisor: &Supervisor,
     ) -> (Self, mpsc::Receiver<OfferOutcome<T>>) {
         let (sender, mut due) = mpsc::channel::<Vec<T>>(1);
-        let (outcomes, told) = mpsc::channel(1);
+        let (outcomes, outcomes_rx) = mpsc::channel(1);
         let (producer, stop) = (Producer::new(redis, what.queue), supervisor.token());
         supervisor.spawn(TaskSpec::fatal(format!("enqueueing {}", what.name)), async move {
             loop {
@@ -84,7 +84,7 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
                 }
             }
         });
-        (Self { due: sender, is_offering: false, from_ms: 0 }, told)
+        (Self { due: sender, is_offering: false, from_ms: 0 }, outcomes_rx)
     }
 
     /// Offers what `due` finds, unless an offer is under way, or Redis was away a moment ago.

@@ -1,7 +1,7 @@
 //! Rows that come due at a time. One task per store writes them and has their work done. It makes no queries while nothing is due.
 //!
 //! The task *claims* a slot's due rows, has them worked on, and *settles* them. A claimed row that is not settled becomes due again, for
-//! whichever node owns the slot by then. A [`Duty`] says what the rows and the work are. This module has the times, the fence and the
+//! whichever node owns the slot by then. A [`DueWork`] says what the rows and the work are. This module has the times, the fence and the
 //! recovery from a failed write.
 
 use std::{collections::HashMap, time::Duration};
@@ -17,7 +17,7 @@ use tokio::{
 use crate::{
     clock,
     cluster::slots::SlotTable,
-    store::{Lane, LaneId, Recovery, Store, StoreError, Superseded},
+    store::{LaneConnection, LaneId, Recovery, Store, StoreError, Superseded},
 };
 
 /// How late work may be for no other reason.
@@ -37,7 +37,7 @@ pub fn wake_at(due_ms: impl IntoIterator<Item = i64>) -> Instant {
 }
 
 /// One kind of rows that come due, written on a lane of its own.
-pub trait Duty: Clone + Send + Sync + 'static {
+pub trait DueWork: Clone + Send + Sync + 'static {
     type Write: Send + Sync;
     type Reply: Send;
     type Claimed: Send;
@@ -52,7 +52,7 @@ pub trait Duty: Clone + Send + Sync + 'static {
 
     /// Called again after an unknown outcome.
     fn write(
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         owned: Owned,
         write: &Self::Write,
     ) -> impl Future<Output = Result<Result<(), Refusal>, StoreError>> + Send;
@@ -62,13 +62,16 @@ pub trait Duty: Clone + Send + Sync + 'static {
     /// For each slot, when its first row is due.
     fn next_due(store: &Store, slots: &[Owned]) -> impl Future<Output = Result<Vec<Option<i64>>, StoreError>> + Send;
 
-    fn claim(lane: &mut Lane, claim: Claim) -> impl Future<Output = Result<Vec<Self::Claimed>, StoreError>> + Send;
+    fn claim(
+        lane: &mut LaneConnection,
+        claim: Claim,
+    ) -> impl Future<Output = Result<Vec<Self::Claimed>, StoreError>> + Send;
 
     /// Runs beside the writes, and must be harmless to repeat.
     fn work(&self, owned: Owned, claimed: Vec<Self::Claimed>) -> impl Future<Output = Vec<Self::Settled>> + Send;
 
     fn settle(
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         claim: Claim,
         settled: &[Self::Settled],
     ) -> impl Future<Output = Result<(), StoreError>> + Send;
@@ -82,7 +85,7 @@ pub struct Claim {
     pub again_ms: i64,
 }
 
-pub struct Work<D: Duty> {
+pub struct Work<D: DueWork> {
     pub owned: Owned,
     pub write: D::Write,
     pub reply: D::Reply,
@@ -97,9 +100,9 @@ enum Next {
     Working,
 }
 
-pub struct Scheduler<D: Duty> {
-    duty: D,
-    lane: Lane,
+pub struct Scheduler<D: DueWork> {
+    due_work: D,
+    lane: LaneConnection,
     table: SlotTable,
     inputs: mpsc::Receiver<Work<D>>,
     /// A slot that is served and missing here is read from the store.
@@ -107,9 +110,16 @@ pub struct Scheduler<D: Duty> {
     working: JoinSet<(Claim, Vec<D::Settled>)>,
 }
 
-impl<D: Duty> Scheduler<D> {
-    pub fn new(duty: D, store: Store, table: SlotTable, inputs: mpsc::Receiver<Work<D>>) -> Self {
-        Self { duty, lane: Lane::new(store, D::LANE), table, inputs, next: HashMap::new(), working: JoinSet::new() }
+impl<D: DueWork> Scheduler<D> {
+    pub fn new(due_work: D, store: Store, table: SlotTable, inputs: mpsc::Receiver<Work<D>>) -> Self {
+        Self {
+            due_work,
+            lane: LaneConnection::new(store, D::LANE),
+            table,
+            inputs,
+            next: HashMap::new(),
+            working: JoinSet::new(),
+        }
     }
 
     /// May be dropped at any moment.
@@ -195,9 +205,9 @@ impl<D: Duty> Scheduler<D> {
             let claim = Claim { owned, now_ms, again_ms };
             match D::claim(&mut self.lane, claim).await {
                 Ok(claimed) => {
-                    let duty = self.duty.clone();
+                    let due_work = self.due_work.clone();
                     self.next.insert(owned, Next::Working);
-                    self.working.spawn(async move { (claim, duty.work(owned, claimed).await) });
+                    self.working.spawn(async move { (claim, due_work.work(owned, claimed).await) });
                 }
                 Err(failure) => {
                     if self.recover(failure).await?.is_some() {

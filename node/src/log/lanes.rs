@@ -5,10 +5,10 @@ use std::time::Duration;
 use tertulia_runtime::{config::Config, tasks::TaskSpec};
 use tertulia_shard_map::{Slot, StoreId};
 
-use super::append::{self, LaneHandle, LaneSettings, Outlets};
+use super::append::{self, LaneHandle, LaneOutputs, LaneSettings};
 use crate::{
     cluster::peers::Peers,
-    store::{Lane, LaneId, PerStore, Stores},
+    store::{LaneConnection, LaneId, PerStore, Stores},
 };
 
 /// The append lanes of every store. Cheap to clone.
@@ -18,7 +18,7 @@ pub struct Lanes {
 }
 
 impl Lanes {
-    pub fn start(config: &Config, stores: &Stores, outlets: Outlets, peers: Peers) -> Self {
+    pub fn start(config: &Config, stores: &Stores, outputs: LaneOutputs, peers: Peers) -> Self {
         let (tuning, conversations) = (config.node.clone(), config.conversations);
         let by_store = stores.each(move |store, tasks| {
             let start = |index: usize| {
@@ -30,8 +30,8 @@ impl Lanes {
                     fanout_limit: tuning.fanout_limit,
                     conversations,
                 };
-                let lane = Lane::new(store.clone(), LaneId::append(index as u8));
-                let task = append::run(lane, settings, inputs, outlets.clone(), peers.clone(), tasks.token());
+                let lane = LaneConnection::new(store.clone(), LaneId::append(index as u8));
+                let task = append::run(lane, settings, inputs, outputs.clone(), peers.clone(), tasks.token());
                 tasks.spawn(TaskSpec::fatal(format!("append lane {index} of store {}", store.id())), task);
                 handle
             };

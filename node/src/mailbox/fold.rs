@@ -128,7 +128,7 @@ pub fn size_of(view: &ConversationView) -> GroupSize {
 }
 
 /// Whether the recipient learns of this standing: of the own one always, of another's unless there is a block between.
-pub fn is_told(recipient: UserId, standing: &DeliverStanding) -> bool {
+pub fn is_visible_to(recipient: UserId, standing: &DeliverStanding) -> bool {
     let blocked = matches!(standing.view, ConversationView::Direct { blocked: true, .. });
     standing.standing.user == recipient || !blocked
 }
@@ -136,7 +136,7 @@ pub fn is_told(recipient: UserId, standing: &DeliverStanding) -> bool {
 /// Whether this standing is pushed to the recipient's sessions. A standing without a watermark only reports a block,
 /// and a user who was never written to must not learn of being unblocked.
 pub fn is_pushed(recipient: UserId, standing: &DeliverStanding) -> bool {
-    is_told(recipient, standing) && standing.standing.delivered_seq > Seq::ZERO
+    is_visible_to(recipient, standing) && standing.standing.delivered_seq > Seq::ZERO
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -108,9 +108,9 @@ fn a_member_comes_goes_and_comes_back_as_one_who_is_new() {
     let small = || group("us", GroupSize::Small);
     let joined = folded(None, Membership::Joins, &event(small(), BEA, 5));
     assert_eq!((joined.joined_seq, joined.read_seq, joined.unread()), (Seq::new(5), Seq::new(5), 0));
-    let heard = folded(Some(&joined), Membership::Stays, &event(small(), BEA, 6));
-    assert_eq!(heard.unread(), 1);
-    let gone = folded(Some(&heard), Membership::Leaves, &event(small(), BEA, 7));
+    let received = folded(Some(&joined), Membership::Stays, &event(small(), BEA, 6));
+    assert_eq!(received.unread(), 1);
+    let gone = folded(Some(&received), Membership::Leaves, &event(small(), BEA, 7));
     assert_eq!((gone.left_seq, gone.last_seq, gone.unread()), (Some(Seq::new(7)), Seq::new(7), 0));
     assert_eq!(fold(Some(&gone), ANA, Membership::Stays, &event(small(), BEA, 8)), Folded::Unchanged);
     let back = folded(Some(&gone), Membership::Joins, &event(small(), BEA, 20));
@@ -131,19 +131,19 @@ fn of_a_large_group_comes_only_what_concerns_the_user() {
 
 #[test]
 fn across_a_block_only_ones_own_standing_is_told() {
-    let told = |blocked| DeliverStanding {
+    let update = |blocked| DeliverStanding {
         id: EventId::from_u128(1),
         conversation: pair().conversation_id(),
         view: ConversationView::Direct { pair: pair(), blocked },
         standing: standing(BEA, 1),
         origin: None,
     };
-    assert!(is_told(ANA, &told(false)));
-    assert!(!is_told(ANA, &told(true)));
-    assert!(is_told(BEA, &told(true)));
-    let without_marks = DeliverStanding { standing: standing(BEA, 0), ..told(false) };
-    assert!(is_told(ANA, &without_marks) && !is_pushed(ANA, &without_marks), "an unblock is not to be noticed");
-    assert!(is_pushed(ANA, &told(false)) && !is_pushed(ANA, &told(true)));
+    assert!(is_visible_to(ANA, &update(false)));
+    assert!(!is_visible_to(ANA, &update(true)));
+    assert!(is_visible_to(BEA, &update(true)));
+    let without_marks = DeliverStanding { standing: standing(BEA, 0), ..update(false) };
+    assert!(is_visible_to(ANA, &without_marks) && !is_pushed(ANA, &without_marks), "an unblock is not to be noticed");
+    assert!(is_pushed(ANA, &update(false)) && !is_pushed(ANA, &update(true)));
 }
 
 #[test]
@@ -240,9 +240,9 @@ impl World {
         world
     }
 
-    fn event(&mut self, sender: UserId, message_no: u64, membership: Membership, is_told: bool) {
+    fn event(&mut self, sender: UserId, message_no: u64, membership: Membership, is_visible_to: bool) {
         self.commit(sender, message_no, membership);
-        if !is_told {
+        if !is_visible_to {
             self.entries.pop();
         }
     }
@@ -333,7 +333,7 @@ proptest! {
             prop_assert_eq!((row.last_seq, row.joined_seq.max(Seq::new(1))), (last, world.joined.max(Seq::new(1))));
             prop_assert_eq!(row.left_seq, world.left);
             prop_assert_eq!(row.read_seq, world.read(last));
-            let at_read = row.read_seq.get().checked_sub(1).map(|place| world.log[place as usize].message_no);
+            let at_read = row.read_seq.get().checked_sub(1).map(|index| world.log[index as usize].message_no);
             prop_assert_eq!(row.read_message_no, at_read.unwrap_or(MessageNo::ZERO));
         }
     }

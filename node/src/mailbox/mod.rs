@@ -17,10 +17,10 @@ pub mod fold;
 mod fold_tests;
 mod inbox_writer;
 mod interest;
-mod news;
 mod presence;
 mod pushes;
 mod sessions;
+mod updates;
 
 use std::sync::{
     Arc,
@@ -50,7 +50,7 @@ use self::{
     interest::InterestHandle,
     presence::{PresenceHandle, PresenceParts, RedisHandle},
     pushes::Batch,
-    sessions::{Control, Input, Passing, SessionsParts},
+    sessions::{Control, Ephemeral, Input, SessionsParts},
 };
 use crate::{
     cluster::{losses::Losses, peers::Peers},
@@ -59,7 +59,7 @@ use crate::{
         webhooks::WebhooksHandle,
     },
     metrics as names,
-    store::{Lane, LaneId, PerStore, Stores, cache::Cache},
+    store::{LaneConnection, LaneId, PerStore, Stores, cache::Cache},
 };
 
 pub use inbox_writer::{FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
@@ -67,9 +67,9 @@ pub use inbox_writer::{FlushScope, Flushed, InboxWriterHandle, InboxWriterSettin
 /// Deliveries and attachments that wait; beyond, deliveries are to be sent again and sessions are told `Overloaded`.
 const CHANNEL: usize = 8192;
 /// What the parts of the mailboxes have to tell the sessions; beyond, they wait.
-const NEWS: usize = 1024;
+const QUEUED_UPDATES: usize = 1024;
 /// Who types, and for which devices messages wait; beyond, nobody is told.
-const PASSING: usize = 1024;
+const QUEUED_EPHEMERAL: usize = 1024;
 const RETRY_AFTER_MS: u64 = 250;
 
 /// What the mailboxes of a node work with.
@@ -93,7 +93,7 @@ pub struct MailboxParts {
 pub struct MailboxHandle {
     inputs: mpsc::Sender<Input>,
     control: mpsc::UnboundedSender<Control>,
-    passing: mpsc::Sender<Passing>,
+    ephemeral: mpsc::Sender<Ephemeral>,
     arrivals: Budget,
     inbox_writers: PerStore<InboxWriterHandle>,
     presence: PresenceHandle,
@@ -105,14 +105,14 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, cache, losses, .. } = parts;
     let MailboxParts { traces, flush_requests, settings, .. } = parts;
     let token = supervisor.token();
-    let (news, told) = mpsc::channel(NEWS);
+    let (updates, updates_rx) = mpsc::channel(QUEUED_UPDATES);
     let (presence, presence_inputs) = PresenceHandle::new();
-    let shared = (peers.clone(), presence.clone(), notify.clone(), news.clone());
+    let shared = (peers.clone(), presence.clone(), notify.clone(), updates.clone());
     let inbox_writers = stores.each(move |store, tasks| {
-        let ((handle, inputs), (peers, presence, notify, news)) = (InboxWriterHandle::new(), shared.clone());
+        let ((handle, inputs), (peers, presence, notify, updates)) = (InboxWriterHandle::new(), shared.clone());
         let (map, webhooks, cache, losses) = (map.clone(), webhooks.clone(), cache.clone(), losses.clone());
-        let lane = Lane::new(store.clone(), LaneId::FOLD);
-        let parts = InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, news };
+        let lane = LaneConnection::new(store.clone(), LaneId::FOLD);
+        let parts = InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, updates };
         let task = inbox_writer::run(parts, inputs, tasks.token());
         tasks.spawn(TaskSpec::fatal(format!("inbox writer of store {}", store.id())), task);
         handle
@@ -126,18 +126,18 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     }
     let parts = PresenceParts { inputs: presence_inputs, stores, redis: redis_handle };
     supervisor.spawn(TaskSpec::fatal("presence"), presence::run(parts, token.clone()));
-    let (interest, parts) = InterestHandle::new(peers.clone(), news);
+    let (interest, parts) = InterestHandle::new(peers.clone(), updates);
     supervisor.spawn(TaskSpec::fatal("interest in large groups"), interest::run(parts, token.clone()));
 
     let (inputs, received) = mpsc::channel(CHANNEL);
     let (control, controlled) = mpsc::unbounded_channel();
-    let (passing, passed) = mpsc::channel(PASSING);
+    let (ephemeral, passed) = mpsc::channel(QUEUED_EPHEMERAL);
     let attached = Arc::new(AtomicU64::new(0));
     let parts = SessionsParts {
         inputs: received,
         control: controlled,
-        news: told,
-        passing: passed,
+        updates: updates_rx,
+        ephemeral: passed,
         inbox_writers: inbox_writers.clone(),
         presence: presence.clone(),
         notify,
@@ -147,7 +147,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
         attached: attached.clone(),
     };
     supervisor.spawn(TaskSpec::fatal("sessions"), sessions::run(parts, token));
-    MailboxHandle { inputs, control, passing, arrivals: Budget::new(), inbox_writers, presence, attached }
+    MailboxHandle { inputs, control, ephemeral, arrivals: Budget::new(), inbox_writers, presence, attached }
 }
 
 async fn flush_on_request(
@@ -212,20 +212,20 @@ impl MailboxHandle {
 
     /// Dropped under load.
     pub fn typing(&self, typing: DeliverTyping) {
-        self.pass(Passing::Typing(typing));
+        self.pass(Ephemeral::Typing(typing));
     }
 
     /// A message waits for a device of a user of the slot. Dropped under load: devices ask after each `welcome`.
     pub fn keys_waiting(&self, slot: Slot, user: UserId, device: KeyDeviceId) {
-        self.pass(Passing::KeysWaiting { slot, user, device });
+        self.pass(Ephemeral::KeysWaiting { slot, user, device });
     }
 
     pub fn live(&self, live: Box<DeliverLive>) {
-        self.pass(Passing::Live(live));
+        self.pass(Ephemeral::Live(live));
     }
 
-    fn pass(&self, passing: Passing) {
-        if self.passing.try_send(passing).is_err() {
+    fn pass(&self, ephemeral: Ephemeral) {
+        if self.ephemeral.try_send(ephemeral).is_err() {
             metrics::counter!(names::EPHEMERAL_DROPPED_TOTAL).increment(1);
         }
     }

@@ -39,7 +39,7 @@ struct Item {
 pub(super) struct Batch {
     items: Vec<Item>,
     /// Where the item of an entry of the log is.
-    places: HashMap<(EventId, Form), usize>,
+    indexes: HashMap<(EventId, Form), usize>,
     targets: usize,
 }
 
@@ -64,11 +64,11 @@ impl Pushes {
         item: impl FnOnce() -> PushItem,
     ) {
         let batch = self.by_connection.entry(connection).or_default();
-        let place = *batch.places.entry(entry).or_insert_with(|| {
+        let index = *batch.indexes.entry(entry).or_insert_with(|| {
             batch.items.push(Item { item: item(), sessions: Few::new(), trace });
             batch.items.len() - 1
         });
-        batch.items[place].sessions.push(session);
+        batch.items[index].sessions.push(session);
         batch.targets += 1;
     }
 

@@ -13,8 +13,8 @@ use tokio::time::timeout;
 use super::{Shared, inspect_store};
 use crate::{clock, cluster::raft::ProposeError};
 
-const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
-const APPLIED_WITHIN: Duration = Duration::from_secs(2);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
+const APPLY_TIMEOUT: Duration = Duration::from_secs(2);
 const PUBLIC_KEY_BYTES: usize = 65;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -180,11 +180,11 @@ async fn add_node(
     }
     let secret = SecretHash::of(&node.secret.0);
     let change = TopologyChange::JoinNode { address, home_store, weight, joined: JoinedNode { secret, token } };
-    let proposed = shared.raft.propose_anywhere(change.into(), PROPOSE_WITHIN).await;
+    let proposed = shared.raft.propose_anywhere(change.into(), PROPOSE_TIMEOUT).await;
     // A refusal may answer the repetition of a proposal that was applied.
     let id_in = |map: &Option<Arc<ShardMap>>| Some(map.as_ref()?.topology().node_with(secret)?.0);
     let mut maps = shared.map.clone();
-    let _applied_or_not = timeout(APPLIED_WITHIN, maps.wait_for(|map| id_in(map).is_some())).await.map(drop);
+    let _applied_or_not = timeout(APPLY_TIMEOUT, maps.wait_for(|map| id_in(map).is_some())).await.map(drop);
     let id = id_in(&maps.borrow());
     id.ok_or_else(|| match proposed {
         Err(ProposeError::Refused(reason)) => JoinRefusal::Never(reason.to_string()),

@@ -22,7 +22,7 @@ use super::{
     schedule, strangers, unread,
 };
 use crate::{
-    cluster::{controller::Pulse, slots::Serving},
+    cluster::{controller::Heartbeat, slots::Serving},
     log::append::Request,
 };
 
@@ -65,7 +65,7 @@ impl NodeService {
             }
             Call::Heartbeat { is_stopping, stores_away } => {
                 let PeerName::Node(node) = peer else { return reply.refuse(Refusal::Forbidden) };
-                shared.pulses.heard(node, &Pulse { is_stopping, stores_away }, Instant::now());
+                shared.heartbeats.received(node, &Heartbeat { is_stopping, stores_away }, Instant::now());
                 reply.send(Answer::Heartbeat);
             }
             Call::Propose(change) => self.run(*change, trace, reply, |shared, change| async move {

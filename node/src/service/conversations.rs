@@ -150,23 +150,23 @@ pub(super) async fn heads(
     {
         let map = shared.map.borrow();
         let map = map.as_ref().ok_or(Refusal::NotInitialised)?;
-        for (place, conversation) in conversations.iter().enumerate() {
-            by_slot.entry(map.slot_of_conversation(*conversation)).or_default().push(place);
+        for (index, conversation) in conversations.iter().enumerate() {
+            by_slot.entry(map.slot_of_conversation(*conversation)).or_default().push(index);
         }
     }
     let (of_slot, conversations) = (&shared, &conversations);
-    let asked = by_slot.into_iter().filter_map(|(slot, places)| {
+    let asked = by_slot.into_iter().filter_map(|(slot, indexes)| {
         let serving = of_slot.table.get(slot)?;
         Some(async move {
-            let ids: Vec<ConversationId> = places.iter().map(|&place| conversations[place]).collect();
+            let ids: Vec<ConversationId> = indexes.iter().map(|&index| conversations[index]).collect();
             let found = of_slot.store(serving)?.heads(slot, serving.epoch, &ids).await;
-            Ok::<_, Refusal>((places, found.map_err(|error| of_slot.refusal(&error))?))
+            Ok::<_, Refusal>((indexes, found.map_err(|error| of_slot.refusal(&error))?))
         })
     });
     let mut heads = vec![None; conversations.len()];
-    for (places, found) in try_join_all(asked).await? {
-        for (place, head) in places.into_iter().zip(found) {
-            heads[place] = head;
+    for (indexes, found) in try_join_all(asked).await? {
+        for (index, head) in indexes.into_iter().zip(found) {
+            heads[index] = head;
         }
     }
     Ok(heads)

@@ -15,7 +15,7 @@ use super::{NodeService, Shared};
 /// Calls that wait for a change; the next is refused as `Overloaded`.
 pub(super) const WAITS_MAX: usize = 4096;
 /// A waiting call looks at counters in memory, so that a commit has nobody to wake.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl NodeService {
     pub(super) fn feed_call(&self, trace: Option<Trace>, call: FeedCall, reply: Responder) {
@@ -62,7 +62,7 @@ impl Shared {
             if !changed.is_empty() || Instant::now() >= deadline {
                 return changed;
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

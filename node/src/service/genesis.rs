@@ -24,7 +24,7 @@ use crate::{
 type OpenStores = BTreeMap<StoreId, Arc<Store>>;
 
 /// A store that is away is none that is known to be of another cluster.
-const LOOK_WITHIN: Duration = Duration::from_secs(2);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
 const NAME_ALL_STORES: &str = "Nothing was changed: name every store, with init --adopt --store N=DSN, \
      or for configured nodes with a section [stores.N]. A store that has lost its data must be restored first";
 
@@ -46,7 +46,7 @@ pub async fn adopt(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
 
 /// Makes a cluster of this node alone, which has joined by address. It begins at this release's level.
 pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId, Refusal> {
-    refuse_where_there_is_one(&shared)?;
+    require_uninitialised(&shared)?;
     let Founding { slots, stores, mut topology, adopts } = founding;
     let (Some(secret), Some(address), Some(home)) =
         (shared.setup.secret, shared.setup.report.address.clone(), stores.first())
@@ -86,14 +86,14 @@ fn void_unknown_tokens(topology: Topology) -> Topology {
 }
 
 fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
-    refuse_where_there_is_one(shared)?;
+    require_uninitialised(shared)?;
     Ok(shared.config.stores.keys().filter_map(|id| Some((*id, shared.stores.get(id)?))).collect())
 }
 
 /// Refused where a store holds something already.
 async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
     for (id, store) in stores {
-        if let Ok(Ok(Some(StoreRecord { cluster, .. }))) = timeout(LOOK_WITHIN, store.former()).await {
+        if let Ok(Ok(Some(StoreRecord { cluster, .. }))) = timeout(READ_TIMEOUT, store.former()).await {
             let reason =
                 format!("store {id} belongs to cluster {cluster}: run init --adopt to keep its data in a new cluster");
             return Err(Refusal::Invalid(reason));
@@ -142,12 +142,12 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
     let mut unowned: BTreeMap<Slot, HeldSlot> = BTreeMap::new();
     let mut left_over: BTreeMap<StoreId, Vec<Slot>> = BTreeMap::new();
     for id in formers.keys() {
-        let estate = stores[id].take_over(from, Stamp { cluster, slots }).await.map_err(refuse(*id))?;
-        for (slot, epoch) in estate.unowned {
+        let stored = stores[id].take_over(from, Stamp { cluster, slots }).await.map_err(refuse(*id))?;
+        for (slot, epoch) in stored.unowned {
             let found = unowned.entry(slot).or_insert(HeldSlot { slot, store: *id, epoch });
             found.epoch = found.epoch.max(epoch);
         }
-        for (slot, epoch) in estate.owned {
+        for (slot, epoch) in stored.owned {
             let here = HeldSlot { slot, store: *id, epoch };
             // A move was under way: who had the slot last is right.
             let older = match held.insert(slot, here) {
@@ -185,7 +185,7 @@ fn missing_slots(holdings: &[Holdings], slots: SlotCount, has_all_stores: bool) 
 }
 
 /// Before any store is touched.
-fn refuse_where_there_is_one(shared: &Shared) -> Result<(), Refusal> {
+fn require_uninitialised(shared: &Shared) -> Result<(), Refusal> {
     match &*shared.map.borrow() {
         Some(map) => Err(Refusal::Invalid(ChangeRefused::AlreadyInitialised(map.cluster()).to_string())),
         None => Ok(()),

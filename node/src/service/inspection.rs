@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// With the check before it, less than the operator's command waits.
-const RECORD_WITHIN: Duration = Duration::from_secs(4);
+const RECORD_TIMEOUT: Duration = Duration::from_secs(4);
 const NOBODY: Writer = Writer { node: NodeId::new(0), incarnation: Incarnation::ZERO };
 
 pub fn inspect_store(config: Config, id: StoreId, location: Option<StoreLocation>) -> BoxFuture<'static, Answer> {
@@ -31,7 +31,7 @@ pub fn inspect_store(config: Config, id: StoreId, location: Option<StoreLocation
         if !problems.is_empty() {
             return failed(problems);
         }
-        match timeout(RECORD_WITHIN, store.former()).await.unwrap_or(Err(StoreError::Unavailable(None))) {
+        match timeout(RECORD_TIMEOUT, store.former()).await.unwrap_or(Err(StoreError::Unavailable(None))) {
             Ok(record) => Answer::Store { problems, record: record.map(Box::new) },
             Err(error) => failed(vec![Check::problem(subject, clock::chain(&error).to_string(), "see Postgres's log")]),
         }

@@ -70,7 +70,7 @@ pub(super) async fn sync(
     let after = match read.after {
         Rev::ZERO => Rev::ZERO,
         // Of a history that has ended: as one that lies in the future.
-        told => map.own_rev(told).unwrap_or(Rev::new(u64::MAX)),
+        client_rev => map.own_rev(client_rev).unwrap_or(Rev::new(u64::MAX)),
     };
     let flushed = flush_for(&shared, slot, serving.store, FlushScope::Sync { user, epoch, after, limit }).await?;
     let reading = async {

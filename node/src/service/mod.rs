@@ -67,7 +67,7 @@ pub use self::{inspection::inspect_store, own::Own};
 use crate::{
     clock,
     cluster::{
-        controller::Pulses,
+        controller::Heartbeats,
         directory::Directory,
         identity::RaftGate,
         moves::Progresses,
@@ -148,7 +148,7 @@ pub struct Parts {
     pub peers: Peers,
     pub stores: Stores,
     pub store_probe: StoreProbe,
-    pub pulses: Pulses,
+    pub heartbeats: Heartbeats,
     pub peer_versions: PeerVersions,
     pub load: Load,
     pub moves: Progresses,
@@ -236,7 +236,7 @@ impl Service for NodeService {
     }
 
     fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
-        self.shared.peer_versions.came(from, introduction);
+        self.shared.peer_versions.record_connection(from, introduction);
         let level = introduction.map_or(Level::ZERO, |it| it.level);
         let Some(reason) = self.shared.map.borrow().as_ref().and_then(|map| dismissal(map, from, level)) else {
             return Ok(());

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     clock,
     cluster::slots::Serving,
-    jobs::notify::{Item, Wish},
+    jobs::notify::{Item, NotificationNeed},
     store::{NoticeFacts, StoredDevice},
     time_zones,
 };
@@ -109,9 +109,9 @@ pub(super) async fn notification(
     // before it had written the row, until the message is delivered here again.
     let may_be_unknown = shared.notify.is_on() && (revived || facts.last_seq < seq);
     match shared.notify.wants(Item { slot, user, conversation, seq }).await {
-        Some(Wish::Wanted) => {}
-        Some(Wish::Unneeded) if !may_be_unknown => return unneeded(Unneeded::Seen),
-        Some(Wish::Unneeded | Wish::Unsure) => {
+        Some(NotificationNeed::Wanted) => {}
+        Some(NotificationNeed::Unneeded) if !may_be_unknown => return unneeded(Unneeded::Seen),
+        Some(NotificationNeed::Unneeded | NotificationNeed::Unsure) => {
             if is_acknowledged(&shared, &read).await? {
                 return unneeded(Unneeded::Seen);
             }

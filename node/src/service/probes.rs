@@ -25,7 +25,7 @@ const STORE_WITHIN: Duration = Duration::from_secs(8);
 const WORKER_WITHIN: Duration = Duration::from_secs(5);
 /// After a longer first attempt, a second would not end before `tertuliactl` gives up.
 const REDIS_RETRY_WITHIN: Duration = Duration::from_secs(3);
-const DISK_WITHIN: Duration = Duration::from_secs(5);
+const DISK_TIMEOUT: Duration = Duration::from_secs(5);
 /// A healthy disk takes a few milliseconds.
 const SYNC_SLOW: Duration = Duration::from_millis(250);
 const DISK_FREE_MIN_BYTES: u64 = 100 * 1024 * 1024;
@@ -80,7 +80,7 @@ impl Shared {
                 }
                 (true, Depth::Look) => None,
                 (true, Depth::Probe) if prober.probe(WORKER_WITHIN).await? => {
-                    Some(judge_jobs(&subject, &Operator::new(self.redis.clone(), queue).depth().await?))
+                    Some(check_jobs(&subject, &Operator::new(self.redis.clone(), queue).depth().await?))
                 }
                 (true, Depth::Probe) => {
                     let text = format!(
@@ -114,7 +114,7 @@ async fn with_retry<T, F: Future<Output = Result<T, QueueError>>>(attempt: impl 
 }
 
 /// Of a queue whose workers run.
-fn judge_jobs(subject: &str, depth: &QueueDepth) -> Check {
+fn check_jobs(subject: &str, depth: &QueueDepth) -> Check {
     let fix = "tertuliactl queue list shows their errors";
     match *depth {
         QueueDepth { retrying: retrying @ 1.., oldest: Some(age), .. } if age > RETRIES_LONG => {
@@ -163,7 +163,7 @@ async fn check_writes(store: &Store, cluster: ClusterId, copies: u32, depth: Dep
 /// Writes and syncs a file beside the Raft log, and deletes it.
 pub(super) async fn check_disk(folder: PathBuf) -> Option<Check> {
     let fix = "check the disk of the node's data folder: changes of the shard map and fail-overs wait for it";
-    let text = match timeout(DISK_WITHIN, spawn_blocking(move || probe_disk(&folder))).await {
+    let text = match timeout(DISK_TIMEOUT, spawn_blocking(move || probe_disk(&folder))).await {
         Ok(Ok(Err(error))) => return Some(Check::problem("disk", format!("takes no writes: {error}"), fix)),
         Ok(Ok(Ok((_, free_bytes)))) if free_bytes < DISK_FREE_MIN_BYTES => "is nearly full".to_owned(),
         Ok(Ok(Ok((took, _)))) if took <= SYNC_SLOW => return None,

@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{
     cluster::slots::Serving,
-    jobs::notify::{Item, Wish},
+    jobs::notify::{Item, NotificationNeed},
     store::{StoredAttempts, StoredDevice, entry::mentions},
 };
 
@@ -33,10 +33,10 @@ use crate::{
 const CONVERSATIONS: u32 = 10;
 const EVENTS: u32 = 5;
 /// For the mailboxes, and for the owner of a conversation.
-const PATIENCE: Duration = Duration::from_secs(2);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A call about one user, on the slot that it was routed to.
-struct About {
+struct UserCall {
     shared: Arc<Shared>,
     slot: Slot,
     serving: Serving,
@@ -61,7 +61,7 @@ impl NodeService {
         };
         match place {
             Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                let about = About { shared, slot, serving, user };
+                let about = UserCall { shared, slot, serving, user };
                 Ok(Answer::Notify(Box::new(about.answer(call).await?)))
             }),
             Err(refusal) => reply.refuse(refusal),
@@ -69,7 +69,7 @@ impl NodeService {
     }
 }
 
-impl About {
+impl UserCall {
     async fn answer(&self, call: NotifyCall) -> Result<NotifyAnswer, Refusal> {
         match call {
             NotifyCall::Heading { conversation, .. } => self.heading(conversation).await.map(NotifyAnswer::Heading),
@@ -122,7 +122,7 @@ impl About {
         let facts = shared.store(serving)?.notice_facts(slot, serving.epoch, user, none, user).await;
         let is_disabled = facts.map_err(|error| shared.refusal(&error))?.disabled;
         let devices = if is_disabled { Vec::new() } else { self.devices().await? };
-        let sessions = timeout(PATIENCE, shared.mailboxes.sessions_of(slot, user)).await;
+        let sessions = timeout(LOOKUP_TIMEOUT, shared.mailboxes.sessions_of(slot, user)).await;
         let sessions = sessions.ok().flatten().unwrap_or_default();
         let is_connected =
             |it: &&StoredDevice| it.sign_in.is_some_and(|own| sessions.iter().any(|it| it.sign_in.id == own.id));
@@ -134,7 +134,7 @@ impl About {
         let (devices, stored) = (self.devices().await?, self.stored().await?);
         let newest = InboxRead { user: self.user, before: None, limit: CONVERSATIONS };
         let page = inbox(self.shared.clone(), self.slot, self.serving, newest).await?;
-        let asked: Vec<_> = page.rows.iter().map(|row| timeout(PATIENCE, self.infer(row, &stored))).collect();
+        let asked: Vec<_> = page.rows.iter().map(|row| timeout(LOOKUP_TIMEOUT, self.infer(row, &stored))).collect();
         let inferred = join_all(asked).await.into_iter().filter_map(|it| it.ok().flatten()).flatten().collect();
         Ok(PushExplanation { devices: devices.into_iter().map(record).collect(), recorded: stored.attempts, inferred })
     }
@@ -165,7 +165,9 @@ impl About {
                 "large_group"
             } else if marks.delivered_seq.max(marks.read_seq) >= seq {
                 "seen"
-            } else if shared.notify.wants(Item { slot, user, conversation, seq }).await == Some(Wish::Unneeded) {
+            } else if shared.notify.wants(Item { slot, user, conversation, seq }).await
+                == Some(NotificationNeed::Unneeded)
+            {
                 "unknown"
             } else {
                 "waiting"

@@ -12,7 +12,7 @@ use super::Shared;
 use crate::cluster::slots::Serving;
 
 /// The user of a command, in a slot that this node serves.
-pub(super) struct Asker {
+pub(super) struct CommandCaller {
     pub shared: Arc<Shared>,
     pub map: Arc<ShardMap>,
     pub user: UserId,
@@ -31,11 +31,11 @@ pub(super) async fn relay(
     let call::Relay { user, command, origin } = relay;
     let origin = origin.map(|it| *it).unwrap_or_default();
     let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
-    let reply = Asker { shared, map, user, slot, serving, origin }.reply(*command.0).await?;
+    let reply = CommandCaller { shared, map, user, slot, serving, origin }.reply(*command.0).await?;
     Ok(FramedReply(Box::new(reply)))
 }
 
-impl Asker {
+impl CommandCaller {
     async fn reply(&self, command: Relayed) -> Result<Reply, Refusal> {
         match command {
             Relayed::SearchMessages(it) => self.search_messages(&it).await.map(Reply::SearchPage),

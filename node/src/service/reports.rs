@@ -15,7 +15,7 @@ use tertulia_wire::{
 };
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{NodeService, Shared, relayed::Asker};
+use super::{NodeService, Shared, relayed::CommandCaller};
 use crate::{
     clock,
     cluster::slots::Serving,
@@ -48,7 +48,7 @@ impl NodeService {
     }
 }
 
-impl Asker {
+impl CommandCaller {
     pub(super) async fn create_report(&self, command: CreateReport) -> Result<Reply, Refusal> {
         let target = command.target().map_err(|error| Refusal::Invalid(error.message))?;
         let reports = SlotReports { shared: self.shared.clone(), slot: self.slot, serving: self.serving };

@@ -9,7 +9,7 @@ use tertulia_wire::{
 };
 use tokio::time::timeout;
 
-use super::relayed::Asker;
+use super::relayed::CommandCaller;
 use crate::{
     mailbox::{SignOutJob, SignOutTarget},
     store::StoredDevice,
@@ -19,19 +19,19 @@ use crate::{
 const MAILBOX_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Where the user is known to be signed in.
-struct Whereabouts {
+struct KnownSignIns {
     sockets: Vec<SessionDetails>,
     devices: Vec<SessionDetails>,
 }
 
-impl Asker {
+impl CommandCaller {
     pub(super) async fn list_sessions(&self) -> Result<Reply, Refusal> {
-        Ok(Reply::Sessions(self.whereabouts().await?.list(self.origin)))
+        Ok(Reply::Sessions(self.known_sign_ins().await?.list(self.origin)))
     }
 
     pub(super) async fn sign_out(&self, command: &SignOut) -> Result<Reply, Refusal> {
         let RelayOrigin { at_ms, sign_in: caller } = self.origin;
-        let known = self.whereabouts().await?.known_at(self.origin);
+        let known = self.known_sign_ins().await?.known_at(self.origin);
         let target = target(command, caller, known)?;
         let (shared, place) = (&self.shared, (self.slot, self.serving.epoch, self.serving.store));
         let committed = shared.mailboxes.sign_out(place, self.user, SignOutJob { at_ms, caller, target });
@@ -45,7 +45,7 @@ impl Asker {
         }
     }
 
-    async fn whereabouts(&self) -> Result<Whereabouts, Refusal> {
+    async fn known_sign_ins(&self) -> Result<KnownSignIns, Refusal> {
         let Self { ref shared, user, slot, serving, .. } = *self;
         let store = shared.store(serving)?;
         let (devices, sign_outs) =
@@ -56,7 +56,7 @@ impl Asker {
         // A socket stays attached until its router has closed it.
         sockets.retain(|it| !sign_outs.refuses(&it.sign_in));
         devices.retain(|it| !sign_outs.refuses(&it.sign_in));
-        Ok(Whereabouts { sockets, devices })
+        Ok(KnownSignIns { sockets, devices })
     }
 }
 
@@ -65,7 +65,7 @@ fn details(device: StoredDevice) -> Option<SessionDetails> {
     Some(SessionDetails { sign_in: device.sign_in?, platform, version, since_ms: device.registered_at_ms })
 }
 
-impl Whereabouts {
+impl KnownSignIns {
     /// One entry per sign-in. A socket describes it better than a push device.
     fn list(self, origin: RelayOrigin) -> SessionList {
         let entry = |sign_in: SignIn, since_ms: i64| ListedSession {
@@ -137,7 +137,7 @@ mod tests {
         let sockets = vec![seen(tabs, "web", 50), seen(tabs, "web", 40), seen(phone, "iphone", 60)];
         let devices = vec![seen(phone, "ios", 15), seen(tablet, "android", 25)];
         let origin = RelayOrigin { at_ms: 70, sign_in: Some(sign_in(4, Some(5))) };
-        let listed = Whereabouts { sockets, devices }.list(origin).sessions;
+        let listed = KnownSignIns { sockets, devices }.list(origin).sessions;
         let brief: Vec<_> = listed.iter().map(|it| (it.platform.as_deref(), it.since_ms, it.connected)).collect();
         let others = [(Some("web"), 40, true), (Some("android"), 20, false), (Some("iphone"), 10, true)];
         assert_eq!((brief[0], &brief[1..]), ((None, 5, false), &others[..]));
@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn a_retry_does_not_know_who_connected_after_the_first_attempt() {
         let (before, after) = (sign_in(1, Some(10)), sign_in(2, Some(31)));
-        let found = Whereabouts { sockets: vec![seen(before, "web", 20), seen(after, "web", 32)], devices: vec![] };
+        let found = KnownSignIns { sockets: vec![seen(before, "web", 20), seen(after, "web", 32)], devices: vec![] };
         assert_eq!(found.known_at(RelayOrigin { at_ms: 30, sign_in: None }), [before]);
     }
 

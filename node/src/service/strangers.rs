@@ -49,17 +49,17 @@ pub(super) async fn find(
             let store = map.slot(*slot).store;
             if !failed_stores.contains_key(&store) {
                 stores.push(store);
-                asked.push(open.get(&store).ok_or(Refusal::StoreUnavailable)?.fellows(*slot, ids, &read));
+                asked.push(open.get(&store).ok_or(Refusal::StoreUnavailable)?.co_members(*slot, ids, &read));
             }
         }
-        let (answers, mut fellows) = (join_all(asked).await, HashSet::new());
+        let (answers, mut co_members) = (join_all(asked).await, HashSet::new());
         for (store, answer) in stores.into_iter().zip(answers) {
             match answer {
-                Ok(found) => fellows.extend(found),
+                Ok(found) => co_members.extend(found),
                 Err(error) => failed_stores.extend([(store, shared.refusal(&error))]),
             }
         }
-        read.others.retain(|other| !fellows.contains(other));
+        read.others.retain(|other| !co_members.contains(other));
     }
     // Nobody is called a stranger because a store did not answer.
     match failed_stores.into_values().next() {

@@ -36,7 +36,7 @@ const IS_UNUSED: &str = "SELECT NOT EXISTS (SELECT 1 FROM lane)";
 
 /// Slots that a store has, with the last epoch at which they had an owner there.
 #[derive(Debug, Default)]
-pub struct Estate {
+pub struct StoredSlots {
     pub owned: Vec<(Slot, Epoch)>,
     pub unowned: Vec<(Slot, Epoch)>,
 }
@@ -123,7 +123,7 @@ impl Store {
 
     /// Gives the store to the new cluster. Returns what is in it, with epochs above those that anybody had. To do it again changes nothing
     /// but these.
-    pub async fn take_over(&self, from: ClusterId, stamp: Stamp) -> Result<Estate, StoreError> {
+    pub async fn take_over(&self, from: ClusterId, stamp: Stamp) -> Result<StoredSlots, StoreError> {
         let mut client = self.connect("adopt").await?;
         self.lock_schema(&client).await?;
         schema::migrate(&mut client).await?;
@@ -132,7 +132,7 @@ impl Store {
         moves.unsubscribe().await?;
         moves.unpublish().await?;
         let unowned = client.query(UNOWNED, &[]).await?;
-        Ok(Estate {
+        Ok(StoredSlots {
             owned: rows.iter().map(slot_and_epoch).collect::<Result<_, _>>()?,
             unowned: unowned.iter().map(slot_and_epoch).collect::<Result<_, _>>()?,
         })

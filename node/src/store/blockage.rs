@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::{Store, StoreError};
 
-const COMMIT_WITHIN: Duration = Duration::from_secs(4);
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(4);
 const SHORTAGE_COUNTS: Duration = Duration::from_secs(10);
 /// A batch takes milliseconds.
 const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event, 'the CPU') FROM pg_stat_activity \
@@ -64,7 +64,7 @@ impl Store {
     /// Commits a write that nobody can see, and returns how long that took.
     pub async fn commit_probe(&self) -> Result<Duration, StoreError> {
         let (client, began) = (self.connect("check").await?, Instant::now());
-        timeout(COMMIT_WITHIN, client.batch_execute(WRITE)).await.map_err(|_| StoreError::Unavailable(None))??;
+        timeout(COMMIT_TIMEOUT, client.batch_execute(WRITE)).await.map_err(|_| StoreError::Unavailable(None))??;
         Ok(began.elapsed())
     }
 

@@ -56,7 +56,7 @@ pub struct StoredBlock {
 
 /// Whether `watcher` may see when `user` comes and goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Sight {
+pub struct WatchPair {
     pub user: UserId,
     pub watcher: UserId,
 }
@@ -104,14 +104,16 @@ impl Store {
         &self,
         slot: Slot,
         epoch: Epoch,
-        sights: &[Sight],
+        watch_pairs: &[WatchPair],
     ) -> Result<Vec<bool>, StoreError> {
         let (node, incarnation) = self.writer_columns();
-        let users: Vec<Uuid> = sights.iter().map(|sight| user_column(sight.user)).collect();
-        let watchers: Vec<Uuid> = sights.iter().map(|sight| user_column(sight.watcher)).collect();
-        let conversations: Vec<Uuid> = sights
+        let users: Vec<Uuid> = watch_pairs.iter().map(|watch_pair| user_column(watch_pair.user)).collect();
+        let watchers: Vec<Uuid> = watch_pairs.iter().map(|watch_pair| user_column(watch_pair.watcher)).collect();
+        let conversations: Vec<Uuid> = watch_pairs
             .iter()
-            .map(|sight| conversation_column(DirectPair::new(sight.user, sight.watcher).conversation_id()))
+            .map(|watch_pair| {
+                conversation_column(DirectPair::new(watch_pair.user, watch_pair.watcher).conversation_id())
+            })
             .collect();
         let client = self.loader().await?;
         let slot = slot_column(slot);
@@ -119,16 +121,16 @@ impl Store {
         let rows = client
             .query(&statement, &[&slot, &column(epoch.get()), &node, &incarnation, &users, &watchers, &conversations])
             .await?;
-        let places: Vec<usize> = (0..sights.len()).collect();
-        let (mut shared, mut undecided) = (vec![false; sights.len()], Vec::new());
+        let indexes: Vec<usize> = (0..watch_pairs.len()).collect();
+        let (mut shared, mut undecided) = (vec![false; watch_pairs.len()], Vec::new());
         for row in &rows {
             if !row.try_get::<_, bool>(1)? {
                 return Err(StoreError::NotOwner);
             }
             if row.try_get::<_, bool>(2)? {
-                let place = wanted_at(&places, row.try_get(0)?)?;
-                shared[place] = any_row(row, 3, |it| !it.hides_presence)?;
-                undecided.extend((!shared[place]).then_some(place));
+                let index = wanted_at(&indexes, row.try_get(0)?)?;
+                shared[index] = any_row(row, 3, |it| !it.hides_presence)?;
+                undecided.extend((!shared[index]).then_some(index));
             }
         }
         if !undecided.is_empty() {

@@ -97,16 +97,16 @@ impl Store {
         )
         .await?;
         let mut found = vec![None; keys.len()];
-        for (place, row) in conversations {
-            found[place] = Some(conversation(keys[place].id, &row)?);
+        for (index, row) in conversations {
+            found[index] = Some(conversation(keys[index].id, &row)?);
         }
-        for (place, row) in newest {
-            if let Some(conversation) = &mut found[place] {
+        for (index, row) in newest {
+            if let Some(conversation) = &mut found[index] {
                 conversation.newest.push(position(&row, 1)?);
             }
         }
-        for (place, row) in members {
-            if let Some(conversation) = &mut found[place] {
+        for (index, row) in members {
+            if let Some(conversation) = &mut found[index] {
                 let mut member = member(&row, 1)?;
                 ahead.apply(conversation.id, &mut member);
                 conversation.members.push(member);

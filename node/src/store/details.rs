@@ -109,7 +109,7 @@ pub struct StoredTarget {
 
 /// A member of a group, as what makes one senior to another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Senior {
+pub struct MemberSeniority {
     pub user: UserId,
     pub role: Role,
     pub joined_seq: Seq,
@@ -199,14 +199,18 @@ impl Store {
     }
 
     /// Present members of a group: owners first, then admins, then the others, each by the length of their standing.
-    pub async fn load_seniority(&self, slot: Slot, conversation: ConversationId) -> Result<Vec<Senior>, StoreError> {
+    pub async fn load_seniority(
+        &self,
+        slot: Slot,
+        conversation: ConversationId,
+    ) -> Result<Vec<MemberSeniority>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
         let statement = self.layout().planned(&client, SENIORITY, slot).await?;
         let rows = client.query(&statement, &[&slot, &conversation_column(conversation), &SENIORITY_MAX]).await?;
         let senior = |row: &Row| {
             let joined_seq = Seq::new(counter(row.try_get(2)?));
-            Ok(Senior { user: user_from(row.try_get(0)?), role: role(row.try_get(1)?)?, joined_seq })
+            Ok(MemberSeniority { user: user_from(row.try_get(0)?), role: role(row.try_get(1)?)?, joined_seq })
         };
         rows.iter().map(senior).collect()
     }

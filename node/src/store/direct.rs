@@ -43,7 +43,7 @@ const CANDIDATES: &str = concat!(
      ORDER BY i.peer_id IS NULL, i.place"
 );
 /// By primary keys. Any node may ask, while the store has the slot. A conversation without an event is only a block.
-const FELLOWS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
+const CO_MEMBERS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
      FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
                 ARRAY(SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = own.conversation_id \
@@ -84,7 +84,7 @@ impl Store {
     }
 
     /// Those of `read.others` whom the user may approach because of these conversations of one slot.
-    pub async fn fellows(
+    pub async fn co_members(
         &self,
         slot: Slot,
         conversations: &[ConversationId],
@@ -94,14 +94,14 @@ impl Store {
         let ids: Vec<Uuid> = conversations.iter().copied().map(conversation_column).collect();
         let others: Vec<Uuid> = read.others.iter().copied().map(user_column).collect();
         let params = Params { layout: self.layout(), slot, all: vec![&slot, &ids, &user, &others, &reaches] };
-        let rows = self.ask_for(Some(read.user), Query::Consent, FELLOWS, &params).await?;
+        let rows = self.ask_for(Some(read.user), Query::Consent, CO_MEMBERS, &params).await?;
         owned(&rows)?;
-        let mut fellows = Vec::new();
+        let mut co_members = Vec::new();
         for row in &rows {
             if !open::<ConversationSettings>(row, 1)?.get().is_some_and(|it| it.closed || it.continued_in.is_some()) {
-                fellows.extend(row.try_get::<_, Option<Vec<Uuid>>>(2)?.into_iter().flatten().map(user_from));
+                co_members.extend(row.try_get::<_, Option<Vec<Uuid>>>(2)?.into_iter().flatten().map(user_from));
             }
         }
-        Ok(fellows)
+        Ok(co_members)
     }
 }

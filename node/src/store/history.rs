@@ -27,7 +27,7 @@ macro_rules! owner {
 
 /// Whether this node owns the slot, what of the conversation the reader may read, and its newest event.
 /// By primary keys, the end of the log by the leaf's (conversation_id, seq). `$7`: see [`reader_columns`].
-macro_rules! sight {
+macro_rules! view {
     ($conversation:literal) => {
         concat!(
             "(SELECT ",
@@ -75,7 +75,7 @@ macro_rules! history {
             "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
             record_columns!(),
             ", rx.emojis, rx.counts, rx.mine, th.* FROM ",
-            sight!("$5"),
+            view!("$5"),
             "LEFT JOIN LATERAL (SELECT * FROM ",
             $events,
             " e WHERE e.slot = $1 AND e.conversation_id = $5 \
@@ -89,12 +89,12 @@ macro_rules! history {
 pub(super) use history;
 pub(super) use owner;
 pub(super) use responses;
-pub(super) use sight;
+pub(super) use view;
 
 const HISTORY_AFTER: &str = history!("event", "e.seq > $8 ORDER BY e.seq");
 const HISTORY_BEFORE: &str = history!("event", "e.seq < $8 ORDER BY e.seq DESC");
-/// What columns of [`sight!`] there are before a record.
-pub(super) const SIGHT_COLUMNS: usize = 6;
+/// What columns of [`view!`] there are before a record.
+pub(super) const READER_VIEW_COLUMNS: usize = 6;
 
 /// The history of many conversations in one slot, because planning costs several times as much as reading one. Returns
 /// the events that fit in `$10` bytes, and a row without an event for a conversation that has none to read.
@@ -104,7 +104,7 @@ const HISTORY_BATCH: &str = concat!(
     ", rx.emojis, rx.counts, rx.mine, th.*, want.ord, \
        sum(coalesce(octet_length(e.body), 0) + 64) OVER (ORDER BY want.ord, e.seq ROWS UNBOUNDED PRECEDING) AS bytes \
      FROM unnest($5::uuid[], $8::bigint[]) WITH ORDINALITY AS want (id, after, ord) CROSS JOIN LATERAL ",
-    sight!("want.id"),
+    view!("want.id"),
     "LEFT JOIN LATERAL (SELECT * FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id \
           AND e.seq BETWEEN head.first_seq AND head.last_seq AND e.seq > coalesce(want.after, head.last_seq - $9) \
           ORDER BY e.seq LIMIT $9) e ON true ",
@@ -121,20 +121,20 @@ pub const HOT_HISTORY_STATEMENTS: [(&str, &str); 3] =
 /// What the reader may see, and how far it has come.
 const HEAD: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings FROM ",
-    sight!("$5")
+    view!("$5")
 );
 
 /// By primary keys: of reactions the part that is a range of messages.
-const SIGHT: &str = concat!(
+const READER_VIEW: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, own.seqs, own.emojis FROM ",
-    sight!("$5"),
+    view!("$5"),
     "LEFT JOIN LATERAL (SELECT array_agg(r.message_seq) AS seqs, array_agg(r.emoji) AS emojis FROM reaction r \
          WHERE r.slot = $1 AND r.conversation_id = $5 AND r.message_seq BETWEEN $8 AND $9 AND r.user_id = $6) own ON true"
 );
 
 /// What a reader may read of a conversation, and how far it has come, all in one snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Sight {
+pub struct ReaderView {
     pub first_seq: Seq,
     /// Less than `log_seq` if the reader has left.
     pub last_seq: Seq,
@@ -150,13 +150,13 @@ pub struct Sight {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FoundHistory {
     pub page: HistoryEvents,
-    pub sight: Sight,
+    pub view: ReaderView,
 }
 
 impl FoundHistory {
     /// The page for its reader.
     pub fn readable(mut self) -> HistoryEvents {
-        self.page.events.iter_mut().for_each(|event| withhold(event, self.sight.first_seq));
+        self.page.events.iter_mut().for_each(|event| withhold(event, self.view.first_seq));
         self.page
     }
 }
@@ -201,11 +201,11 @@ impl Store {
             let of_primary = async {
                 let rows =
                     self.read_as((Query::Sight, HEAD), (slot, epoch), read.conversation, read.reader, &[]).await?;
-                sight_of(owned(&rows)?)
+                view_of(owned(&rows)?)
             };
-            let same = |rows: &[Row], sight: &Option<Sight>| {
+            let same = |rows: &[Row], view: &Option<ReaderView>| {
                 let found = found_history(rows, read).ok()?;
-                (found.as_ref().map(|found| found.sight) == *sight).then_some(found)
+                (found.as_ref().map(|found| found.view) == *view).then_some(found)
             };
             if let Some(found) = self.by_standby(Query::History, sql, &params, of_primary, same).await? {
                 return Ok(found);
@@ -260,22 +260,22 @@ impl Store {
 
     /// What the reader would see now, without the events, and the reader's own reactions to the messages in `reacted`.
     /// `None` as for [`history`](Self::history).
-    pub async fn sight(
+    pub async fn view(
         &self,
         slot: Slot,
         epoch: Epoch,
         read: &HistoryRead,
         reacted: (Seq, Seq),
-    ) -> Result<Option<(Sight, Vec<OwnReaction>)>, StoreError> {
+    ) -> Result<Option<(ReaderView, Vec<OwnReaction>)>, StoreError> {
         let (from, to) = (column(reacted.0.get()), column(reacted.1.get()));
-        let query = (Query::Sight, SIGHT);
+        let query = (Query::Sight, READER_VIEW);
         let rows = self.read_as(query, (slot, epoch), read.conversation, read.reader, &[&from, &to]).await?;
         let row = owned(&rows)?;
-        let Some(sight) = sight_of(row)? else { return Ok(None) };
-        let seqs: Vec<i64> = row.try_get::<_, Option<_>>(SIGHT_COLUMNS)?.unwrap_or_default();
-        let emojis: Vec<String> = row.try_get::<_, Option<_>>(SIGHT_COLUMNS + 1)?.unwrap_or_default();
+        let Some(view) = view_of(row)? else { return Ok(None) };
+        let seqs: Vec<i64> = row.try_get::<_, Option<_>>(READER_VIEW_COLUMNS)?.unwrap_or_default();
+        let emojis: Vec<String> = row.try_get::<_, Option<_>>(READER_VIEW_COLUMNS + 1)?.unwrap_or_default();
         let own = seqs.into_iter().map(|seq| Seq::new(counter(seq))).zip(emojis).collect();
-        Ok(Some((sight, own)))
+        Ok(Some((view, own)))
     }
 
     /// A statement whose first parameters are slot, epoch, owner, conversation and reader.
@@ -296,14 +296,14 @@ impl Store {
 }
 
 pub(super) fn found_history(rows: &[Row], read: &HistoryRead) -> Result<Option<FoundHistory>, StoreError> {
-    let Some(sight) = sight_of(owned(rows)?)? else { return Ok(None) };
+    let Some(view) = view_of(owned(rows)?)? else { return Ok(None) };
     let mut events = Vec::with_capacity(rows.len().min(read.limit as usize));
     let (mut bytes, mut has_more) = (0, false);
     for row in rows {
-        if row.try_get::<_, Option<Uuid>>(SIGHT_COLUMNS)?.is_none() {
+        if row.try_get::<_, Option<Uuid>>(READER_VIEW_COLUMNS)?.is_none() {
             break;
         }
-        let record = shown(row, SIGHT_COLUMNS)?;
+        let record = shown(row, READER_VIEW_COLUMNS)?;
         bytes += page_bytes(&record);
         if events.len() == read.limit as usize || (bytes > HISTORY_PAGE_BYTES && !events.is_empty()) {
             has_more = true;
@@ -314,7 +314,7 @@ pub(super) fn found_history(rows: &[Row], read: &HistoryRead) -> Result<Option<F
     if !matches!(read.range, HistoryRange::After(_)) {
         events.reverse();
     }
-    Ok(Some(FoundHistory { page: HistoryEvents { events, has_more, last_seq: sight.last_seq }, sight }))
+    Ok(Some(FoundHistory { page: HistoryEvents { events, has_more, last_seq: view.last_seq }, view }))
 }
 
 /// The first row, which says whether this node owns the slot.
@@ -324,11 +324,11 @@ pub(super) fn owned(rows: &[Row]) -> Result<&Row, StoreError> {
 }
 
 /// `None` where the reader may not read, or nothing is there.
-pub(super) fn sight_of(row: &Row) -> Result<Option<Sight>, StoreError> {
-    let seq = |place| row.try_get::<_, Option<i64>>(place).map(|seq| seq.map(|seq| Seq::new(counter(seq))));
+pub(super) fn view_of(row: &Row) -> Result<Option<ReaderView>, StoreError> {
+    let seq = |index| row.try_get::<_, Option<i64>>(index).map(|seq| seq.map(|seq| Seq::new(counter(seq))));
     let (Some(first_seq), Some(last_seq), Some(log_seq)) = (seq(1)?, seq(2)?, seq(3)?) else { return Ok(None) };
     let (log_id, emptyings) = (event_from(row.try_get(4)?), row.try_get::<_, Option<i64>>(5)?.map_or(0, counter));
-    Ok(Some(Sight { first_seq, last_seq, log_seq, log_id, emptyings }))
+    Ok(Some(ReaderView { first_seq, last_seq, log_seq, log_id, emptyings }))
 }
 
 /// Which of two statements reads a range, and from where.

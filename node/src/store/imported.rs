@@ -101,10 +101,10 @@ pub struct SoughtReaction {
 }
 
 /// One way to look for events: the statement, and the id that it takes for an event that it can find.
-type Way = (&'static str, fn(&SoughtEvent<'_>) -> Option<Uuid>);
+type Strategy = (&'static str, fn(&SoughtEvent<'_>) -> Option<Uuid>);
 
 /// The cheapest first.
-const WAYS: [Way; 3] = [
+const STRATEGIES: [Strategy; 3] = [
     (BY_SENDER, |it| it.sender.map(user_column)),
     (BY_ID, |it| it.key.event_id().map(event_column)),
     (BY_ANYBODY, |it| it.sender.is_none().then(Uuid::nil)),
@@ -118,9 +118,9 @@ impl Store {
         sought: &[SoughtEvent<'_>],
     ) -> Result<Vec<Option<FoundEvent>>, StoreError> {
         let mut found = vec![None; sought.len()];
-        for (statement, id_of) in WAYS {
-            let open = (0..sought.len()).filter(|&place| found[place].is_none());
-            let keys: Vec<(usize, Uuid)> = open.filter_map(|place| Some((place, id_of(&sought[place])?))).collect();
+        for (statement, id_of) in STRATEGIES {
+            let open = (0..sought.len()).filter(|&index| found[index].is_none());
+            let keys: Vec<(usize, Uuid)> = open.filter_map(|index| Some((index, id_of(&sought[index])?))).collect();
             let columns = |keys: &[&(usize, Uuid)]| {
                 vec![
                     column_of(keys, |key| conversation_column(sought[key.0].conversation)),

@@ -313,8 +313,8 @@ fn conversation(id: Uuid) -> ConversationId {
 
 /// Reads [`row_columns`] from column `first` on.
 pub(super) fn inbox_row(row: &Row, first: usize) -> Result<StoredInboxRow, StoreError> {
-    let number = |place| -> Result<u64, StoreError> { Ok(counter(row.try_get(first + place)?)) };
-    let seq = |place| number(place).map(Seq::new);
+    let number = |index| -> Result<u64, StoreError> { Ok(counter(row.try_get(first + index)?)) };
+    let seq = |index| number(index).map(Seq::new);
     let left: Option<i64> = row.try_get(first + 5)?;
     Ok(StoredInboxRow {
         row: InboxRow {

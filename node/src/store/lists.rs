@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::{
     Store, StoreError, event_column,
-    history::{owned, owner, sight},
+    history::{owned, owner, view},
     inbox::{inbox_row, row_columns},
     meter::Query,
     previews::PREVIEWS,
@@ -30,7 +30,7 @@ const UNREAD_ROWS_MAX: i64 = 10_000;
 /// The message by the leaf's (id), its reactions by primary key.
 const REACTIONS: &str = concat!(
     "SELECT head.owner, e.seq IS NOT NULL, who.user_id, who.emojis FROM ",
-    sight!("$5"),
+    view!("$5"),
     "LEFT JOIN (SELECT x.conversation_id, x.seq, x.kind, x.sender_id, x.deleted_at_ms FROM event x \
                 WHERE x.slot = $1 AND x.id = $8 OFFSET 0) e \
           ON e.conversation_id = $5 AND e.seq BETWEEN head.first_seq AND head.last_seq \

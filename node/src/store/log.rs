@@ -297,7 +297,7 @@ fn found(row: &Row) -> Result<Found, StoreError> {
         return Ok(Found { entry, conversation, change, sender_is_member: row.try_get(12)?, mentioned, deleted_seq });
     }
     let conversation = conversation_from(row.try_get(first + 1)?);
-    let seq = |place| -> Result<Seq, StoreError> { Ok(Seq::new(counter(row.try_get(place)?))) };
+    let seq = |index| -> Result<Seq, StoreError> { Ok(Seq::new(counter(row.try_get(index)?))) };
     let standing = DeliverStanding {
         id: event_from(row.try_get(first)?),
         conversation,
@@ -325,8 +325,8 @@ fn found(row: &Row) -> Result<Found, StoreError> {
 /// Reads the columns from `first` on: kind, direct_lo, direct_hi, name, large, blocked.
 fn view(row: &Row, first: usize) -> Result<ConversationView, StoreError> {
     if row.try_get::<_, i16>(first)? == DIRECT {
-        let user = |place| -> Result<UserId, StoreError> {
-            row.try_get::<_, Option<Uuid>>(place)?.map(user_from).ok_or(StoreError::Unreadable("conversation.direct"))
+        let user = |index| -> Result<UserId, StoreError> {
+            row.try_get::<_, Option<Uuid>>(index)?.map(user_from).ok_or(StoreError::Unreadable("conversation.direct"))
         };
         let pair = DirectPair::new(user(first + 1)?, user(first + 2)?);
         return Ok(ConversationView::Direct { pair, blocked: row.try_get(first + 5)? });

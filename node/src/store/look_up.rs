@@ -23,18 +23,18 @@ where
 }
 
 /// The places of the keys in the list, slot by slot.
-pub(super) fn places_by_slot<K>(keys: &[K], slot: impl Fn(&K) -> Slot) -> BTreeMap<Slot, Vec<usize>> {
-    let mut places: BTreeMap<Slot, Vec<usize>> = BTreeMap::new();
-    for (place, key) in keys.iter().enumerate() {
-        places.entry(slot(key)).or_default().push(place);
+pub(super) fn indexes_by_slot<K>(keys: &[K], slot: impl Fn(&K) -> Slot) -> BTreeMap<Slot, Vec<usize>> {
+    let mut indexes: BTreeMap<Slot, Vec<usize>> = BTreeMap::new();
+    for (index, key) in keys.iter().enumerate() {
+        indexes.entry(slot(key)).or_default().push(index);
     }
-    places
+    indexes
 }
 
 /// Which of the wanted an ordinality (from 1) in a row means.
 pub(super) fn wanted_at<T: Copy>(wanted: &[T], ordinality: i64) -> Result<T, StoreError> {
-    let place = usize::try_from(ordinality - 1).ok().and_then(|at| wanted.get(at));
-    place.copied().ok_or(StoreError::Unreadable("ordinality"))
+    let index = usize::try_from(ordinality - 1).ok().and_then(|at| wanted.get(at));
+    index.copied().ok_or(StoreError::Unreadable("ordinality"))
 }
 
 impl Store {
@@ -52,8 +52,8 @@ impl Store {
         if keys.is_empty() {
             return Ok(found);
         }
-        for (place, row) in self.rows_of_keys(&self.loader().await?, sql, keys, slot, columns).await? {
-            found[place] = Some(read(&row)?);
+        for (index, row) in self.rows_of_keys(&self.loader().await?, sql, keys, slot, columns).await? {
+            found[index] = Some(read(&row)?);
         }
         Ok(found)
     }
@@ -70,10 +70,10 @@ impl Store {
         let across_slots = self.layout().across_slots(sql);
         let parts = match across_slots {
             Some(_) => vec![(0..keys.len()).collect()],
-            None => Vec::from_iter(places_by_slot(keys, &slot).into_values()),
+            None => Vec::from_iter(indexes_by_slot(keys, &slot).into_values()),
         };
-        let of_part = |places: Vec<usize>| {
-            let wanted: Vec<&K> = places.iter().map(|&place| &keys[place]).collect();
+        let of_part = |indexes: Vec<usize>| {
+            let wanted: Vec<&K> = indexes.iter().map(|&index| &keys[index]).collect();
             let slots: Vec<i32> = wanted.iter().map(|key| slot_column(slot(key))).collect();
             let (across_slots, columns) = (&across_slots, columns(&wanted));
             async move {
@@ -83,13 +83,13 @@ impl Store {
                 };
                 let mut params = vec![first];
                 params.extend(columns.iter().map(|column| &**column as &(dyn ToSql + Sync)));
-                Ok::<_, StoreError>((places, client.query(&statement, &params).await?))
+                Ok::<_, StoreError>((indexes, client.query(&statement, &params).await?))
             }
         };
         let mut found = Vec::with_capacity(keys.len());
-        for (places, rows) in try_join_all(parts.into_iter().map(of_part)).await? {
+        for (indexes, rows) in try_join_all(parts.into_iter().map(of_part)).await? {
             for row in rows {
-                found.push((wanted_at(&places, row.try_get(0)?)?, row));
+                found.push((wanted_at(&indexes, row.try_get(0)?)?, row));
             }
         }
         Ok(found)

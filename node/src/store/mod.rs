@@ -1,4 +1,4 @@
-//! All SQL of the node, one file per family of tables. A [`Store`] is one Postgres database; a [`Lane`] one of its
+//! All SQL of the node, one file per family of tables. A [`Store`] is one Postgres database; a [`LaneConnection`] one of its
 //! connections that writes, always through a function that checks the fence first (`migrations/functions/fences.sql`).
 //!
 //! A slot's data is written through lanes only. Reads that decide something carry the epoch and check it in their own snapshot; the
@@ -23,6 +23,7 @@ mod error;
 mod external_ids;
 mod feed;
 mod fence;
+mod health_check;
 mod history;
 mod idle;
 mod imported;
@@ -50,7 +51,6 @@ mod schedule;
 mod schema;
 mod search;
 mod search_step;
-mod sign;
 mod size;
 mod standby;
 mod threads;
@@ -75,21 +75,22 @@ use tokio::{task::JoinHandle, time::timeout};
 use tokio_postgres::{Client, config::TargetSessionAttrs};
 use uuid::Uuid;
 
-pub use adopt::{Estate, Holdings};
-pub use blocks::{BlockKey, Sight, StoredBlock};
+pub use adopt::{Holdings, StoredSlots};
+pub use blocks::{BlockKey, StoredBlock, WatchPair};
 pub use conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,
     StoredMember, StoredPosition,
 };
 pub use cursors::{Consumer, PageReach, StoredCursors, WebhookItem, WebhookPage, WebhookSubject};
-pub use details::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
+pub use details::{MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
 pub use direct::Candidate;
 pub use directory::{Directory, DirectoryIds};
 pub use duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
 pub use error::StoreError;
 pub use feed::FeedEnds;
 pub use fence::TakenSlot;
-pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, Sight as ReaderSight, page_bytes};
+pub use health_check::HealthCheck;
+pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, ReaderView, page_bytes};
 pub use imported::{FoundEvent, SoughtEvent, SoughtReaction};
 pub use inbox::{
     HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, RowSummary, StoredInboxRow, SyncPlan,
@@ -97,8 +98,8 @@ pub use inbox::{
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
     AppendBatch, Claimed, DIRECT, EndingJob, ExpiryStep, Filed, Filing, FoldBatch, GROUP, JOURNAL_ROW_MARKS,
-    JobWebhooks, JournalStep, KeyWriteRefused, KeysKept, Lane, LaneId, MemberPast, Milestones, NewEvent, NewReport,
-    NoticeBatch, PastChange, Recovery, RetentionRules, Settled, Superseded, WorkEnd, WrittenConversation,
+    JobWebhooks, JournalStep, KeyWriteRefused, KeysKept, LaneConnection, LaneId, MemberPast, Milestones, NewEvent,
+    NewReport, NoticeBatch, PastChange, Recovery, RetentionRules, Settled, Superseded, WorkEnd, WrittenConversation,
     WrittenExpiry, WrittenKind, WrittenMember, WrittenPast, WrittenReaction, WrittenStanding,
 };
 pub use lists::HOT_LIST_STATEMENTS;
@@ -106,7 +107,8 @@ pub use log::both;
 pub use meter::{PoolUse, StoreMeter};
 pub use moves::{Copied, Differing, Drained, Filling, Mark, MoveEnd, MoveTable, Position, ReplicationLag};
 pub use notices::{
-    DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Untold, UntoldEvent, WrittenNotice,
+    DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Unnotified, UnnotifiedEvent,
+    WrittenNotice,
 };
 pub use open::{PerStore, Stores};
 pub use planned::PLANNING;
@@ -117,7 +119,6 @@ pub use reports::{Case, RemovalCursor};
 pub use retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
 pub use schema::Layout;
 pub use search::{IndexedText, Located, MessageQuery, Searchable};
-pub use sign::SignOfLife;
 use standby::Standbys;
 pub use threads::HOT_THREAD_STATEMENTS;
 use turns::{Turn, Turns};

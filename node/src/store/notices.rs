@@ -51,7 +51,7 @@ const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 A
 /// Those users' conversations with unread events after their last notification. A large group's row reflects the newest
 /// event that concerns the user. Paged in primary key order, because times change between pages. Runs once per
 /// take-over.
-const UNTOLD: &str = "SELECT i.user_id, i.conversation_id, greatest(coalesce(n.handled_seq, 0), i.read_seq), \
+const UNNOTIFIED: &str = "SELECT i.user_id, i.conversation_id, greatest(coalesce(n.handled_seq, 0), i.read_seq), \
             i.large, i.last_seq, i.last_event_id, i.last_at_ms \
      FROM (SELECT x.user_id, min(x.active_since_ms) AS since FROM device x WHERE x.slot = $1 AND x.state = 1 \
                AND x.user_id >= $3 GROUP BY x.user_id) d \
@@ -198,18 +198,18 @@ pub struct NoticeFacts {
 
 /// A user with a device has something to read in a conversation after this.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Untold {
+pub struct Unnotified {
     pub user: UserId,
     pub conversation: ConversationId,
     pub after: Seq,
     /// The newest event that the row knows.
     pub last: Seq,
     /// Set in a large group, where only the row's newest event concerns the user.
-    pub only: Option<UntoldEvent>,
+    pub only: Option<UnnotifiedEvent>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct UntoldEvent {
+pub struct UnnotifiedEvent {
     pub seq: Seq,
     pub id: EventId,
     pub created_at_ms: i64,
@@ -302,32 +302,32 @@ impl Store {
 
     /// A page of the conversations in which the slot's users with devices have pending notifications newer than
     /// `since_ms`. `after` is the last item of the previous page. A page shorter than `limit` is the last.
-    pub async fn untold(
+    pub async fn unnotified(
         &self,
         slot: Slot,
         since_ms: i64,
-        after: Option<Untold>,
+        after: Option<Unnotified>,
         limit: usize,
-    ) -> Result<Vec<Untold>, StoreError> {
+    ) -> Result<Vec<Unnotified>, StoreError> {
         let (after_user, after_conversation) =
             after.map_or((Uuid::nil(), Uuid::nil()), |it| (user_column(it.user), conversation_column(it.conversation)));
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = self.layout().planned_for_once(&client, UNTOLD, slot).await?;
+        let statement = self.layout().planned_for_once(&client, UNNOTIFIED, slot).await?;
         let params: [&(dyn ToSql + Sync); 5] = [&slot, &since_ms, &after_user, &after_conversation, &(limit as i64)];
         let rows = client.query(&statement, &params).await?;
-        let untold = |row: &Row| {
+        let unnotified = |row: &Row| {
             let conversation = ConversationId::from_bytes(row.try_get::<_, Uuid>(1)?.into_bytes());
-            let newest = UntoldEvent {
+            let newest = UnnotifiedEvent {
                 seq: Seq::new(counter(row.try_get(4)?)),
                 id: event_from(row.try_get(5)?),
                 created_at_ms: row.try_get(6)?,
             };
             let only = row.try_get::<_, bool>(3)?.then_some(newest);
             let after = Seq::new(counter(row.try_get(2)?));
-            Ok(Untold { user: user(row, 0)?, conversation, after, last: newest.seq, only })
+            Ok(Unnotified { user: user(row, 0)?, conversation, after, last: newest.seq, only })
         };
-        rows.iter().map(untold).collect()
+        rows.iter().map(unnotified).collect()
     }
 }
 
@@ -347,8 +347,8 @@ pub(super) fn check_owner(rows: &[Row]) -> Result<(), StoreError> {
     }
 }
 
-pub(super) fn user(row: &Row, place: usize) -> Result<UserId, StoreError> {
-    Ok(UserId::from_bytes(row.try_get::<_, Uuid>(place)?.into_bytes()))
+pub(super) fn user(row: &Row, index: usize) -> Result<UserId, StoreError> {
+    Ok(UserId::from_bytes(row.try_get::<_, Uuid>(index)?.into_bytes()))
 }
 
 /// `None` of a row that stands for there being none.
@@ -375,7 +375,7 @@ fn device(row: &Row, user: UserId) -> Result<Option<StoredDevice>, StoreError> {
 
 /// With the offset that the zone has now, if there is one.
 fn quiet(row: &Row, first: usize, zone: Option<&str>) -> Result<QuietHours, StoreError> {
-    let minute = |place| -> Result<i16, StoreError> { Ok(row.try_get::<_, Option<i16>>(first + place)?.unwrap_or(0)) };
+    let minute = |index| -> Result<i16, StoreError> { Ok(row.try_get::<_, Option<i16>>(first + index)?.unwrap_or(0)) };
     let positive = |minute: i16| u16::try_from(minute).unwrap_or(0);
     let utc_offset = zone.and_then(|it| time_zones::utc_offset(it, clock::unix_ms())).unwrap_or(minute(2)?);
     Ok(QuietHours { from_minute: positive(minute(0)?), to_minute: positive(minute(1)?), utc_offset })

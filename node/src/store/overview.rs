@@ -134,8 +134,8 @@ impl Store {
         for row in &rows {
             let Some(user) = row.try_get::<_, Option<Uuid>>(3)?.map(user_from) else { break };
             let ahead = ahead.get(read.conversation, user);
-            let mark = |place, ahead: Option<Seq>| -> Result<Seq, StoreError> {
-                let seq = Seq::new(counter(row.try_get(place)?)).max(ahead.unwrap_or(Seq::ZERO));
+            let mark = |index, ahead: Option<Seq>| -> Result<Seq, StoreError> {
+                let seq = Seq::new(counter(row.try_get(index)?)).max(ahead.unwrap_or(Seq::ZERO));
                 Ok(if hidden && own != Some(user) { Seq::ZERO } else { seq })
             };
             members.push(MemberRecord {
@@ -162,8 +162,8 @@ impl Store {
         let rows = self.ask(Query::Heads, HEADS, &self.claim(slot, epoch).and(&[&ids])).await?;
         let mut heads = vec![None; conversations.len()];
         for row in &rows {
-            let place = usize::try_from(row.try_get::<_, i64>(0)? - 1).unwrap_or(usize::MAX);
-            *heads.get_mut(place).ok_or(StoreError::Unreadable("ordinality"))? = Some(Head {
+            let index = usize::try_from(row.try_get::<_, i64>(0)? - 1).unwrap_or(usize::MAX);
+            *heads.get_mut(index).ok_or(StoreError::Unreadable("ordinality"))? = Some(Head {
                 name: row.try_get(1)?,
                 last_seq: Seq::new(counter(row.try_get(2)?)),
                 last_event_id: event_from(row.try_get(3)?),

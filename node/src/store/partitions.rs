@@ -8,7 +8,7 @@ use tertulia_shard_map::Slot;
 
 use super::{
     Store, StoreError,
-    schema::{PATIENTLY, SCHEMA_LOCK},
+    schema::{SCHEMA_LOCK, SET_LONG_TIMEOUT},
     slot_column,
 };
 
@@ -39,7 +39,7 @@ impl Store {
     /// One transaction and one round trip for each slot: a crash leaves nothing half-made, and a node that freezes holds no lock.
     async fn make_partitions(&self, slots: &[i32]) -> Result<(), StoreError> {
         let client = self.connect("schema").await?;
-        client.batch_execute(PATIENTLY).await?;
+        client.batch_execute(SET_LONG_TIMEOUT).await?;
         for slot in slots {
             let group = slot / SLOTS_OF_GROUP;
             let create = format!(

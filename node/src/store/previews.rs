@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::{
     Store, StoreError, column, conversation_column, counter,
-    history::{owned, owner, responses, shown, sight},
+    history::{owned, owner, responses, shown, view},
     meter::Query,
     record::{open, record_columns},
     user_column,
@@ -48,7 +48,7 @@ pub(super) const PREVIEWS: &str = concat!(
     ", rx.emojis, rx.counts, rx.mine, th.* \
      FROM unnest($5::uuid[], $8::bigint[], $9::bigint[]) WITH ORDINALITY AS want (id, read, last, ord) \
      CROSS JOIN LATERAL ",
-    sight!("want.id"),
+    view!("want.id"),
     "LEFT JOIN LATERAL (SELECT greatest(head.first_seq - 1, want.read) AS read, \
                                least(want.last, head.last_seq) AS last, least(want.last, head.last_seq) - $10 AS edge \
                         WHERE head.first_seq IS NOT NULL AND head.last_seq IS NOT NULL OFFSET 0) span ON true \

@@ -61,7 +61,7 @@ const LATER: &str = "tertulia_schema_history";
 pub(super) const SCHEMA_LOCK: i64 = 0x7465_7274_756c_6961;
 
 /// Others may be at it, and each of their steps takes its time.
-pub(super) const PATIENTLY: &str = "SET statement_timeout = '60s'";
+pub(super) const SET_LONG_TIMEOUT: &str = "SET statement_timeout = '60s'";
 const LOCK: &str = "SELECT pg_advisory_lock($1)";
 const STAMP: &str =
     "INSERT INTO store_identity (cluster_id, store_id, slots) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
@@ -112,7 +112,7 @@ impl Store {
     pub async fn prepare(&self, stamp: Stamp, if_new: Layout) -> Result<(), StoreError> {
         // The advisory lock lives as long as this connection.
         let mut client = self.connect("schema").await?;
-        client.batch_execute(PATIENTLY).await?;
+        client.batch_execute(SET_LONG_TIMEOUT).await?;
         self.lock_schema(&client).await?;
         migrate(&mut client).await?;
 

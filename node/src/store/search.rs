@@ -91,7 +91,7 @@ pub struct MessageQuery {
     pub terms: String,
     /// `LIKE` patterns: those that must match, and those that raise the score.
     pub parts: Vec<String>,
-    pub merits: Vec<String>,
+    pub ranking_patterns: Vec<String>,
     pub below: Option<SearchRank>,
     pub limit: u32,
 }
@@ -162,12 +162,12 @@ impl Store {
         scope: &[Searchable],
         query: &MessageQuery,
     ) -> Result<Vec<(SearchRank, EventRecord)>, StoreError> {
-        let MessageQuery { terms, parts, merits, below, limit } = query;
+        let MessageQuery { terms, parts, ranking_patterns, below, limit } = query;
         let (slots, ids) = columns(scope.iter().map(|it| it.conversation));
         let firsts = first_seqs(scope);
         let (score, id) = below.map(|rank| (rank.score, event_column(rank.message))).unzip();
         let params: [&(dyn ToSql + Sync); 10] =
-            [&user_column(user), &slots, &ids, &firsts, terms, parts, merits, &score, &id, &(*limit as i32)];
+            [&user_column(user), &slots, &ids, &firsts, terms, parts, ranking_patterns, &score, &id, &(*limit as i32)];
         let read = |row: &Row| {
             let event = record(row, 1)?;
             Ok((SearchRank { score: row.try_get(0)?, message: event.id }, event))

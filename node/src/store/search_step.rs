@@ -12,7 +12,7 @@ const BYTES_MIN: i32 = 4 * 1024;
 const BYTES_AT_FIRST: i32 = 16 * 1024;
 /// Other writers of the index wait for a step.
 const BYTES_MAX: i32 = 128 * 1024;
-const FOLDING_AIM: Duration = Duration::from_millis(250);
+const FOLDING_TARGET: Duration = Duration::from_millis(250);
 
 pub(super) struct SearchStep(AtomicI32);
 
@@ -27,7 +27,7 @@ impl SearchStep {
 
     /// Sizes the next step by how long the text of a step of `bytes` took to fold.
     pub fn adjust(&self, bytes: i32, took: Duration) {
-        let factor = FOLDING_AIM.div_duration_f64(took).min(2.0);
+        let factor = FOLDING_TARGET.div_duration_f64(took).min(2.0);
         self.0.store(((f64::from(bytes) * factor) as i32).clamp(BYTES_MIN, BYTES_MAX), Ordering::Relaxed);
     }
 }

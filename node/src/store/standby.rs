@@ -21,12 +21,12 @@ use super::{Store, StoreError, claim::Params, make_pool, meter::Query};
 use crate::metrics::STANDBY_READS_TOTAL;
 
 /// A standby that takes longer is not worth waiting for.
-const ANSWER_WITHIN: Duration = Duration::from_millis(500);
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(500);
 /// Between two looks whether there is one that answers.
 const PAUSE: Duration = Duration::from_secs(1);
 /// A connection that is free is taken, and none is waited for.
 const AT_ONCE: Timeouts =
-    Timeouts { wait: Some(Duration::ZERO), create: Some(ANSWER_WITHIN), recycle: Some(ANSWER_WITHIN) };
+    Timeouts { wait: Some(Duration::ZERO), create: Some(ANSWER_TIMEOUT), recycle: Some(ANSWER_TIMEOUT) };
 
 /// The standbys of one store.
 pub(super) struct Standbys {
@@ -56,7 +56,7 @@ impl Standbys {
             self.pool.get().await.ok()?.query_one("SELECT pg_is_in_recovery()", &[]).await.ok()?.try_get(0).ok()
         };
         loop {
-            let found = timeout(2 * ANSWER_WITHIN, is_standby()).await.ok().flatten();
+            let found = timeout(2 * ANSWER_TIMEOUT, is_standby()).await.ok().flatten();
             self.answers.store(found == Some(true), Ordering::Relaxed);
             if found == Some(false) {
                 // It was promoted. The next connections are to one that is a standby now.
@@ -69,7 +69,7 @@ impl Standbys {
     /// `None` where no answer came.
     pub async fn ask(&self, sql: &str, params: &Params<'_>) -> Option<Vec<Row>> {
         let mut asked = None;
-        let answer = timeout(ANSWER_WITHIN, async {
+        let answer = timeout(ANSWER_TIMEOUT, async {
             let client = asked.insert(self.pool.timeout_get(&AT_ONCE).await?);
             Ok::<_, StoreError>(params.ask(client, sql).await?)
         });

@@ -11,7 +11,7 @@ use tertulia_wire::{
 use super::{
     MemberKey, Store, StoreError, column, counter, event_column,
     history::{
-        SIGHT_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, responses, shown, sight, sight_of,
+        READER_VIEW_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, responses, shown, view, view_of,
     },
     meter::Query,
     record::record_columns,
@@ -42,7 +42,7 @@ const THREADS: &str = concat!(
     ", rx.emojis, rx.counts, rx.mine, th.*, \
        (SELECT count(*) FROM unnest(e.of_others) AS reply \
         WHERE reply > greatest(e.read, ($9::bigint[])[array_position($8::bigint[], e.seq)], $10)) AS unread FROM ",
-    sight!("$5"),
+    view!("$5"),
     "LEFT JOIN LATERAL (SELECT f.*, lately.newest, replies.* \
          FROM (SELECT x.target_seq, x.target_id, max(x.seq) AS newest FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 \
                    AND x.seq > greatest(head.last_seq - $11, head.first_seq - 1) AND x.kind = 1 AND x.target_id IS NOT NULL GROUP BY 1, 2) lately \
@@ -106,7 +106,7 @@ impl Store {
                 &[&firsts, &marks, &floor, &events, &limit, &ahead],
             )
             .await?;
-        if sight_of(owned(&rows)?)?.is_none() {
+        if view_of(owned(&rows)?)?.is_none() {
             return Ok(None);
         }
         let (mut threads, mut bytes) = (Vec::new(), 0);
@@ -114,7 +114,7 @@ impl Store {
             if bytes > HISTORY_PAGE_BYTES || row.try_get::<_, Option<i64>>("seq")?.is_none() {
                 break;
             }
-            let first = shown(row, SIGHT_COLUMNS)?;
+            let first = shown(row, READER_VIEW_COLUMNS)?;
             bytes += page_bytes(&first);
             threads.push(ThreadRecord { first, unread: counter(row.try_get("unread")?) });
         }

@@ -134,11 +134,11 @@ mod tests {
 
     /// Who has got a turn, by place; it ends at once.
     fn served(waiting: &mut [Option<Waiting>]) -> Option<usize> {
-        waiting.iter_mut().enumerate().find_map(|(place, it)| {
+        waiting.iter_mut().enumerate().find_map(|(index, it)| {
             let turn = it.as_mut()?.now_or_never()?;
             assert!(turn.is_some());
             *it = None;
-            Some(place)
+            Some(index)
         })
     }
 

@@ -13,8 +13,8 @@ use tertulia_node::{
     log::append::{Details, Journal, JournalSettings, Log, Moment, Request},
     mailbox::fold::{EventFacts, apply, stand},
     store::{
-        AppendBatch, BlockKey, Consumer, ConversationKey, FoldBatch, InboxKey, Lane, LaneId, Layout, Stamp, Store,
-        StoredInboxRow, Writer, entry::LogEntry,
+        AppendBatch, BlockKey, Consumer, ConversationKey, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, Stamp,
+        Store, StoredInboxRow, Writer, entry::LogEntry,
     },
 };
 use tertulia_shard_map::{
@@ -53,8 +53,8 @@ type RowKey = (UserId, ConversationId);
 
 pub struct Replay {
     slots: SlotCount,
-    lane: Lane,
-    inbox_lane: Lane,
+    lane: LaneConnection,
+    inbox_lane: LaneConnection,
     log: Log,
     journal: Journal,
     tick: u32,
@@ -74,7 +74,8 @@ impl Replay {
         let writer = Writer { node: NodeId::new(1), incarnation: Incarnation::new(1) };
         let (store, slots) = (Store::new(StoreId::new(1), dsn, writer, 2)?, SlotCount::try_from(u32::from(SLOTS))?);
         store.prepare(Stamp { cluster: ClusterId::from_u128(1), slots }, Layout::Shared).await?;
-        let [mut lane, mut inbox_lane] = [LaneId::append(0), LaneId::FOLD].map(|id| Lane::new(store.clone(), id));
+        let [mut lane, mut inbox_lane] =
+            [LaneId::append(0), LaneId::FOLD].map(|id| LaneConnection::new(store.clone(), id));
         lane.reopen().await?;
         inbox_lane.reopen().await?;
         let mut log = Log::new(500);

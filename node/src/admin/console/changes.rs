@@ -12,19 +12,19 @@ use tertulia_shard_map::{
 };
 use tokio::time::timeout;
 
-use super::look::Heard;
+use super::look::NodeReport;
 use crate::cluster::raft::{ProposeError, Raft};
 
 /// Of one move: they are sealed together, and take no writes meanwhile. What `tertuliactl move` takes together as well.
 pub const MOVED_SLOTS_MAX: usize = 16;
-const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
+const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// For this node to apply what the leader has.
-const CATCH_UP_WITHIN: Duration = Duration::from_millis(300);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The body of a request: `{"change": "drain", "node": 2}`.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(tag = "change", rename_all = "snake_case", deny_unknown_fields)]
-pub enum Wanted {
+pub enum ChangeRequest {
     Drain {
         node: NodeId,
     },
@@ -46,7 +46,7 @@ pub enum Wanted {
 }
 
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
-pub enum NotDone {
+pub enum ChangeError {
     /// Of this map, or of any.
     #[error("{0}")]
     Refused(String),
@@ -55,7 +55,7 @@ pub enum NotDone {
     Unknown,
 }
 
-impl Wanted {
+impl ChangeRequest {
     /// The action and the detail of its entry in the audit log.
     pub fn for_audit(&self) -> (&'static str, String) {
         match self {
@@ -71,13 +71,13 @@ impl Wanted {
     }
 
     /// As a change of this map. What a change cannot know is checked here: whether every node can reach the target of a move.
-    pub fn into_change(self, map: &ShardMap, nodes: &[Heard]) -> Result<Change, NotDone> {
+    pub fn into_change(self, map: &ShardMap, nodes: &[NodeReport]) -> Result<Change, ChangeError> {
         Ok(match self {
             Self::Drain { node } => Change::SetNodeState { node, state: NodeState::Draining },
             Self::Undrain { node } => Change::SetNodeState { node, state: NodeState::Active },
             Self::Weight { node, weight } => Change::SetNodeWeight {
                 node,
-                weight: Weight::try_from(weight).map_err(|error| NotDone::Refused(error.to_string()))?,
+                weight: Weight::try_from(weight).map_err(|error| ChangeError::Refused(error.to_string()))?,
             },
             Self::Abort { id } => Change::AbortMove { id, reason: AbortReason::Operator },
             Self::Move { slots, store } => Change::BeginMove(new_move(map, nodes, &slots, store)?),
@@ -89,8 +89,8 @@ impl Wanted {
     }
 }
 
-fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) -> Result<NewMove, NotDone> {
-    let refused = |reason: String| Err(NotDone::Refused(reason));
+fn new_move(map: &ShardMap, nodes: &[NodeReport], slots: &[Slot], target: StoreId) -> Result<NewMove, ChangeError> {
+    let refused = |reason: String| Err(ChangeError::Refused(reason));
     if slots.len() > MOVED_SLOTS_MAX {
         return refused(format!("the console moves at most {MOVED_SLOTS_MAX} slots: use tertuliactl move for more"));
     }
@@ -112,7 +112,7 @@ fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) ->
     }
     // One that could not reach the target could not serve what it owns there.
     for (node, _) in map.nodes() {
-        let load = nodes.iter().find(|heard| heard.node == node).and_then(|heard| heard.load.as_ref());
+        let load = nodes.iter().find(|reported| reported.node == node).and_then(|reported| reported.load.as_ref());
         let Some(load) = load else {
             return refused(format!("node-{node} does not answer, so it may not know store {target}"));
         };
@@ -125,12 +125,12 @@ fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) ->
 
 /// Has whichever node leads apply the change. One that is in force already is no error: where an answer was lost, the change is
 /// proposed again.
-pub async fn propose(raft: &Raft, change: Change) -> Result<MapVersion, NotDone> {
-    let refused = match raft.propose_anywhere(change.clone(), PROPOSE_WITHIN).await {
+pub async fn propose(raft: &Raft, change: Change) -> Result<MapVersion, ChangeError> {
+    let refused = match raft.propose_anywhere(change.clone(), PROPOSE_TIMEOUT).await {
         Ok(version) => return Ok(version),
         Err(ProposeError::Refused(refused)) => refused.to_string(),
         Err(ProposeError::RefusedByLeader(reason)) => reason,
-        Err(_) => return Err(NotDone::Unknown),
+        Err(_) => return Err(ChangeError::Unknown),
     };
     let is_done = |map: &Option<Arc<ShardMap>>| {
         let unchanged = refused == ChangeRefused::Unchanged.to_string();
@@ -138,9 +138,9 @@ pub async fn propose(raft: &Raft, change: Change) -> Result<MapVersion, NotDone>
     };
     // The leader's map may be newer than this node's.
     let mut map = raft.map();
-    match timeout(CATCH_UP_WITHIN, map.wait_for(is_done)).await {
+    match timeout(CATCH_UP_TIMEOUT, map.wait_for(is_done)).await {
         Ok(Ok(map)) => Ok(map.as_ref().map(|map| map.version()).unwrap_or_default()),
-        _ => Err(NotDone::Refused(refused)),
+        _ => Err(ChangeError::Refused(refused)),
     }
 }
 
@@ -167,12 +167,12 @@ mod tests {
     use super::*;
     use crate::cluster::fixtures::two_stores;
 
-    fn wanted(json: &str) -> Option<Wanted> {
-        Json::<Wanted>::from_bytes(json.as_bytes()).ok().map(|Json(wanted)| wanted)
+    fn wanted(json: &str) -> Option<ChangeRequest> {
+        Json::<ChangeRequest>::from_bytes(json.as_bytes()).ok().map(|Json(wanted)| wanted)
     }
 
     /// All nodes, which know these stores.
-    fn heard(map: &ShardMap, stores: &[u32]) -> Vec<Heard> {
+    fn reported(map: &ShardMap, stores: &[u32]) -> Vec<NodeReport> {
         let load = |store: &u32| StoreLoad {
             store: StoreId::new(*store),
             commits_per_s: 0.0,
@@ -180,7 +180,7 @@ mod tests {
             queued_bytes: 0,
         };
         let load = NodeLoad { slots: Vec::new(), stores: stores.iter().map(load).collect(), delivery_lag_ms: None };
-        map.nodes().map(|(node, _)| Heard { node, status: None, load: Some(load.clone()) }).collect()
+        map.nodes().map(|(node, _)| NodeReport { node, status: None, load: Some(load.clone()) }).collect()
     }
 
     #[test]
@@ -204,7 +204,7 @@ mod tests {
             ),
         ];
         for (json, expected) in cases {
-            let change = wanted(&json).unwrap().into_change(&map, &heard(&map, &[1, 2]));
+            let change = wanted(&json).unwrap().into_change(&map, &reported(&map, &[1, 2]));
             assert_eq!(change.as_ref(), Ok(&expected), "{json}");
             assert!(apply(Some(&map), &expected).is_ok(), "{json}");
         }
@@ -231,8 +231,8 @@ mod tests {
     fn a_change_that_was_made_is_known_again() {
         let map = two_stores();
         let slot = map.held_by(StoreId::new(1)).next().map(|(slot, _)| slot).unwrap();
-        let wanted = Wanted::Move { slots: vec![slot], store: StoreId::new(2) };
-        let begin = wanted.into_change(&map, &heard(&map, &[1, 2])).unwrap();
+        let wanted = ChangeRequest::Move { slots: vec![slot], store: StoreId::new(2) };
+        let begin = wanted.into_change(&map, &reported(&map, &[1, 2])).unwrap();
         assert!(!is_in_force(&begin, &map));
         let moving = apply(Some(&map), &begin).unwrap();
         assert!(is_in_force(&begin, &moving));
@@ -246,11 +246,11 @@ mod tests {
     fn a_move_that_cannot_end_well_is_not_begun() {
         let map = two_stores();
         let of = |store| map.held_by(StoreId::new(store)).map(|(slot, _)| slot).collect::<Vec<_>>();
-        let refusal = |slots: Vec<Slot>, store, nodes: &[Heard]| {
-            let wanted = Wanted::Move { slots, store: StoreId::new(store) };
+        let refusal = |slots: Vec<Slot>, store, nodes: &[NodeReport]| {
+            let wanted = ChangeRequest::Move { slots, store: StoreId::new(store) };
             wanted.into_change(&map, nodes).unwrap_err().to_string()
         };
-        let all = heard(&map, &[1, 2]);
+        let all = reported(&map, &[1, 2]);
         let cases = [
             (refusal(vec![], 2, &all), "no slots"),
             (refusal(vec![Slot::new(999)], 2, &all), "slot 999 does not exist"),
@@ -258,7 +258,7 @@ mod tests {
             (refusal(of(2)[..1].to_vec(), 2, &all), "is in store 2"),
             (refusal(vec![of(1)[0], of(2)[0]], 3, &all), "several stores"),
             (refusal(of(1)[..1].to_vec(), 3, &all), "store 3 does not exist"),
-            (refusal(of(1)[..1].to_vec(), 2, &heard(&map, &[1])), "has not opened store 2"),
+            (refusal(of(1)[..1].to_vec(), 2, &reported(&map, &[1])), "has not opened store 2"),
             (refusal(of(1)[..1].to_vec(), 2, &all[..1]), "does not answer"),
         ];
         for (found, expected) in cases {

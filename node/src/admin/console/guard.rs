@@ -59,7 +59,7 @@ impl Guard {
     }
 
     pub fn admit(&self, request: &HeaderMap) -> Result<(), Denied> {
-        self.judge(request).inspect_err(|denied| {
+        self.verify(request).inspect_err(|denied| {
             let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner).add(Instant::now());
             if let Some(refusals) = refusals {
                 tracing::warn!(%denied, refusals, "refused an unauthorized console request to change the cluster");
@@ -67,7 +67,7 @@ impl Guard {
         })
     }
 
-    fn judge(&self, request: &HeaderMap) -> Result<(), Denied> {
+    fn verify(&self, request: &HeaderMap) -> Result<(), Denied> {
         let token = self.token.get();
         let token = token.as_ref().as_ref().ok_or(Denied::Off)?;
         if !is_from_here(request) {
@@ -84,19 +84,19 @@ impl Guard {
 
 #[derive(Default)]
 struct Refusals {
-    unsaid: u64,
-    said: Option<Instant>,
+    unlogged: u64,
+    logged: Option<Instant>,
 }
 
 impl Refusals {
     /// One more. `Some` where it is time to speak of them, and of how many.
     fn add(&mut self, now: Instant) -> Option<u64> {
-        self.unsaid += 1;
-        if self.said.is_some_and(|at| now.saturating_duration_since(at) < WARN_EVERY) {
+        self.unlogged += 1;
+        if self.logged.is_some_and(|at| now.saturating_duration_since(at) < WARN_EVERY) {
             return None;
         }
-        self.said = Some(now);
-        Some(std::mem::take(&mut self.unsaid))
+        self.logged = Some(now);
+        Some(std::mem::take(&mut self.unlogged))
     }
 }
 
@@ -144,9 +144,10 @@ mod tests {
     #[test]
     fn of_many_refusals_there_is_a_line_every_ten_seconds() {
         let (mut refusals, start) = (Refusals::default(), Instant::now());
-        let said = (0..=25).map(|second| refusals.add(start + Duration::from_secs(second)));
-        let said: Vec<_> = said.enumerate().filter_map(|(second, said)| said.map(|count| (second, count))).collect();
-        assert_eq!(said, [(0, 1), (10, 10), (20, 10)]);
+        let logged = (0..=25).map(|second| refusals.add(start + Duration::from_secs(second)));
+        let logged: Vec<_> =
+            logged.enumerate().filter_map(|(second, logged)| logged.map(|count| (second, count))).collect();
+        assert_eq!(logged, [(0, 1), (10, 10), (20, 10)]);
     }
 
     #[test]

@@ -15,11 +15,11 @@ use tokio::time::timeout;
 use crate::{clock, cluster::peers::Peers, service::Own};
 
 /// A node answers from memory. Below the second after which it is asked again.
-const NODES_WITHIN: Duration = Duration::from_millis(700);
-const REDIS_WITHIN: Duration = Duration::from_millis(500);
+const NODES_TIMEOUT: Duration = Duration::from_millis(700);
+const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What a node said of itself.
-pub struct Heard {
+pub struct NodeReport {
     pub node: NodeId,
     pub status: Option<NodeStatus>,
     pub load: Option<NodeLoad>,
@@ -43,16 +43,16 @@ pub struct Sources {
 
 impl Sources {
     /// Of every node of the map, in order of id.
-    pub async fn nodes(&self, map: &ShardMap) -> Vec<Heard> {
+    pub async fn nodes(&self, map: &ShardMap) -> Vec<NodeReport> {
         join_all(map.nodes().map(|(node, _)| self.node(node))).await
     }
 
-    async fn node(&self, node: NodeId) -> Heard {
+    async fn node(&self, node: NodeId) -> NodeReport {
         if node == self.node {
-            return Heard { node, status: Some(self.own.status()), load: Some(self.own.load()) };
+            return NodeReport { node, status: Some(self.own.status()), load: Some(self.own.load()) };
         }
         let (status, load) = tokio::join!(self.ask(node, call::Status), self.ask(node, call::Load));
-        Heard { node, status, load }
+        NodeReport { node, status, load }
     }
 
     /// How far the moves are. Empty where nobody leads, or the leader does not answer.
@@ -65,13 +65,13 @@ impl Sources {
     }
 
     async fn ask<R: Request>(&self, node: NodeId, request: R) -> Option<R::Answer> {
-        self.peers.data(node)?.ask(request, CallOptions::within(NODES_WITHIN)).await.ok()
+        self.peers.data(node)?.ask(request, CallOptions::within(NODES_TIMEOUT)).await.ok()
     }
 
     /// `None` where Redis does not answer.
     pub async fn queues(&self) -> Option<Vec<QueueSeen>> {
         let all = join_all(self.queues.iter().map(|(queue, operator)| look_into(*queue, operator)));
-        timeout(REDIS_WITHIN, all).await.ok()?.into_iter().collect()
+        timeout(REDIS_TIMEOUT, all).await.ok()?.into_iter().collect()
     }
 }
 

@@ -55,7 +55,7 @@ use tokio::{
 
 use self::{
     assets::ASSETS,
-    changes::{NotDone, Wanted},
+    changes::{ChangeError, ChangeRequest},
     guard::Guard,
     look::Sources,
     measure::{Scraper, Targets, Windows},
@@ -243,10 +243,10 @@ impl Console {
         })
     }
 
-    async fn carry_out(&self, wanted: Wanted) -> Result<u64, NotDone> {
+    async fn carry_out(&self, wanted: ChangeRequest) -> Result<u64, ChangeError> {
         let Inner { raft, sources, shown, .. } = &*self.inner;
         let map = raft.map().borrow().clone();
-        let map = map.ok_or_else(|| NotDone::Refused("the cluster is not initialised".to_owned()))?;
+        let map = map.ok_or_else(|| ChangeError::Refused("the cluster is not initialised".to_owned()))?;
         let nodes = if wanted.is_move() { sources.nodes(&map).await } else { Vec::new() };
         let change = wanted.into_change(&map, &nodes)?;
         tracing::info!(?change, "an operator requested a cluster change");
@@ -273,7 +273,7 @@ async fn change(
     Part(console): Part<Console>,
     peer: Option<Extension<ConnectInfo<SocketAddr>>>,
     headers: HeaderMap,
-    body: Result<Json<Wanted>, JsonRejection>,
+    body: Result<Json<ChangeRequest>, JsonRejection>,
 ) -> Response {
     if let Err(denied) = console.inner.guard.admit(&headers) {
         return answer(denied.status(), ChangeAnswer::Reason(denied.to_string()));
@@ -293,8 +293,8 @@ async fn change(
         Ok(version) => answer(StatusCode::OK, ChangeAnswer::Version(version)),
         Err(error) => {
             let status = match error {
-                NotDone::Refused(_) => StatusCode::CONFLICT,
-                NotDone::Unknown => StatusCode::SERVICE_UNAVAILABLE,
+                ChangeError::Refused(_) => StatusCode::CONFLICT,
+                ChangeError::Unknown => StatusCode::SERVICE_UNAVAILABLE,
             };
             answer(status, ChangeAnswer::Reason(error.to_string()))
         }

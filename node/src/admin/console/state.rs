@@ -15,7 +15,7 @@ use tertulia_wire::cluster::{Check, MoveProgress, StoreLoad};
 
 use self::processes::{Latency, ProcessLine, Processes};
 use super::{
-    look::{Heard, QueueSeen},
+    look::{NodeReport, QueueSeen},
     measure::{Measured, Percentiles, Targets},
     share::Shares,
     timeline::TimelineEntry,
@@ -33,7 +33,7 @@ pub struct Seen<'a> {
     pub raft: &'a RaftStatus,
     /// `None` until the cluster is initialised.
     pub map: Option<&'a ShardMap>,
-    pub nodes: &'a [Heard],
+    pub nodes: &'a [NodeReport],
     pub moves: &'a [MoveProgress],
     pub queues: Option<&'a [QueueSeen]>,
     pub changes: Vec<AppliedChange>,
@@ -235,11 +235,11 @@ impl State {
 }
 
 /// Events a second, by slot. One that changes hands may be told by both nodes: the one that writes says more.
-fn rates(nodes: &[Heard]) -> BTreeMap<Slot, f64> {
+fn rates(nodes: &[NodeReport]) -> BTreeMap<Slot, f64> {
     let mut rates = BTreeMap::new();
-    for told in nodes.iter().filter_map(|heard| heard.load.as_ref()).flat_map(|load| &load.slots) {
-        let rate: &mut f64 = rates.entry(told.slot).or_default();
-        *rate = rate.max(told.events_per_s);
+    for slot_load in nodes.iter().filter_map(|reported| reported.load.as_ref()).flat_map(|load| &load.slots) {
+        let rate: &mut f64 = rates.entry(slot_load.slot).or_default();
+        *rate = rate.max(slot_load.events_per_s);
     }
     rates
 }
@@ -252,15 +252,15 @@ fn busy_slots(rates: &BTreeMap<Slot, f64>) -> Vec<BusySlot> {
     busy
 }
 
-fn unreachable_from(store: StoreId, nodes: &[Heard]) -> Vec<NodeId> {
-    let statuses = nodes.iter().filter_map(|heard| heard.status.as_ref());
+fn unreachable_from(store: StoreId, nodes: &[NodeReport]) -> Vec<NodeId> {
+    let statuses = nodes.iter().filter_map(|reported| reported.status.as_ref());
     statuses.filter(|status| status.stores_away().any(|away| away == store)).map(|status| status.node).collect()
 }
 
 /// As the controller counts them: a node that never started is not absent, and a store that nobody reaches cuts nobody off.
-fn outages(map: &ShardMap, nodes: &[Heard]) -> Outages {
+fn outages(map: &ShardMap, nodes: &[NodeReport]) -> Outages {
     let has_started = |node: &NodeId| map.node(*node).is_some_and(|entry| entry.incarnation.get() > 0);
-    let silent = || nodes.iter().filter(|heard| heard.status.is_none()).map(|heard| heard.node);
+    let silent = || nodes.iter().filter(|reported| reported.status.is_none()).map(|reported| reported.node);
     let mut outages = Outages { absent: silent().filter(has_started).collect(), ..Outages::default() };
     for (store, _) in map.stores() {
         let cut_off = unreachable_from(store, nodes);
@@ -271,13 +271,13 @@ fn outages(map: &ShardMap, nodes: &[Heard]) -> Outages {
     outages
 }
 
-fn node_lines(map: &ShardMap, raft: &RaftStatus, nodes: &[Heard]) -> Vec<NodeLine> {
+fn node_lines(map: &ShardMap, raft: &RaftStatus, nodes: &[NodeReport]) -> Vec<NodeLine> {
     let outages = outages(map, nodes);
     let shares = Shares::new(map, &outages);
     let line = |(node, entry): (NodeId, &NodeEntry)| {
-        let heard = nodes.iter().find(|heard| heard.node == node);
-        let status = heard.and_then(|heard| heard.status.as_ref());
-        let load = heard.and_then(|heard| heard.load.as_ref());
+        let reported = nodes.iter().find(|reported| reported.node == node);
+        let status = reported.and_then(|reported| reported.status.as_ref());
+        let load = reported.and_then(|reported| reported.load.as_ref());
         NodeLine {
             node,
             address: entry.address.clone(),
@@ -301,12 +301,12 @@ fn node_lines(map: &ShardMap, raft: &RaftStatus, nodes: &[Heard]) -> Vec<NodeLin
 
 fn store_lines(
     map: &ShardMap,
-    nodes: &[Heard],
+    nodes: &[NodeReport],
     rates: &BTreeMap<Slot, f64>,
     processes: &Processes<'_>,
 ) -> Vec<StoreLine> {
     let mut loads: BTreeMap<StoreId, Vec<StoreLoad>> = BTreeMap::new();
-    for load in nodes.iter().filter_map(|heard| heard.load.as_ref()).flat_map(|load| &load.stores) {
+    for load in nodes.iter().filter_map(|reported| reported.load.as_ref()).flat_map(|load| &load.stores) {
         loads.entry(load.store).or_default().push(*load);
     }
     let lines = map.stores().map(|(store, entry)| {

@@ -6,7 +6,7 @@
 //! leader proposes. Wrongly declaring a node dead is safe because of the fence ([`crate::store`]), so `node_timeout`
 //! only decides when to try. A proposal names each slot's epoch, which is checked again when it is applied.
 
-mod pulse;
+mod heartbeat;
 mod reach;
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -22,7 +22,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-pub use self::pulse::{Pulse, Pulses};
+pub use self::heartbeat::{Heartbeat, Heartbeats};
 use crate::{
     clock,
     cluster::{
@@ -38,17 +38,17 @@ use crate::{
 /// Parts of `node_timeout`: so many heartbeats may be lost before a node counts as dead.
 const BEATS_PER_TIMEOUT: u32 = 4;
 /// And so often the controller looks at who was heard.
-const LOOKS_PER_TIMEOUT: u32 = 12;
+const CHECKS_PER_TIMEOUT: u32 = 12;
 /// Slots go back to a node that returns once nobody has been absent for this long, so that one that keeps dying costs
 /// take-overs only.
 const BALANCE_AFTER: Duration = Duration::from_secs(5);
 /// The record is only for the console, so a stop waits little for it.
-const RECORD_STOP_WITHIN: Duration = Duration::from_millis(300);
+const RECORD_STOP_TIMEOUT: Duration = Duration::from_millis(300);
 /// Slots that change hands at once to restore the balance, and the pause before the next of them.
 const BALANCE_SLOTS: usize = 16;
 const BALANCE_PAUSE: Duration = Duration::from_millis(250);
 /// How long a node that stops waits for others to take its slots. Without a quorum nobody will.
-const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
+const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 const HAND_OVER_POLL: Duration = Duration::from_millis(50);
 
 /// The inputs for raising the cluster's level.
@@ -80,7 +80,7 @@ pub struct Controller {
     node_timeout: Duration,
     store_probe: StoreProbe,
     arrival: Arrival,
-    pulses: Pulses,
+    heartbeats: Heartbeats,
     absent: Arc<watch::Sender<BTreeSet<NodeId>>>,
     is_stopping: Arc<watch::Sender<bool>>,
 }
@@ -102,14 +102,14 @@ impl Controller {
             node_timeout,
             store_probe,
             arrival,
-            pulses: Pulses::default(),
+            heartbeats: Heartbeats::default(),
             absent: Arc::default(),
             is_stopping,
         }
     }
 
-    pub fn pulses(&self) -> Pulses {
-        self.pulses.clone()
+    pub fn heartbeats(&self) -> Heartbeats {
+        self.heartbeats.clone()
     }
 
     /// The nodes that are silent, stopping or not reached yet. Only voters know.
@@ -137,19 +137,19 @@ impl Controller {
             let stores_away = self.store_probe.away(map.as_deref());
             // To the leader both mean the same: the node is alive, and wants no slots.
             let is_arriving = map.is_some_and(|map| self.arrival.obstacle(&map).is_some());
-            let pulse = Pulse { is_stopping: *is_stopping.borrow_and_update() || is_arriving, stores_away };
-            self.pulses.heard(self.node, &pulse, Instant::now());
-            let Pulse { is_stopping, stores_away } = pulse;
+            let heartbeat = Heartbeat { is_stopping: *is_stopping.borrow_and_update() || is_arriving, stores_away };
+            self.heartbeats.received(self.node, &heartbeat, Instant::now());
+            let Heartbeat { is_stopping, stores_away } = heartbeat;
             self.raft.beat(&Call::Heartbeat { is_stopping, stores_away }, self.node_timeout);
         }
     }
 
     /// Observes, plans and proposes, until `stop`.
     pub async fn run(self, stop: CancellationToken) -> anyhow::Result<()> {
-        let mut ticks = interval(self.node_timeout / LOOKS_PER_TIMEOUT);
+        let mut ticks = interval(self.node_timeout / CHECKS_PER_TIMEOUT);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut known = Outages::default();
-        let mut calm_since = Instant::now();
+        let mut stable_since = Instant::now();
         let mut proposal: Option<BoxFuture<'static, ()>> = None;
         let mut balanced = None;
         let mut started = 0;
@@ -162,18 +162,18 @@ impl Controller {
                     let Some(map) = self.raft.map().borrow().clone() else { continue };
                     let outages = self.outages(&map);
                     if outages != known {
-                        tell(&outages, &known);
+                        log_outages(&outages, &known);
                         self.absent.send_replace(outages.absent.clone());
                         (known, balanced) = (outages, None);
-                        calm_since = Instant::now();
+                        stable_since = Instant::now();
                     }
                     // A new node counts as present until its first heartbeat, which may say that it wants no slots yet.
-                    let started_before = std::mem::replace(&mut started, pulse::started(&map).count());
+                    let started_before = std::mem::replace(&mut started, heartbeat::started(&map).count());
                     if started > started_before && map.level() >= TOPOLOGY {
-                        calm_since = Instant::now();
+                        stable_since = Instant::now();
                     }
                     if proposal.is_none() && matches!(*self.raft.leadership().borrow(), Leadership::Leading { .. }) {
-                        proposal = self.next(&map, &known, calm_since, &mut balanced);
+                        proposal = self.next(&map, &known, stable_since, &mut balanced);
                     }
                 }
             }
@@ -184,9 +184,9 @@ impl Controller {
     pub async fn hand_over(&self) {
         if self.raft.map().borrow().as_ref().is_some_and(|map| map.level() >= TOPOLOGY) {
             let stopping = TopologyChange::NodeStopping { node: self.node };
-            let _recorded_or_not = self.raft.propose_anywhere(stopping.into(), RECORD_STOP_WITHIN).await;
+            let _recorded_or_not = self.raft.propose_anywhere(stopping.into(), RECORD_STOP_TIMEOUT).await;
         }
-        self.pulses.heard(self.node, &Pulse { is_stopping: true, ..Pulse::default() }, Instant::now());
+        self.heartbeats.received(self.node, &Heartbeat { is_stopping: true, ..Heartbeat::default() }, Instant::now());
         self.is_stopping.send_replace(true);
         let is_done = async {
             let mut map = self.raft.map();
@@ -202,7 +202,7 @@ impl Controller {
                 let _changed_or_not = timeout(HAND_OVER_POLL, map.changed()).await;
             }
         };
-        match timeout(HAND_OVER_WITHIN, is_done).await {
+        match timeout(HAND_OVER_TIMEOUT, is_done).await {
             Ok(()) => tracing::info!(
                 "slot handover finished: other nodes own this node's slots, or none is available to take them"
             ),
@@ -212,10 +212,10 @@ impl Controller {
 
     fn outages(&self, map: &ShardMap) -> Outages {
         if !self.raft.votes() {
-            self.pulses.forget();
+            self.heartbeats.forget();
             return Outages::default();
         }
-        self.pulses.outages(map, self.node, self.node_timeout, Instant::now())
+        self.heartbeats.outages(map, self.node, self.node_timeout, Instant::now())
     }
 
     /// What to do next, if anything. `balanced` is the map that is known to need no other owners under these outages.
@@ -223,7 +223,7 @@ impl Controller {
         &self,
         map: &ShardMap,
         outages: &Outages,
-        calm_since: Instant,
+        stable_since: Instant,
         balanced: &mut Option<MapVersion>,
     ) -> Option<BoxFuture<'static, ()>> {
         let (raft, outages) = (self.raft.clone(), outages.clone());
@@ -231,8 +231,8 @@ impl Controller {
         if needs_plan && !take_over(map, &outages).owner_changes.is_empty() {
             return Some(async move { propose(&raft, "take-over", |map| take_over(map, &outages)).await }.boxed());
         }
-        let is_calm = outages.absent.is_empty() && calm_since.elapsed() >= BALANCE_AFTER;
-        if needs_plan && is_calm && !plan_around(map, &outages).owner_changes.is_empty() {
+        let is_stable = outages.absent.is_empty() && stable_since.elapsed() >= BALANCE_AFTER;
+        if needs_plan && is_stable && !plan_around(map, &outages).owner_changes.is_empty() {
             let balancing = async move {
                 let balance = |map: &ShardMap| {
                     let mut plan = plan_around(map, &outages);
@@ -244,14 +244,14 @@ impl Controller {
             };
             return Some(balancing.boxed());
         }
-        *balanced = is_calm.then(|| map.version());
-        let spoken = self.levels.peer_versions.spoken_by_all(map, self.node, Instant::now());
-        let to = spoken.map(|level| level.min(self.levels.max)).filter(|level| is_calm && *level > map.level())?;
+        *balanced = is_stable.then(|| map.version());
+        let supported = self.levels.peer_versions.supported_by_all(map, self.node, Instant::now());
+        let to = supported.map(|level| level.min(self.levels.max)).filter(|level| is_stable && *level > map.level())?;
         Some(async move { raise_level(&raft, to).await }.boxed())
     }
 }
 
-fn tell(now: &Outages, before: &Outages) {
+fn log_outages(now: &Outages, before: &Outages) {
     let Outages { absent, cut_off } = now;
     if *absent != before.absent {
         tracing::info!(?absent, "the set of unreachable or stopping nodes changed");

@@ -22,19 +22,19 @@ const FORGOTTEN_AFTER: Duration = Duration::from_secs(3600);
 
 #[derive(Default)]
 pub struct Reach {
-    said: BTreeMap<NodeId, Said>,
+    reports: BTreeMap<NodeId, NodeReports>,
     cuts: BTreeMap<(NodeId, StoreId), Cut>,
 }
 
 /// A node's reports of the stores that it reaches.
-struct Said {
+struct NodeReports {
     since: Instant,
     /// The stores whose reported state has changed, with the current state and its start.
-    stores: BTreeMap<StoreId, (StoreIs, Instant)>,
+    stores: BTreeMap<StoreId, (Reachability, Instant)>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum StoreIs {
+enum Reachability {
     Reached,
     Away,
 }
@@ -55,43 +55,44 @@ impl Cut {
 impl Reach {
     /// Records the stores that a node cannot reach. `None` if it does not know yet, or its release does not report
     /// them.
-    pub fn heard(&mut self, node: NodeId, away: Option<&[StoreId]>, now: Instant) {
+    pub fn received(&mut self, node: NodeId, away: Option<&[StoreId]>, now: Instant) {
         let Some(away) = away else {
-            self.said.remove(&node);
+            self.reports.remove(&node);
             return;
         };
-        let said = self.said.entry(node).or_insert_with(|| Said { since: now, stores: BTreeMap::new() });
+        let reports = self.reports.entry(node).or_insert_with(|| NodeReports { since: now, stores: BTreeMap::new() });
         for store in away {
-            let (is, since) = said.stores.entry(*store).or_insert((StoreIs::Away, now));
-            if *is == StoreIs::Reached {
-                (*is, *since) = (StoreIs::Away, now);
+            let (is, since) = reports.stores.entry(*store).or_insert((Reachability::Away, now));
+            if *is == Reachability::Reached {
+                (*is, *since) = (Reachability::Away, now);
             }
         }
-        for (store, (is, since)) in &mut said.stores {
-            if *is == StoreIs::Away && !away.contains(store) {
-                (*is, *since) = (StoreIs::Reached, now);
+        for (store, (is, since)) in &mut reports.stores {
+            if *is == Reachability::Away && !away.contains(store) {
+                (*is, *since) = (Reachability::Reached, now);
             }
         }
     }
 
     /// Forgets nodes that have left.
     pub fn retain(&mut self, is_there: impl Fn(NodeId) -> bool) {
-        self.said.retain(|node, _| is_there(*node));
+        self.reports.retain(|node, _| is_there(*node));
         self.cuts.retain(|(node, _), _| is_there(*node));
     }
 
     /// The nodes that are currently cut off, given these absent nodes.
     pub fn cut_off(&mut self, absent: &BTreeSet<NodeId>, now: Instant) -> BTreeSet<(NodeId, StoreId)> {
         let mut candidates: BTreeSet<(NodeId, StoreId)> = self.cuts.keys().copied().collect();
-        for (&node, said) in &self.said {
-            let away = said.stores.iter().filter(|(_, (is, _))| *is == StoreIs::Away);
+        for (&node, reports) in &self.reports {
+            let away = reports.stores.iter().filter(|(_, (is, _))| *is == Reachability::Away);
             candidates.extend(away.map(|(&store, _)| (node, store)));
         }
         // By store, and not by pair: all nodes say it of a store that is down.
         let stores: BTreeSet<StoreId> = candidates.iter().map(|(_, store)| *store).collect();
         let reached_by = |store| {
-            let present = self.said.keys().filter(|node| !absent.contains(node));
-            let reaching = present.filter_map(|node| Some((self.lasts(*node, store, StoreIs::Reached, now)?, *node)));
+            let present = self.reports.keys().filter(|node| !absent.contains(node));
+            let reaching =
+                present.filter_map(|node| Some((self.lasts(*node, store, Reachability::Reached, now)?, *node)));
             let longest: Vec<(Duration, NodeId)> =
                 reaching.collect::<BTreeSet<_>>().into_iter().rev().take(2).collect();
             (store, longest)
@@ -99,13 +100,13 @@ impl Reach {
         let reached_by: BTreeMap<StoreId, Vec<(Duration, NodeId)>> = stores.into_iter().map(reached_by).collect();
         for (node, store) in candidates {
             let others_reach = reached_by[&store].iter().find(|(_, other)| *other != node).map(|(lasts, _)| *lasts);
-            let away = self.lasts(node, store, StoreIs::Away, now);
-            let reached = self.lasts(node, store, StoreIs::Reached, now);
+            let away = self.lasts(node, store, Reachability::Away, now);
+            let reached = self.lasts(node, store, Reachability::Reached, now);
             let cut = self.cuts.get(&(node, store));
             let is_on = match cut {
                 Some(cut) if cut.is_on => {
                     let is_trusted = reached.is_some_and(|it| it >= cut.probation());
-                    self.said.contains_key(&node) && others_reach.is_some() && !is_trusted
+                    self.reports.contains_key(&node) && others_reach.is_some() && !is_trusted
                 }
                 _ => away.min(others_reach).is_some_and(|it| it >= CUT_OFF_AFTER),
             };
@@ -120,10 +121,10 @@ impl Reach {
     }
 
     /// For how long it has said this of the store.
-    fn lasts(&self, node: NodeId, store: StoreId, is: StoreIs, now: Instant) -> Option<Duration> {
-        let said = self.said.get(&node)?;
-        let (says, since) = said.stores.get(&store).copied().unwrap_or((StoreIs::Reached, said.since));
-        (says == is).then(|| now.saturating_duration_since(since))
+    fn lasts(&self, node: NodeId, store: StoreId, is: Reachability, now: Instant) -> Option<Duration> {
+        let reports = self.reports.get(&node)?;
+        let (reported, since) = reports.stores.get(&store).copied().unwrap_or((Reachability::Reached, reports.since));
+        (reported == is).then(|| now.saturating_duration_since(since))
     }
 }
 
@@ -154,7 +155,7 @@ mod tests {
                 self.now += SECOND;
                 for id in 1..=3 {
                     let stores: &[StoreId] = if away.contains(&id) { &[STORE] } else { &[] };
-                    self.reach.heard(NodeId::new(id), Some(stores), self.now);
+                    self.reach.received(NodeId::new(id), Some(stores), self.now);
                 }
                 cut_off = self.reach.cut_off(&absent, self.now);
             }
@@ -212,8 +213,8 @@ mod tests {
         let (mut reach, now) = (Reach::default(), Instant::now());
         let [first, second] = [1, 2].map(NodeId::new);
         for at in [now, now + 10 * SECOND] {
-            reach.heard(first, Some(&[STORE]), at);
-            reach.heard(second, None, at);
+            reach.received(first, Some(&[STORE]), at);
+            reach.received(second, None, at);
             assert!(reach.cut_off(&BTreeSet::new(), at).is_empty());
         }
     }

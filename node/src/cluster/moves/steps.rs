@@ -25,7 +25,7 @@ const DRAIN_POLL: Duration = Duration::from_millis(2);
 const ROUND_MAX: Duration = Duration::from_millis(150);
 const DIFFERING_MAX: usize = 256;
 /// …or for so long.
-const ROUNDS_WITHIN: Duration = Duration::from_secs(20);
+const ROUNDS_TIMEOUT: Duration = Duration::from_secs(20);
 const ROUND_PAUSE: Duration = Duration::from_millis(20);
 
 /// A move, with the map that says which step it is at.
@@ -41,7 +41,7 @@ pub struct Stage<'a> {
 impl Stage<'_> {
     /// Copies until the target lacks only the most recent writes.
     pub async fn copy(&self) -> Result<Result<Compared, AbortReason>, StoreError> {
-        self.tell(MoveStage::Preparing);
+        self.report_stage(MoveStage::Preparing);
         // The target may be a store that no node has used yet.
         let stamp = Stamp { cluster: self.map.cluster(), slots: self.map.slot_count() };
         self.target.prepare(stamp, self.driver.levels.layout_of_new_stores(self.map)).await?;
@@ -55,7 +55,7 @@ impl Stage<'_> {
         self.catch_up(&source, &target, filling).await?;
         target.analyze().await?;
 
-        self.tell(MoveStage::Comparing);
+        self.report_stage(MoveStage::Comparing);
         let mut comparison = Comparison::full(&source, &target, self.slots.iter().copied(), |done| {
             self.driver.progresses.update(self.driver.id, |progress| progress.slots_compared = done as u32);
         })
@@ -65,7 +65,7 @@ impl Stage<'_> {
             let round = Instant::now();
             comparison.again(&source, &target, &self.slots).await?;
             let is_short = round.elapsed() < ROUND_MAX && comparison.differing().len() <= DIFFERING_MAX;
-            if is_short || began.elapsed() > ROUNDS_WITHIN {
+            if is_short || began.elapsed() > ROUNDS_TIMEOUT {
                 break;
             }
             sleep(ROUND_PAUSE).await;
@@ -107,12 +107,12 @@ impl Stage<'_> {
         let mut done = tables.iter().take_while(|table| table.is_published).count();
         // An earlier driver may have published them and gone.
         if done > 0 {
-            self.tell_copied(&tables, done);
+            self.report_copied(&tables, done);
             target.copy_published(filling).await?;
             self.wait_until_copied(source, target, filling).await?;
         }
         while done < tables.len() {
-            self.tell_copied(&tables, done);
+            self.report_copied(&tables, done);
             let (began, left, rate) = (Instant::now(), &tables[done..], self.driver.bytes_per_second);
             let count = (2..=left.len()).take_while(|count| Copied::of(&left[..*count]).bytes <= rate).last();
             let group = &left[..count.unwrap_or(1)];
@@ -120,14 +120,14 @@ impl Stage<'_> {
             target.copy_published(filling).await?;
             self.wait_until_copied(source, target, filling).await?;
             done += group.len();
-            self.tell_copied(&tables, done);
+            self.report_copied(&tables, done);
             let allowed = Duration::from_secs_f64(Copied::of(group).bytes as f64 / rate as f64);
             sleep(allowed.saturating_sub(began.elapsed())).await;
         }
         Ok(())
     }
 
-    fn tell_copied(&self, tables: &[MoveTable], done: usize) {
+    fn report_copied(&self, tables: &[MoveTable], done: usize) {
         let (copied, total) = (Copied::of(&tables[..done]), Copied::of(tables));
         self.driver.progresses.update(self.driver.id, |progress| {
             progress.stage = MoveStage::Copying;
@@ -175,7 +175,7 @@ impl Stage<'_> {
     /// The slots take no more writes; when this is done, the target has all that they have, durably. Takes what an attempt
     /// before it has compared, and gives it back where the same connections may do.
     pub async fn finish(&self, compared: &mut Option<Compared>) -> Result<Result<(), AbortReason>, StoreError> {
-        self.tell(MoveStage::Sealed);
+        self.report_stage(MoveStage::Sealed);
         let mut watch = Stopwatch::new();
         let (source, target, mut comparison) = match compared.take() {
             Some(Compared { filling, source, target, comparison }) => (source, target, Some((filling, comparison))),
@@ -249,7 +249,7 @@ impl Stage<'_> {
 impl Stage<'_> {
     /// Cleans up the source after the flip.
     pub async fn clean_up_source(&self) -> Result<(), StoreError> {
-        self.tell(MoveStage::CleaningUp);
+        self.report_stage(MoveStage::CleaningUp);
         let (source, target) = tokio::try_join!(self.end_to_clean(self.source), self.end_to_clean(self.target))?;
         target.unsubscribe().await?;
         source.unpublish().await?;
@@ -259,7 +259,7 @@ impl Stage<'_> {
 
     /// Cleans up the target after an abort. If it is down, its leftovers are removed when it returns.
     pub async fn clean_up_target(&self) -> Result<(), StoreError> {
-        self.tell(MoveStage::CleaningUp);
+        self.report_stage(MoveStage::CleaningUp);
         let source = self.end_to_clean(self.source).await?;
         // First, whatever becomes of the target: what nobody fetches piles up in the source.
         source.unpublish().await?;
@@ -304,7 +304,7 @@ impl Stage<'_> {
         store.move_end(self.map.cluster(), self.driver.id, self.slots.clone()).await
     }
 
-    fn tell(&self, stage: MoveStage) {
+    fn report_stage(&self, stage: MoveStage) {
         self.driver.progresses.update(self.driver.id, |progress| {
             progress.stage = stage;
             progress.slots = self.slots.len() as u32;

@@ -169,8 +169,8 @@ impl Cluster {
     pub(super) async fn leader(&self, without: Option<NodeId>) -> NodeId {
         let deadline = Instant::now() + DEADLINE;
         loop {
-            let heard = self.members.iter().filter(|(node, _)| Some(**node) != without);
-            let mut leaders = heard.map(|(node, member)| match *member.raft.leadership().borrow() {
+            let asked = self.members.iter().filter(|(node, _)| Some(**node) != without);
+            let mut leaders = asked.map(|(node, member)| match *member.raft.leadership().borrow() {
                 Leadership::Leading { .. } => Some(*node),
                 Leadership::Following { leader, .. } => Some(leader),
                 Leadership::Unknown => None,

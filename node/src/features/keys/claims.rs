@@ -12,7 +12,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::cluster::{DeviceAddress, KeysWrite};
 
 /// One-time keys of a device for one user: one for each of that user's devices, and as many again to begin anew.
-const OF_ONE: u32 = 40;
+const KEYS_PER_CLAIMER_MAX: u32 = 40;
 const WITHIN: Duration = Duration::from_secs(60 * 60);
 /// Pairs that are counted at once; who comes when there are as many is given the fallback key.
 const COUNTED_MAX: usize = 100_000;
@@ -28,7 +28,7 @@ pub(super) struct Claims(HashMap<(UserId, DeviceAddress), Taken>);
 
 impl Claims {
     /// Notes which devices are to be spared.
-    pub fn judge(&mut self, write: &mut KeysWrite, now: Instant) {
+    pub fn apply_limit(&mut self, write: &mut KeysWrite, now: Instant) {
         if let KeysWrite::ClaimFor { claimer, devices, spared, .. } = write {
             *spared = devices.iter().copied().filter(|device| !self.may_take(*claimer, *device, now)).collect();
         }
@@ -53,7 +53,7 @@ impl Claims {
             *taken = Taken { since: now, keys: 0 };
         }
         taken.keys += 1;
-        taken.keys <= OF_ONE
+        taken.keys <= KEYS_PER_CLAIMER_MAX
     }
 }
 
@@ -71,14 +71,14 @@ mod tests {
         let mut spared = |claimer: UserId, now: Instant| {
             let (slot, devices) = (Slot::new(1), vec![device]);
             let mut claim = KeysWrite::ClaimFor { slot, claimer, devices, spared: Vec::new() };
-            claims.judge(&mut claim, now);
+            claims.apply_limit(&mut claim, now);
             let KeysWrite::ClaimFor { spared, .. } = claim else { panic!("{claim:?}") };
             spared == [device]
         };
-        let taken = |spared: &mut dyn FnMut() -> bool| (0..OF_ONE + 5).filter(|_| !spared()).count();
-        assert_eq!(taken(&mut || spared(bea, now)), OF_ONE as usize);
+        let taken = |spared: &mut dyn FnMut() -> bool| (0..KEYS_PER_CLAIMER_MAX + 5).filter(|_| !spared()).count();
+        assert_eq!(taken(&mut || spared(bea, now)), KEYS_PER_CLAIMER_MAX as usize);
         assert!(!spared(caro, now));
-        assert_eq!(taken(&mut || spared(ana, now)), OF_ONE as usize + 5);
+        assert_eq!(taken(&mut || spared(ana, now)), KEYS_PER_CLAIMER_MAX as usize + 5);
         assert!(spared(bea, now + WITHIN / 2) && !spared(bea, now + WITHIN));
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     clock,
     jobs::batch_writer::Writer,
     mailbox::MailboxHandle,
-    store::{KeyWriteRefused, KeysKept, Lane, LaneId, StoreError},
+    store::{KeyWriteRefused, KeysKept, LaneConnection, LaneId, StoreError},
 };
 
 pub(super) struct KeyWriter {
@@ -42,7 +42,7 @@ impl Writer for KeyWriter {
     const WHAT: &str = "keys";
 
     fn receive(&mut self, write: &mut KeysWrite) {
-        self.claims.judge(write, Instant::now());
+        self.claims.apply_limit(write, Instant::now());
     }
 
     fn go_together(a: &KeysWrite, b: &KeysWrite) -> bool {
@@ -52,7 +52,7 @@ impl Writer for KeyWriter {
     /// A claim that is committed twice takes other keys the second time, and those of the first are given to nobody.
     async fn commit(
         &mut self,
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         slots: &[(Slot, Epoch)],
         writes: &[(Slot, &KeysWrite)],
     ) -> Result<Vec<Answer>, StoreError> {

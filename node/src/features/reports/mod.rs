@@ -1,14 +1,14 @@
 //! The moderators' queue: reports, held messages, and removals of a user's messages (ADR 31).
 //!
 //! Each is a row in the slot of the user who caused it. [`evidence`] gathers what a new row holds, and each store's
-//! [scheduler](crate::jobs::scheduler) writes the rows. A row that has work is *due*: a [`clerk`] sends its released message, continues its
+//! [scheduler](crate::jobs::scheduler) writes the rows. A row that has work is *due*: a [`processor`] sends its released message, continues its
 //! [`removal`] and offers its webhooks. All of that work is harmless to repeat.
 //!
 //! No state exists only in memory. Not here: who may moderate (the routers' scopes), and what holds a message.
 
-mod clerk;
-mod duty;
+mod due_work;
 pub mod evidence;
+mod processor;
 mod removal;
 
 use std::time::Duration;
@@ -21,7 +21,7 @@ use tokio::{
     time::timeout,
 };
 
-use self::{clerk::Clerk, duty::Reports};
+use self::{due_work::Reports, processor::ReportProcessor};
 use crate::{
     cluster::{
         peers::Peers,
@@ -62,8 +62,8 @@ pub fn start(stores: &Stores, table: &SlotTable, peers: &Peers, webhooks: &RowWe
     let (table, peers, webhooks) = (table.clone(), peers.clone(), webhooks.clone());
     let start = move |store: &Store, tasks: &Supervisor| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
-        let clerk = Clerk { store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
-        let scheduler = Scheduler::new(Reports(clerk), store.clone(), table.clone(), inputs);
+        let processor = ReportProcessor { store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
+        let scheduler = Scheduler::new(Reports(processor), store.clone(), table.clone(), inputs);
         tasks.spawn(TaskSpec::fatal(format!("reports of store {}", store.id())).abort_last(), scheduler.run());
         sender
     };

@@ -8,7 +8,7 @@ use tertulia_wire::{
     reports::Removal,
 };
 
-use super::clerk::Clerk;
+use super::processor::ReportProcessor;
 use crate::{log::append::APP, metrics as names, store::RemovalCursor};
 
 /// Pages without a message that one step may pass over. A page with messages ends the step.
@@ -25,7 +25,7 @@ pub(super) enum Step {
 /// Advances the count and the cursor together, by whole pages. A page that is repeated finds its own deletions by their `temp_id`s, so
 /// each is counted once.
 pub(super) async fn step(
-    clerk: &Clerk,
+    processor: &ReportProcessor,
     (slot, epoch): (Slot, Epoch),
     removal: &mut Removal,
     cursor: &mut RemovalCursor,
@@ -35,7 +35,7 @@ pub(super) async fn step(
             (Some(conversation), Some(after), _) => (conversation, after),
             (None, _, Some(only)) => (only, String::new()),
             (Some(_), None, Some(_)) => return Step::Finished,
-            (done, _, None) => match clerk.store.next_conversation(slot, epoch, removal.user_id, done).await {
+            (done, _, None) => match processor.store.next_conversation(slot, epoch, removal.user_id, done).await {
                 Ok(Some(next)) => (next, String::new()),
                 Ok(None) => return Step::Finished,
                 Err(_) => return Step::Stuck,
@@ -43,11 +43,11 @@ pub(super) async fn step(
         };
         let (user, since_ms, until_ms) = (removal.user_id, removal.since_ms, removal.created_at_ms);
         let read = WrittenRead { conversation, user, since_ms, until_ms, after };
-        let Ok(page) = clerk.peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await else {
+        let Ok(page) = processor.peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await else {
             return Step::Stuck;
         };
 
-        let deletions = page.messages.iter().map(|message| delete(clerk, removal, conversation, *message));
+        let deletions = page.messages.iter().map(|message| delete(processor, removal, conversation, *message));
         let Some(removed) = join_all(deletions).await.into_iter().sum::<Option<u64>>() else { return Step::Stuck };
         metrics::counter!(names::MESSAGES_REMOVED_TOTAL).increment(removed);
         removal.removed += removed;
@@ -60,7 +60,12 @@ pub(super) async fn step(
 }
 
 /// Returns 1 if this removal has deleted the message, 0 if something else has, and `None` if that is not known.
-async fn delete(clerk: &Clerk, removal: &Removal, conversation: ConversationId, message: EventId) -> Option<u64> {
+async fn delete(
+    processor: &ReportProcessor,
+    removal: &Removal,
+    conversation: ConversationId,
+    message: EventId,
+) -> Option<u64> {
     let append = Append {
         conversation,
         direct_peer: None,
@@ -71,7 +76,7 @@ async fn delete(clerk: &Clerk, removal: &Removal, conversation: ConversationId, 
         action: Action::Delete { message },
         terms: Open::default(),
     };
-    match clerk.peers.append(append).await {
+    match processor.peers.append(append).await {
         Ok(_) => Some(1),
         Err(Refusal::NoChange(_) | Refusal::NotFound) => Some(0),
         Err(_) => None,

@@ -21,7 +21,7 @@ use crate::{
     cluster::slots::SlotTable,
     jobs::webhooks,
     log::expiring::Expiring,
-    store::{Consumer, Lane, LaneId, PerStore, RetentionRules, Stores},
+    store::{Consumer, LaneConnection, LaneId, PerStore, RetentionRules, Stores},
 };
 
 /// Settlements of files that wait for the sweeper of one store; beyond, routers are told `Overloaded`.
@@ -59,7 +59,8 @@ pub fn start(config: &Config, parts: RetentionParts) -> RetentionHandle {
     let shared = parts.clone();
     let sweepers = parts.stores.each(move |store, tasks| {
         let (sender, settlements) = mpsc::channel(CHANNEL);
-        let sweeper = Sweeper::new(Lane::new(store.clone(), LaneId::RETENTION), rules.clone(), shared.clone());
+        let sweeper =
+            Sweeper::new(LaneConnection::new(store.clone(), LaneId::RETENTION), rules.clone(), shared.clone());
         tasks.spawn(
             TaskSpec::fatal(format!("retention of store {}", store.id())).abort_last(),
             sweeper.run(settlements),

@@ -14,7 +14,7 @@ use crate::{
     clock,
     jobs::scheduler::{Owned, TICK, wake_at},
     metrics as names,
-    store::{EXPIRY_SLOTS_AT_ONCE, ExpiryStep, Lane, Recovery, RetentionRules, StoreError, Superseded},
+    store::{EXPIRY_SLOTS_AT_ONCE, ExpiryStep, LaneConnection, Recovery, RetentionRules, StoreError, Superseded},
 };
 
 /// After a step that failed.
@@ -28,7 +28,7 @@ pub(super) struct Settlement {
 }
 
 pub(super) struct Sweeper {
-    lane: Lane,
+    lane: LaneConnection,
     rules: RetentionRules,
     parts: RetentionParts,
     /// When each served slot needs a step.
@@ -39,7 +39,7 @@ pub(super) struct Sweeper {
 }
 
 impl Sweeper {
-    pub fn new(lane: Lane, rules: RetentionRules, parts: RetentionParts) -> Self {
+    pub fn new(lane: LaneConnection, rules: RetentionRules, parts: RetentionParts) -> Self {
         Self { lane, rules, parts, next: HashMap::new(), unread: Vec::new(), looked_at: Instant::now() }
     }
 

@@ -1,13 +1,13 @@
 //! Scheduled messages. They are stored in the sender's slot, and its owner sends them as a client would.
 //!
-//! Each store's [scheduler](crate::jobs::scheduler) *claims* due messages, which can then no longer be changed. The [`courier`] appends
+//! Each store's [scheduler](crate::jobs::scheduler) *claims* due messages, which can then no longer be changed. The [`dispatch`] appends
 //! each under its `temp_id`, and then it is *settled*. A claimed message that is not settled becomes due again, for
 //! whichever node owns the slot by then. The log accepts a `temp_id` once, so a message is sent once, whatever crashes.
 //!
 //! No state exists only in memory.
 
-mod courier;
-mod duty;
+mod dispatch;
+mod due_work;
 mod redirect;
 
 use tertulia_runtime::{
@@ -21,7 +21,7 @@ use tertulia_wire::{
 };
 use tokio::sync::mpsc;
 
-use self::duty::Schedule;
+use self::due_work::Schedule;
 use crate::{
     clock,
     cluster::{
@@ -48,8 +48,8 @@ pub fn start(stores: &Stores, table: &SlotTable, peers: &Peers) -> ScheduleHandl
     let (table, peers) = (table.clone(), peers.clone());
     let start = move |store: &Store, tasks: &Supervisor| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
-        let duty = Schedule { peers: peers.clone(), store: store.clone() };
-        let scheduler = Scheduler::new(duty, store.clone(), table.clone(), inputs);
+        let due_work = Schedule { peers: peers.clone(), store: store.clone() };
+        let scheduler = Scheduler::new(due_work, store.clone(), table.clone(), inputs);
         tasks.spawn(TaskSpec::fatal(format!("schedule of store {}", store.id())).abort_last(), scheduler.run());
         sender
     };

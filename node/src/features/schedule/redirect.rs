@@ -22,7 +22,7 @@ pub(super) async fn append(
             outcome => return outcome,
         };
         let Some((recipient, key)) = recipient(peers, &append).await? else { return Err(refusal) };
-        let Some(heir) = merged_into(peers, recipient).await? else { return peers.append(append).await };
+        let Some(successor) = merged_into(peers, recipient).await? else { return peers.append(append).await };
         if matches!(&append.action, Action::Message { body } if decode_message(body).is_ok_and(|it| it.encrypted.is_some()))
         {
             return Err(Refusal::NotAllowed("the message is encrypted for an account that was merged".into()));
@@ -31,7 +31,7 @@ pub(super) async fn append(
             // It counts the messages of the conversation that has ended.
             return Err(Refusal::Conflict);
         }
-        append.readdress(heir, key.as_deref());
+        append.readdress(successor, key.as_deref());
         append.terms.change(|terms| (terms.thread, terms.treatment) = (None, None));
         sanctions::apply(store, owned, vec![&mut append]).await.map_err(|_| Refusal::StoreUnavailable)?;
     }

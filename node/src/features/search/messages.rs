@@ -16,9 +16,9 @@ use tokio::{
 };
 
 use super::{
-    Index, PATIENCE, Search,
+    INDEXING_TIMEOUT, Index, Search,
     indexer::Unfinished,
-    text::{self, Wanted},
+    text::{self, SearchTerms},
 };
 use crate::store::{Located, MessageQuery, Searchable, StoreError};
 
@@ -30,7 +30,7 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(4);
 struct Searching<'a> {
     user: UserId,
     command: &'a SearchMessages,
-    wanted: Wanted,
+    wanted: SearchTerms,
     limit: u32,
     index_until: Instant,
 }
@@ -52,11 +52,11 @@ impl Search {
         conversations: &[ConversationId],
         command: &SearchMessages,
     ) -> Result<Option<SearchPage>, StoreError> {
-        let Some(wanted) = Wanted::read(Folding::at(map.level()), &command.text) else {
+        let Some(wanted) = SearchTerms::read(Folding::at(map.level()), &command.text) else {
             return Ok(Some(SearchPage::default()));
         };
         let limit = command.limit.unwrap_or(SEARCH_PAGE_DEFAULT);
-        let searching = Searching { user, command, wanted, limit, index_until: Instant::now() + PATIENCE };
+        let searching = Searching { user, command, wanted, limit, index_until: Instant::now() + INDEXING_TIMEOUT };
         let mut by_store: BTreeMap<StoreId, Vec<Located>> = BTreeMap::new();
         for &id in conversations {
             let slot = map.slot_count().of_conversation(id);
@@ -85,7 +85,7 @@ impl Search {
             return failure.map_or(Ok(None), Err);
         }
         // Excerpts of long messages would keep heartbeats waiting.
-        let (_turn, wanted) = (self.quoting.acquire().await, searching.wanted);
+        let (_turn, wanted) = (self.excerpt_permit.acquire().await, searching.wanted);
         spawn_blocking(move || Some(all.page(&wanted, limit as usize))).await.map_err(|_| StoreError::Unavailable(None))
     }
 }
@@ -121,7 +121,11 @@ impl Searching<'_> {
         MessageQuery {
             terms: self.wanted.terms(scope.iter().map(|it| it.conversation.id)),
             parts: self.wanted.parts(),
-            merits: if self.command.order == Some(SearchOrder::Best) { self.wanted.merits() } else { Vec::new() },
+            ranking_patterns: if self.command.order == Some(SearchOrder::Best) {
+                self.wanted.ranking_patterns()
+            } else {
+                Vec::new()
+            },
             below: self.command.below(),
             limit: self.limit + 1,
         }
@@ -129,7 +133,7 @@ impl Searching<'_> {
 }
 
 impl Candidates {
-    fn page(self, wanted: &Wanted, limit: usize) -> SearchPage {
+    fn page(self, wanted: &SearchTerms, limit: usize) -> SearchPage {
         let Self { mut ranked, incomplete, .. } = self;
         ranked.sort_unstable_by_key(|(rank, _)| Reverse(*rank));
         let has_more = ranked.len() > limit;
@@ -140,7 +144,7 @@ impl Candidates {
 }
 
 /// `None` where the message has changed since it was indexed, and matches no more.
-fn hit(wanted: &Wanted, event: &EventRecord) -> Option<FoundMessage> {
+fn hit(wanted: &SearchTerms, event: &EventRecord) -> Option<FoundMessage> {
     Some(FoundMessage {
         conversation_id: event.conversation,
         message_id: event.id,

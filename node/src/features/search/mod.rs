@@ -23,14 +23,14 @@ use crate::{
 };
 
 /// How long a search indexes before it answers with what there is.
-const PATIENCE: Duration = Duration::from_secs(1);
+const INDEXING_TIMEOUT: Duration = Duration::from_secs(1);
 /// Searches whose indexing waits, of one store. Beyond, it goes on when they are repeated.
 const UNFINISHED_MAX: usize = 256;
 
 pub struct Search {
     indexes: PerStore<Index>,
     /// One thread makes excerpts.
-    quoting: Semaphore,
+    excerpt_permit: Semaphore,
 }
 
 struct Index {
@@ -48,5 +48,5 @@ pub fn start(config: SearchConfig, stores: &Stores, raft: &Raft) -> Search {
         tasks.spawn(task("search index cleanup"), indexer::tidy(store.clone(), config, map.clone()));
         Index { store: store.clone(), unfinished }
     });
-    Search { indexes, quoting: Semaphore::new(1) }
+    Search { indexes, excerpt_permit: Semaphore::new(1) }
 }

@@ -10,7 +10,7 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{PATIENCE, Search, text};
+use super::{INDEXING_TIMEOUT, Search, text};
 use crate::store::StoreError;
 
 impl Search {
@@ -23,7 +23,7 @@ impl Search {
         let folding = Folding::at(map.level());
         let endings = text::endings(folding, &command.text);
         let Some(beginning) = endings.first() else { return Ok(ProfileList { users: Vec::new() }) };
-        let (limit, index_until) = (command.limit.unwrap_or(SEARCH_PAGE_DEFAULT), Instant::now() + PATIENCE);
+        let (limit, index_until) = (command.limit.unwrap_or(SEARCH_PAGE_DEFAULT), Instant::now() + INDEXING_TIMEOUT);
         let in_store = |id| async move {
             let store = &self.indexes.get(&id).ok_or(StoreError::Unavailable(None))?.store;
             while !store.index_names(Some(user), folding, text::endings).await? && Instant::now() < index_until {}

@@ -54,12 +54,12 @@ fn trigrams(folded: &str) -> Vec<String> {
 }
 
 /// What was typed between spaces, folded. A message must have each.
-pub struct Wanted {
+pub struct SearchTerms {
     parts: Vec<String>,
     pub folding: Folding,
 }
 
-impl Wanted {
+impl SearchTerms {
     /// `None` of a text without a letter or a digit.
     pub fn read(folding: Folding, text: &str) -> Option<Self> {
         let parts = text.split_whitespace().map(|part| folding.folded(part).trim().to_owned());
@@ -80,7 +80,7 @@ impl Wanted {
     }
 
     /// Each part as the beginning of a word and as a word, and all of them in a row.
-    pub fn merits(&self) -> Vec<String> {
+    pub fn ranking_patterns(&self) -> Vec<String> {
         let each = self.parts.iter().flat_map(|part| [format!("% {part}%"), format!("% {part} %")]);
         each.chain([format!("%{}%", self.parts.join(" "))]).collect()
     }
@@ -135,7 +135,7 @@ mod tests {
 
     fn excerpt(wanted: &str, text: &str) -> Option<String> {
         let shown = |it: ExcerptPart| if it.found { format!("[{}]", it.text) } else { it.text };
-        Some(Wanted::read(Folding::Unicode, wanted)?.excerpt(text)?.into_iter().map(shown).collect())
+        Some(SearchTerms::read(Folding::Unicode, wanted)?.excerpt(text)?.into_iter().map(shown).collect())
     }
 
     #[test]
@@ -157,7 +157,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_text_is_found_by_itself(text in "[^\\s]{1,80}") {
-            prop_assert_eq!(excerpt(&text, &text).is_some(), Wanted::read(Folding::Unicode, &text).is_some());
+            prop_assert_eq!(excerpt(&text, &text).is_some(), SearchTerms::read(Folding::Unicode, &text).is_some());
         }
     }
 }

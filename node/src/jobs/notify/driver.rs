@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     load::{FlushRequest, Loaded, flush, load},
-    pending::{Due, Fact, Handled, Item, PendingNotifications, PendingSettings, Wish},
+    pending::{Due, Fact, Handled, Item, NotificationNeed, PendingNotifications, PendingSettings},
     shown::ShownNotifications,
     writer::Write,
 };
@@ -31,7 +31,7 @@ use crate::{
 };
 
 /// Lots of facts that are taken together.
-const LOTS_AT_ONCE: usize = 64;
+const BATCHES_AT_ONCE: usize = 64;
 /// Slots that are loaded at the same time.
 pub(super) const LOADS_AT_ONCE: usize = 2;
 /// After a load that failed.
@@ -73,7 +73,7 @@ pub(super) enum NotifyInput {
     Missed(Vec<Fact>),
     Wants {
         item: Item,
-        reply: oneshot::Sender<Option<Wish>>,
+        reply: oneshot::Sender<Option<NotificationNeed>>,
     },
     FirstPending {
         slot: Slot,
@@ -86,7 +86,7 @@ pub(super) enum NotifyInput {
 pub(super) struct DriverParts {
     pub settings: PendingSettings,
     pub facts: mpsc::Receiver<Vec<Fact>>,
-    pub told: mpsc::UnboundedReceiver<NotifyInput>,
+    pub control_rx: mpsc::UnboundedReceiver<NotifyInput>,
     pub enqueuer: Enqueuer<Offer>,
     pub outcomes: mpsc::Receiver<OfferOutcome<Offer>>,
     pub stores: Stores,
@@ -111,7 +111,8 @@ struct Driver {
 
 /// Runs until `stop`.
 pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let DriverParts { settings, mut facts, mut told, enqueuer, mut outcomes, stores, peers, writers, flushes } = parts;
+    let DriverParts { settings, mut facts, mut control_rx, enqueuer, mut outcomes, stores, peers, writers, flushes } =
+        parts;
     let mut driver = Driver {
         tracker: PendingNotifications::new(settings),
         shown: ShownNotifications::new(settings.items_max),
@@ -124,21 +125,21 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
         loads: JoinSet::new(),
         loading: HashMap::new(),
     };
-    let mut lots = Vec::new();
+    let mut batches = Vec::new();
     loop {
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
-            Some(told) = told.recv() => {
+            Some(input) = control_rx.recv() => {
                 // Its answer must know of all that was folded before.
-                if matches!(told, NotifyInput::FirstPending { .. } | NotifyInput::Wants { .. }) {
+                if matches!(input, NotifyInput::FirstPending { .. } | NotifyInput::Wants { .. }) {
                     driver.learn((0..facts.len()).map_while(|_| facts.try_recv().ok()));
                 }
-                driver.told(told);
+                driver.on_input(input);
             }
             Some(outcome) = outcomes.recv() => driver.outcome(outcome),
             Some(loaded) = driver.loads.join_next() => driver.loaded(loaded?),
-            _ = facts.recv_many(&mut lots, LOTS_AT_ONCE) => driver.learn(lots.drain(..)),
+            _ = facts.recv_many(&mut batches, BATCHES_AT_ONCE) => driver.learn(batches.drain(..)),
             () = sleep(TICK) => {}
         }
         driver.proceed();
@@ -146,17 +147,17 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
 }
 
 impl Driver {
-    fn learn(&mut self, lots: impl Iterator<Item = Vec<Fact>>) {
+    fn learn(&mut self, batches: impl Iterator<Item = Vec<Fact>>) {
         let now_ms = clock::unix_ms();
-        for fact in lots.flatten() {
+        for fact in batches.flatten() {
             self.tracker.fact(fact, now_ms);
             self.shown.fact(fact, now_ms);
         }
     }
 
-    fn told(&mut self, told: NotifyInput) {
+    fn on_input(&mut self, input: NotifyInput) {
         let now_ms = clock::unix_ms();
-        match told {
+        match input {
             NotifyInput::Open { slot, epoch, store } => {
                 self.loading.remove(&slot);
                 self.tracker.open(slot, epoch, store, now_ms);
@@ -207,7 +208,7 @@ impl Driver {
     fn loaded(&mut self, (slot, epoch, loaded): (Slot, Epoch, Option<Loaded>)) {
         let now_ms = clock::unix_ms();
         match loaded {
-            Some(Loaded { users, untold, shown, is_whole }) => {
+            Some(Loaded { users, unnotified, shown, is_whole }) => {
                 if self.tracker.is_open(slot, epoch) {
                     for StoredShown { user, conversation, read, newest } in shown {
                         self.shown.add(Item { slot, user, conversation, seq: newest }, read);
@@ -217,7 +218,7 @@ impl Driver {
                 if !is_whole {
                     self.tracker.not_loaded(slot, epoch);
                 }
-                self.tracker.loaded(slot, epoch, users, untold, now_ms);
+                self.tracker.loaded(slot, epoch, users, unnotified, now_ms);
             }
             None => {
                 self.loading.insert(slot, (epoch, now_ms + PAUSE_MS));

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     cluster::peers::Peers,
-    store::{Store, StoredShown, Untold, UntoldEvent},
+    store::{Store, StoredShown, Unnotified, UnnotifiedEvent},
 };
 
 /// Conversations that a store is asked for at a time.
@@ -34,7 +34,7 @@ pub(super) struct Loaded {
     /// The users who have a device.
     pub users: Vec<UserId>,
     /// Each with the time when it was sent.
-    pub untold: Vec<(Due, i64)>,
+    pub unnotified: Vec<(Due, i64)>,
     pub shown: Vec<StoredShown>,
     /// Whether that is all.
     pub is_whole: bool,
@@ -67,20 +67,20 @@ pub(super) async fn load(
     enough: usize,
 ) -> anyhow::Result<Loaded> {
     let users = store.device_users(slot).await?;
-    let (mut untold, mut after, mut is_whole) = (Vec::new(), None, users.is_empty());
-    while !is_whole && untold.len() < enough {
-        let page = store.untold(slot, since_ms, after, PAGE).await?;
+    let (mut unnotified, mut after, mut is_whole) = (Vec::new(), None, users.is_empty());
+    while !is_whole && unnotified.len() < enough {
+        let page = store.unnotified(slot, since_ms, after, PAGE).await?;
         (after, is_whole) = (page.last().copied(), page.len() < PAGE);
-        let asked = page.into_iter().map(|untold| ask(peers, slot, untold));
+        let asked = page.into_iter().map(|unnotified| ask(peers, slot, unnotified));
         let found: Vec<Vec<(Due, i64)>> = stream::iter(asked).buffer_unordered(ASKED_AT_ONCE).try_collect().await?;
-        untold.extend(found.into_iter().flatten().filter(|(_, created_at_ms)| *created_at_ms > since_ms));
+        unnotified.extend(found.into_iter().flatten().filter(|(_, created_at_ms)| *created_at_ms > since_ms));
     }
     let shown = if users.is_empty() { Vec::new() } else { store.shown(slot, since_ms, enough).await? };
-    Ok(Loaded { users, untold, shown, is_whole })
+    Ok(Loaded { users, unnotified, shown, is_whole })
 }
 
 /// The first success, or the last failure.
-async fn insist<T, F: Future<Output = anyhow::Result<T>>>(attempt: impl Fn() -> F) -> anyhow::Result<T> {
+async fn with_retries<T, F: Future<Output = anyhow::Result<T>>>(attempt: impl Fn() -> F) -> anyhow::Result<T> {
     for _ in 1..ATTEMPTS {
         if let Ok(found) = attempt().await {
             return Ok(found);
@@ -91,29 +91,29 @@ async fn insist<T, F: Future<Output = anyhow::Result<T>>>(attempt: impl Fn() -> 
 }
 
 /// Fetches the messages that the user has neither acknowledged nor been notified of.
-async fn ask(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<Vec<(Due, i64)>> {
-    insist(|| ask_once(peers, slot, untold)).await
+async fn ask(peers: &Peers, slot: Slot, unnotified: Unnotified) -> anyhow::Result<Vec<(Due, i64)>> {
+    with_retries(|| ask_once(peers, slot, unnotified)).await
 }
 
-async fn ask_once(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<Vec<(Due, i64)>> {
-    let Untold { user, conversation, after, last, only } = untold;
+async fn ask_once(peers: &Peers, slot: Slot, unnotified: Unnotified) -> anyhow::Result<Vec<(Due, i64)>> {
+    let Unnotified { user, conversation, after, last, only } = unnotified;
     let Some(marks) = peers.marks(conversation, user).await? else { return Ok(Vec::new()) };
     let after = after.max(marks.delivered_seq).max(marks.read_seq);
     if last <= after {
         return Ok(Vec::new());
     }
     // Where that is no message, or an imported one, the worker finds so.
-    if let Some(UntoldEvent { seq, id, created_at_ms }) = only {
+    if let Some(UnnotifiedEvent { seq, id, created_at_ms }) = only {
         let due = Due { item: Item { slot, user, conversation, seq }, event: id, trace: None };
         return Ok(vec![(due, created_at_ms)]);
     }
     let events = peers.latest_events(conversation, Reader::Mailbox(user), MESSAGES_MAX).await;
     let events = events.ok_or_else(|| anyhow::anyhow!("no response from the owner of {conversation}"))?;
-    let told = events.into_iter().filter(|event| {
+    let notifiable = events.into_iter().filter(|event| {
         let is_news = event.counts_as_message() && !event.is_imported();
         is_news && event.sender != user && event.seq > after && !event.body.is_empty()
     });
-    Ok(told
+    Ok(notifiable
         .map(|event| {
             let item = Item { slot, user, conversation, seq: event.seq };
             (Due { item, event: event.id, trace: None }, event.created_at_ms)
@@ -134,6 +134,6 @@ mod tests {
             attempts.set(attempts.get() + 1);
             if attempts.get() < 3 { Err(anyhow::anyhow!("away")) } else { Ok(attempts.get()) }
         };
-        assert_eq!(insist(attempt).await.ok(), Some(3));
+        assert_eq!(with_retries(attempt).await.ok(), Some(3));
     }
 }

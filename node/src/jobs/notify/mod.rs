@@ -36,7 +36,7 @@ use self::{
 };
 pub use self::{
     load::{FlushRequest, flush_channel},
-    pending::{Fact, Item, PendingSettings, Wish},
+    pending::{Fact, Item, NotificationNeed, PendingSettings},
 };
 use crate::{
     cluster::{peers::Peers, slots::Serving},
@@ -49,7 +49,7 @@ use crate::{
 };
 
 /// The most queued batches of facts. Further ones are read from the store later.
-const LOTS: usize = 1024;
+const QUEUED_BATCHES: usize = 1024;
 
 const OFFERED: Offered<Offer> = Offered {
     name: "notifications",
@@ -83,12 +83,12 @@ pub struct NotifyParts {
 /// The handle of the notification service. Cheap to clone. Reports are consumed at once.
 #[derive(Clone)]
 pub struct NotifyHandle {
-    told: Option<Tell>,
+    senders: Option<TrackerSenders>,
     writers: BatchWriterHandle<Write>,
 }
 
 #[derive(Clone)]
-struct Tell {
+struct TrackerSenders {
     facts: mpsc::Sender<Vec<Fact>>,
     /// Bounded by the changes of the map, by attachments and by what waits for an answer.
     control: mpsc::UnboundedSender<NotifyInput>,
@@ -98,16 +98,16 @@ struct Tell {
 pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
     let NotifyParts { stores, peers, redis, tracker, flushes } = parts;
     let token = supervisor.token();
-    let (facts, received) = mpsc::channel(LOTS);
-    let (control, told) = mpsc::unbounded_channel();
+    let (facts, received) = mpsc::channel(QUEUED_BATCHES);
+    let (control, control_rx) = mpsc::unbounded_channel();
     let listener = tracker.map(|_| control.clone());
     let writers = batch_writer::start(&stores, move || NoticeWriter::new(listener.clone()));
-    let told = tracker.map(|settings| {
+    let senders = tracker.map(|settings| {
         let (enqueuer, outcomes) = Enqueuer::start(OFFERED, redis, supervisor);
         let parts = driver::DriverParts {
             settings,
             facts: received,
-            told,
+            control_rx,
             enqueuer,
             outcomes,
             stores,
@@ -116,59 +116,59 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
             flushes,
         };
         supervisor.spawn(TaskSpec::fatal("notifications"), run(parts, token));
-        Tell { facts, control }
+        TrackerSenders { facts, control }
     });
-    NotifyHandle { told, writers }
+    NotifyHandle { senders, writers }
 }
 
 impl NotifyHandle {
     /// A handle that sends no notifications.
     #[cfg(test)]
     pub fn off() -> Self {
-        Self { told: None, writers: BatchWriterHandle::without_stores() }
+        Self { senders: None, writers: BatchWriterHandle::without_stores() }
     }
 
     pub fn is_on(&self) -> bool {
-        self.told.is_some()
+        self.senders.is_some()
     }
 
     pub fn open(&self, slot: Slot, epoch: Epoch, store: StoreId) {
-        self.tell(NotifyInput::Open { slot, epoch, store });
+        self.send_control(NotifyInput::Open { slot, epoch, store });
     }
 
     pub fn close(&self, slot: Slot) {
-        self.tell(NotifyInput::Close(slot));
+        self.send_control(NotifyInput::Close(slot));
     }
 
     /// The user has a session.
     pub fn attached(&self, slot: Slot, user: UserId) {
-        self.tell(NotifyInput::Attached { slot, user });
+        self.send_control(NotifyInput::Attached { slot, user });
     }
 
     /// The last one ended.
     pub fn left(&self, slot: Slot, user: UserId) {
-        self.tell(NotifyInput::Left { slot, user });
+        self.send_control(NotifyInput::Left { slot, user });
     }
 
     /// In this order. Their inbox rows may not be written yet.
     pub fn facts(&self, facts: Vec<Fact>) {
-        let Some(told) = &self.told else { return };
+        let Some(senders) = &self.senders else { return };
         if facts.is_empty() {
             return;
         }
-        if let Err(error) = told.facts.try_send(facts) {
-            self.tell(NotifyInput::Missed(error.into_inner()));
+        if let Err(error) = senders.facts.try_send(facts) {
+            self.send_control(NotifyInput::Missed(error.into_inner()));
         }
     }
 
     /// Whether the notification is still needed; `None` if that is not known yet. It is never needed if notifications
     /// are off.
-    pub async fn wants(&self, item: Item) -> Option<Wish> {
+    pub async fn wants(&self, item: Item) -> Option<NotificationNeed> {
         if !self.is_on() {
-            return Some(Wish::Unneeded);
+            return Some(NotificationNeed::Unneeded);
         }
         let (reply, answer) = oneshot::channel();
-        self.tell(NotifyInput::Wants { item, reply });
+        self.send_control(NotifyInput::Wants { item, reply });
         answer.await.ok().flatten()
     }
 
@@ -178,7 +178,7 @@ impl NotifyHandle {
             return Some(None);
         }
         let (reply, answer) = oneshot::channel();
-        self.tell(NotifyInput::FirstPending { slot, user, conversation, reply });
+        self.send_control(NotifyInput::FirstPending { slot, user, conversation, reply });
         answer.await.ok().flatten()
     }
 
@@ -206,14 +206,14 @@ impl NotifyHandle {
 
     /// The notification goes to a device that takes withdrawals.
     pub fn shown(&self, (epoch, store): (Epoch, StoreId), item: Item) {
-        self.tell(NotifyInput::Shown(item));
+        self.send_control(NotifyInput::Shown(item));
         let notice = WrittenNotice::shown(item.user, item.conversation, item.seq);
         self.offer_unless_busy((item.slot, epoch, store), Write::Notice(notice));
     }
 
     pub fn record(&self, place: (Slot, Epoch, StoreId), user: UserId, attempts: Vec<PushAttempt>) {
         if let Some(&PushAttempt { subject: PushSubject::Message(conversation, seq), .. }) = attempts.first() {
-            self.tell(NotifyInput::Attempted(Item { slot: place.0, user, conversation, seq }));
+            self.send_control(NotifyInput::Attempted(Item { slot: place.0, user, conversation, seq }));
         }
         self.offer_unless_busy(place, Write::Attempts(user, attempts));
     }
@@ -224,10 +224,10 @@ impl NotifyHandle {
         }
     }
 
-    fn tell(&self, told: NotifyInput) {
-        if let Some(tell) = &self.told {
+    fn send_control(&self, input: NotifyInput) {
+        if let Some(senders) = &self.senders {
             // At the stop of the process nobody is left to be told.
-            let _ = tell.control.send(told);
+            let _ = senders.control.send(input);
         }
     }
 }

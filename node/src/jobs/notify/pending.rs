@@ -68,7 +68,7 @@ pub struct Due {
 
 /// Whether a notification is still needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Wish {
+pub enum NotificationNeed {
     Wanted,
     Unneeded,
     /// Not everything is here: whoever knows the user's marks can tell.
@@ -86,7 +86,7 @@ pub struct Handled {
     pub seq: Seq,
 }
 
-struct Slate {
+struct SlotState {
     epoch: Epoch,
     store: StoreId,
     opened_ms: i64,
@@ -101,10 +101,10 @@ struct Slate {
     attached: HashSet<UserId>,
     /// While not everything is here: what was seen meanwhile, of which the store's answer may not know.
     seen: HashMap<(UserId, ConversationId), Seq>,
-    conversations: HashMap<(UserId, ConversationId), Untold>,
+    conversations: HashMap<(UserId, ConversationId), Unnotified>,
 }
 
-impl Slate {
+impl SlotState {
     /// Whether all pending notifications are loaded.
     const fn is_whole(&self) -> bool {
         self.is_loaded && !self.is_loading && !self.is_behind
@@ -117,7 +117,7 @@ impl Slate {
 }
 
 #[derive(Default)]
-struct Untold {
+struct Unnotified {
     items: BTreeMap<Seq, Waiting>,
     /// The newest of which the job was final.
     newest_final: Seq,
@@ -131,7 +131,7 @@ struct Waiting {
 
 pub struct PendingNotifications {
     settings: PendingSettings,
-    slots: HashMap<Slot, Slate>,
+    slots: HashMap<Slot, SlotState>,
     timers: BTreeSet<(i64, Item)>,
     unsaved: HashMap<(Slot, UserId, ConversationId), Seq>,
     /// Slots of which something is not here that the store has.
@@ -149,14 +149,13 @@ impl PendingNotifications {
         }
     }
 
-    /// How many items there are.
     pub fn len(&self) -> usize {
         self.timers.len()
     }
 
     pub fn open(&mut self, slot: Slot, epoch: Epoch, store: StoreId, now_ms: i64) {
         self.close(slot);
-        let slate = Slate {
+        let state = SlotState {
             epoch,
             store,
             opened_ms: now_ms,
@@ -168,14 +167,14 @@ impl PendingNotifications {
             seen: HashMap::new(),
             conversations: HashMap::new(),
         };
-        self.slots.insert(slot, slate);
+        self.slots.insert(slot, state);
         self.to_load.insert(slot);
     }
 
     pub fn close(&mut self, slot: Slot) {
-        let Some(slate) = self.slots.remove(&slot) else { return };
-        for ((user, conversation), untold) in slate.conversations {
-            for (seq, waiting) in untold.items {
+        let Some(state) = self.slots.remove(&slot) else { return };
+        for ((user, conversation), unnotified) in state.conversations {
+            for (seq, waiting) in unnotified.items {
                 self.timers.remove(&(waiting.due_ms, Item { slot, user, conversation, seq }));
             }
         }
@@ -184,36 +183,36 @@ impl PendingNotifications {
     }
 
     pub fn is_open(&self, slot: Slot, epoch: Epoch) -> bool {
-        self.slots.get(&slot).is_some_and(|slate| slate.epoch == epoch)
+        self.slots.get(&slot).is_some_and(|state| state.epoch == epoch)
     }
 
     /// The store is asked now: what is left out from now on may not be in its answer, which is to come by [`PendingNotifications::loaded`] or
     /// [`PendingNotifications::not_loaded`].
     pub fn loads(&mut self, slot: Slot) {
         self.to_load.remove(&slot);
-        if let Some(slate) = self.slots.get_mut(&slot) {
-            (slate.is_loading, slate.is_behind) = (true, false);
+        if let Some(state) = self.slots.get_mut(&slot) {
+            (state.is_loading, state.is_behind) = (true, false);
         }
     }
 
     /// Marks the slot for another load, because the store did not answer or has more.
     pub fn not_loaded(&mut self, slot: Slot, epoch: Epoch) {
-        if let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) {
-            slate.is_loading = false;
-            slate.fall_behind(slot, &mut self.to_load);
+        if let Some(state) = self.slots.get_mut(&slot).filter(|state| state.epoch == epoch) {
+            state.is_loading = false;
+            state.fall_behind(slot, &mut self.to_load);
         }
     }
 
     /// Records a slot's users with devices and pending notifications from the store, if the slot is open at that epoch.
-    pub fn loaded(&mut self, slot: Slot, epoch: Epoch, users: Vec<UserId>, untold: Vec<(Due, i64)>, now_ms: i64) {
-        let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) else { return };
-        slate.users.extend(users);
-        (slate.is_loaded, slate.is_loading) = (true, false);
-        let seen = if slate.is_behind { slate.seen.clone() } else { std::mem::take(&mut slate.seen) };
-        let strangers: Vec<Item> = slate
+    pub fn loaded(&mut self, slot: Slot, epoch: Epoch, users: Vec<UserId>, unnotified: Vec<(Due, i64)>, now_ms: i64) {
+        let Some(state) = self.slots.get_mut(&slot).filter(|state| state.epoch == epoch) else { return };
+        state.users.extend(users);
+        (state.is_loaded, state.is_loading) = (true, false);
+        let seen = if state.is_behind { state.seen.clone() } else { std::mem::take(&mut state.seen) };
+        let strangers: Vec<Item> = state
             .conversations
             .iter()
-            .filter(|((user, _), _)| !slate.users.contains(user))
+            .filter(|((user, _), _)| !state.users.contains(user))
             .flat_map(|(&(user, conversation), it)| {
                 it.items.keys().map(move |&seq| Item { slot, user, conversation, seq })
             })
@@ -222,7 +221,7 @@ impl PendingNotifications {
             self.remove(&item);
         }
         let is_seen = |item: &Item| seen.get(&(item.user, item.conversation)).is_some_and(|seq| *seq >= item.seq);
-        for (due, created_at_ms) in untold.into_iter().filter(|(due, _)| !is_seen(&due.item)) {
+        for (due, created_at_ms) in unnotified.into_iter().filter(|(due, _)| !is_seen(&due.item)) {
             let Due { item, event, trace } = due;
             self.fact(Fact::Message { item, event, created_at_ms, trace }, now_ms);
         }
@@ -231,25 +230,25 @@ impl PendingNotifications {
     /// Slots of which something is not here that the store has.
     pub fn to_load(&self) -> Vec<(Slot, Epoch, StoreId)> {
         let has_room = self.len() < self.settings.items_max / 2;
-        let slates = self.to_load.iter().filter_map(|slot| Some((*slot, self.slots.get(slot)?)));
-        slates.filter(|(_, it)| !it.is_loaded || has_room).map(|(slot, it)| (slot, it.epoch, it.store)).collect()
+        let states = self.to_load.iter().filter_map(|slot| Some((*slot, self.slots.get(slot)?)));
+        states.filter(|(_, it)| !it.is_loaded || has_room).map(|(slot, it)| (slot, it.epoch, it.store)).collect()
     }
 
     pub fn registered(&mut self, slot: Slot, user: UserId) {
-        if let Some(slate) = self.slots.get_mut(&slot) {
-            slate.users.insert(user);
+        if let Some(state) = self.slots.get_mut(&slot) {
+            state.users.insert(user);
         }
     }
 
     pub fn attached(&mut self, slot: Slot, user: UserId) {
-        if let Some(slate) = self.slots.get_mut(&slot) {
-            slate.attached.insert(user);
+        if let Some(state) = self.slots.get_mut(&slot) {
+            state.attached.insert(user);
         }
     }
 
     pub fn left(&mut self, slot: Slot, user: UserId) {
-        if let Some(slate) = self.slots.get_mut(&slot) {
-            slate.attached.remove(&user);
+        if let Some(state) = self.slots.get_mut(&slot) {
+            state.attached.remove(&user);
         }
     }
 
@@ -267,8 +266,8 @@ impl PendingNotifications {
     pub fn missed(&mut self, facts: &[Fact]) {
         for fact in facts {
             let (Fact::Message { item, .. } | Fact::Seen(item)) = fact else { continue };
-            if let Some(slate) = self.slots.get_mut(&item.slot) {
-                slate.fall_behind(item.slot, &mut self.to_load);
+            if let Some(state) = self.slots.get_mut(&item.slot) {
+                state.fall_behind(item.slot, &mut self.to_load);
             }
         }
     }
@@ -284,36 +283,36 @@ impl PendingNotifications {
     fn message(&mut self, due: Due, created_at_ms: i64, now_ms: i64) {
         let Due { item, event, trace } = due;
         let PendingSettings { push_after_ms, grace_ms, expires_ms, items_max, .. } = self.settings;
-        let Some(slate) = self.slots.get_mut(&item.slot) else { return };
-        if (slate.is_loaded && !slate.users.contains(&item.user)) || created_at_ms + expires_ms < now_ms {
+        let Some(state) = self.slots.get_mut(&item.slot) else { return };
+        if (state.is_loaded && !state.users.contains(&item.user)) || created_at_ms + expires_ms < now_ms {
             return;
         }
         if self.timers.len() >= items_max {
-            return slate.fall_behind(item.slot, &mut self.to_load);
+            return state.fall_behind(item.slot, &mut self.to_load);
         }
-        let is_known_to_be_away = !slate.attached.contains(&item.user) && now_ms - slate.opened_ms > grace_ms;
+        let is_known_to_be_away = !state.attached.contains(&item.user) && now_ms - state.opened_ms > grace_ms;
         let due_ms = if is_known_to_be_away { now_ms } else { now_ms + push_after_ms };
-        let untold = slate.conversations.entry((item.user, item.conversation)).or_default();
-        untold.items.entry(item.seq).or_insert_with(|| {
+        let unnotified = state.conversations.entry((item.user, item.conversation)).or_default();
+        unnotified.items.entry(item.seq).or_insert_with(|| {
             self.timers.insert((due_ms, item));
             Waiting { event, trace, due_ms }
         });
     }
 
     fn seen(&mut self, up_to: &Item) {
-        let Some(slate) = self.slots.get_mut(&up_to.slot) else { return };
+        let Some(state) = self.slots.get_mut(&up_to.slot) else { return };
         let key = (up_to.user, up_to.conversation);
-        if !slate.is_whole() {
-            let seen = slate.seen.entry(key).or_default();
+        if !state.is_whole() {
+            let seen = state.seen.entry(key).or_default();
             *seen = (*seen).max(up_to.seq);
         }
-        let Some(untold) = slate.conversations.get_mut(&key) else { return };
-        let rest = untold.items.split_off(&up_to.seq.next());
-        for (&seq, waiting) in &untold.items {
+        let Some(unnotified) = state.conversations.get_mut(&key) else { return };
+        let rest = unnotified.items.split_off(&up_to.seq.next());
+        for (&seq, waiting) in &unnotified.items {
             self.timers.remove(&(waiting.due_ms, Item { seq, ..*up_to }));
         }
-        untold.items = rest;
-        self.tidy(up_to);
+        unnotified.items = rest;
+        self.remove_if_empty(up_to);
     }
 
     /// What is to be offered now, at most `limit`; each again after a while.
@@ -338,7 +337,7 @@ impl PendingNotifications {
 
     /// A worker has tried to send it. An idle session's confirmation waits until the job is final, so the queue is asked soon.
     pub fn attempted(&mut self, item: &Item, now_ms: i64) {
-        if self.slots.get(&item.slot).is_some_and(|slate| slate.attached.contains(&item.user)) {
+        if self.slots.get(&item.slot).is_some_and(|state| state.attached.contains(&item.user)) {
             self.offer_at(item, now_ms + FINAL_WITHIN_MS);
         }
     }
@@ -355,16 +354,16 @@ impl PendingNotifications {
         if !self.remove(item) {
             return;
         }
-        let Some(slate) = self.slots.get_mut(&item.slot) else { return };
+        let Some(state) = self.slots.get_mut(&item.slot) else { return };
         let key = (item.user, item.conversation);
-        let Some(untold) = slate.conversations.get_mut(&key) else { return };
-        untold.newest_final = untold.newest_final.max(item.seq);
-        let mark = match untold.items.first_key_value() {
-            Some((first, _)) => untold.newest_final.min(Seq::new(first.get().saturating_sub(1))),
-            None => untold.newest_final,
+        let Some(unnotified) = state.conversations.get_mut(&key) else { return };
+        unnotified.newest_final = unnotified.newest_final.max(item.seq);
+        let mark = match unnotified.items.first_key_value() {
+            Some((first, _)) => unnotified.newest_final.min(Seq::new(first.get().saturating_sub(1))),
+            None => unnotified.newest_final,
         };
         self.note(item, mark);
-        self.tidy(item);
+        self.remove_if_empty(item);
     }
 
     /// What the store is to note now, at most `limit`.
@@ -374,47 +373,52 @@ impl PendingNotifications {
             .filter_map(|key| {
                 let seq = self.unsaved.remove(&key)?;
                 let (slot, user, conversation) = key;
-                let slate = self.slots.get(&slot)?;
-                Some(Handled { slot, epoch: slate.epoch, store: slate.store, user, conversation, seq })
+                let state = self.slots.get(&slot)?;
+                Some(Handled { slot, epoch: state.epoch, store: state.store, user, conversation, seq })
             })
             .collect()
     }
 
     /// Whether the notification is still needed; `None` if the slot is not loaded yet.
-    pub fn wants(&self, item: &Item) -> Option<Wish> {
-        let slate = self.slots.get(&item.slot)?;
+    pub fn wants(&self, item: &Item) -> Option<NotificationNeed> {
+        let state = self.slots.get(&item.slot)?;
         let key = (item.user, item.conversation);
-        let is_seen = slate.seen.get(&key).is_some_and(|seq| *seq >= item.seq);
-        if slate.conversations.get(&key).is_some_and(|untold| untold.items.contains_key(&item.seq)) {
-            Some(Wish::Wanted)
-        } else if !slate.is_loaded {
+        let is_seen = state.seen.get(&key).is_some_and(|seq| *seq >= item.seq);
+        if state.conversations.get(&key).is_some_and(|unnotified| unnotified.items.contains_key(&item.seq)) {
+            Some(NotificationNeed::Wanted)
+        } else if !state.is_loaded {
             None
-        } else if slate.is_whole() || is_seen {
-            Some(Wish::Unneeded)
+        } else if state.is_whole() || is_seen {
+            Some(NotificationNeed::Unneeded)
         } else {
-            Some(Wish::Unsure)
+            Some(NotificationNeed::Unsure)
         }
     }
 
     /// The first message whose notification is pending; `None` if the slot is not loaded yet. While some are only in the store, any
     /// message of a user with a device may be one.
     pub fn first_pending(&self, slot: Slot, user: UserId, conversation: ConversationId) -> Option<Option<Seq>> {
-        let slate = self.slots.get(&slot).filter(|slate| slate.is_loaded)?;
-        if !slate.is_whole() && slate.users.contains(&user) {
+        let state = self.slots.get(&slot).filter(|state| state.is_loaded)?;
+        if !state.is_whole() && state.users.contains(&user) {
             return Some(Some(Seq::new(1)));
         }
-        Some(slate.conversations.get(&(user, conversation)).and_then(|untold| untold.items.keys().next().copied()))
+        Some(
+            state
+                .conversations
+                .get(&(user, conversation))
+                .and_then(|unnotified| unnotified.items.keys().next().copied()),
+        )
     }
 
     fn waiting(&mut self, item: &Item) -> Option<&mut Waiting> {
-        let slate = self.slots.get_mut(&item.slot)?;
-        slate.conversations.get_mut(&(item.user, item.conversation))?.items.get_mut(&item.seq)
+        let state = self.slots.get_mut(&item.slot)?;
+        state.conversations.get_mut(&(item.user, item.conversation))?.items.get_mut(&item.seq)
     }
 
     fn remove(&mut self, item: &Item) -> bool {
-        let Some(slate) = self.slots.get_mut(&item.slot) else { return false };
-        let untold = slate.conversations.get_mut(&(item.user, item.conversation));
-        let Some(waiting) = untold.and_then(|untold| untold.items.remove(&item.seq)) else { return false };
+        let Some(state) = self.slots.get_mut(&item.slot) else { return false };
+        let unnotified = state.conversations.get_mut(&(item.user, item.conversation));
+        let Some(waiting) = unnotified.and_then(|unnotified| unnotified.items.remove(&item.seq)) else { return false };
         self.timers.remove(&(waiting.due_ms, *item));
         true
     }
@@ -427,11 +431,11 @@ impl PendingNotifications {
     }
 
     /// Forgets a conversation that has no pending notifications.
-    fn tidy(&mut self, item: &Item) {
-        let Some(slate) = self.slots.get_mut(&item.slot) else { return };
+    fn remove_if_empty(&mut self, item: &Item) {
+        let Some(state) = self.slots.get_mut(&item.slot) else { return };
         let key = (item.user, item.conversation);
-        if slate.conversations.get(&key).is_some_and(|untold| untold.items.is_empty())
-            && let Some(Untold { newest_final, .. }) = slate.conversations.remove(&key)
+        if state.conversations.get(&key).is_some_and(|unnotified| unnotified.items.is_empty())
+            && let Some(Unnotified { newest_final, .. }) = state.conversations.remove(&key)
         {
             self.note(item, newest_final);
         }

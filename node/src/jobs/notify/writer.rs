@@ -13,7 +13,7 @@ use super::driver::NotifyInput;
 use crate::{
     clock,
     jobs::batch_writer::Writer,
-    store::{DeviceState, Lane, LaneId, NoticeBatch, Store, StoreError, StoredDevice, WrittenNotice},
+    store::{DeviceState, LaneConnection, LaneId, NoticeBatch, Store, StoreError, StoredDevice, WrittenNotice},
 };
 
 type Devices = BTreeMap<DeviceId, StoredDevice>;
@@ -111,7 +111,7 @@ impl Writer for NoticeWriter {
 
     async fn commit(
         &mut self,
-        lane: &mut Lane,
+        lane: &mut LaneConnection,
         slots: &[(Slot, Epoch)],
         writes: &[(Slot, &Write)],
     ) -> Result<Vec<Answer>, StoreError> {
@@ -126,10 +126,10 @@ impl Writer for NoticeWriter {
         let devices = devices.into_iter().flat_map(of_user).collect();
         let notices = notices.into_iter().map(|((slot, ..), it)| (slot, it)).collect();
         lane.keep_notices(&NoticeBatch { slots: slots.to_vec(), devices, notices, attempts }).await?;
-        if let Some(told) = &self.registered {
+        if let Some(tracker) = &self.registered {
             for (slot, user) in registered {
                 // At the stop of the process nobody is left to be told.
-                let _ = told.send(NotifyInput::Registered { slot, user });
+                let _ = tracker.send(NotifyInput::Registered { slot, user });
             }
         }
         Ok(answers)

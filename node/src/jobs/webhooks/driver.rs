@@ -13,8 +13,8 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    follower::{Follower, Wanted},
-    ledger::{Cursor, Due, Ledger, LedgerSettings, Lot, Reading},
+    follower::{Follower, Subscription},
+    ledger::{CommittedBatch, Cursor, Due, Ledger, LedgerSettings, Reading},
 };
 use crate::{
     clock,
@@ -24,7 +24,7 @@ use crate::{
     store::{StoreError, Stores, WebhookPage, WebhookSubject},
 };
 
-const LOTS_AT_ONCE: usize = 64;
+const BATCHES_AT_ONCE: usize = 64;
 /// Parts of logs that are read at the same time: few, for lanes and fan-out read by the same connections.
 const READS_AT_ONCE: usize = 1;
 /// Events of one part.
@@ -43,8 +43,8 @@ pub(super) enum WebhookInput {
 
 pub(super) struct LedgerParts {
     pub settings: LedgerSettings,
-    pub lots: mpsc::Receiver<Lot>,
-    pub told: mpsc::UnboundedReceiver<WebhookInput>,
+    pub batches: mpsc::Receiver<CommittedBatch>,
+    pub control_rx: mpsc::UnboundedReceiver<WebhookInput>,
     pub follower: Follower,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub enqueuer: Enqueuer<Due>,
@@ -67,7 +67,8 @@ struct Driver {
 
 /// Runs until `stop`.
 pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let LedgerParts { settings, mut lots, mut told, follower, map, enqueuer, mut outcomes, stores, lanes } = parts;
+    let LedgerParts { settings, mut batches, mut control_rx, follower, map, enqueuer, mut outcomes, stores, lanes } =
+        parts;
     let mut driver = Driver {
         follower,
         ledger: Ledger::new(settings),
@@ -83,21 +84,21 @@ pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
-            Some(told) = told.recv() => driver.told(told),
+            Some(input) = control_rx.recv() => driver.on_input(input),
             Some(outcome) = outcomes.recv() => driver.outcome(outcome),
             Some(read) = driver.reads.join_next() => driver.read(read?),
-            Some(lot) = lots.recv() => {
-                received.push(lot);
-                while received.len() < LOTS_AT_ONCE && let Ok(lot) = lots.try_recv() {
-                    received.push(lot);
+            Some(batch) = batches.recv() => {
+                received.push(batch);
+                while received.len() < BATCHES_AT_ONCE && let Ok(batch) = batches.try_recv() {
+                    received.push(batch);
                 }
                 // A slot was opened before it had a commit: its opening is here by now.
-                while let Ok(told) = told.try_recv() {
-                    driver.told(told);
+                while let Ok(input) = control_rx.try_recv() {
+                    driver.on_input(input);
                 }
                 let now_ms = clock::unix_ms();
-                for lot in received.drain(..) {
-                    driver.ledger.committed(lot, now_ms);
+                for batch in received.drain(..) {
+                    driver.ledger.committed(batch, now_ms);
                 }
             }
             () = sleep(TICK) => {}
@@ -107,8 +108,8 @@ pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::
 }
 
 impl Driver {
-    fn told(&mut self, told: WebhookInput) {
-        match told {
+    fn on_input(&mut self, input: WebhookInput) {
+        match input {
             WebhookInput::Open { slot, epoch, store, from, last } => self.ledger.open(slot, epoch, store, from, last),
             WebhookInput::Close(slot) => self.ledger.close(slot),
             WebhookInput::Missed { slot, epoch } => self.ledger.missed(slot, epoch),
@@ -161,8 +162,8 @@ impl Driver {
             let wanted = self.follower.wanted.clone();
             self.reads.spawn(async move {
                 let page = match wanted {
-                    Wanted::Topics(topics) => store.topic_page((slot, epoch), after, PAGE_EVENTS, &topics).await,
-                    Wanted::Unread { after_ms } => {
+                    Subscription::Topics(topics) => store.topic_page((slot, epoch), after, PAGE_EVENTS, &topics).await,
+                    Subscription::Unread { after_ms } => {
                         store.unread_page((slot, epoch), after, UNREAD_PAGE_EVENTS, now_ms - after_ms).await
                     }
                 };

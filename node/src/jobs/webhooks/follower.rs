@@ -6,7 +6,7 @@ use tertulia_queue::{Job, QueueName};
 use tertulia_runtime::config::Config;
 use tertulia_wire::{Topic, WebhookEvent, WebhookJob, cluster::DeliverEntry};
 
-use super::ledger::{Due, Lot};
+use super::ledger::{CommittedBatch, Due};
 use crate::{
     log::append::Committed,
     store::{Consumer, WebhookItem, WebhookSubject, entry::LogEntry},
@@ -17,11 +17,11 @@ use crate::{
 pub(super) struct Follower {
     pub queue: QueueName,
     pub consumer: Consumer,
-    pub wanted: Wanted,
+    pub wanted: Subscription,
 }
 
 #[derive(Clone)]
-pub(super) enum Wanted {
+pub(super) enum Subscription {
     Topics(Arc<[Topic]>),
     /// It stays so far behind the log's end.
     Unread {
@@ -38,12 +38,12 @@ pub(super) fn followers(config: &Config) -> Vec<Follower> {
             Topic::ALL.into_iter().filter(|topic| receiver.events.contains(&WebhookEvent::from(*topic))).collect();
         if !topics.is_empty() {
             let consumer = Consumer::Webhook(queue.as_str());
-            followers.push(Follower { queue, consumer, wanted: Wanted::Topics(topics) });
+            followers.push(Follower { queue, consumer, wanted: Subscription::Topics(topics) });
         }
         if receiver.events.contains(&WebhookEvent::MessageUnread) {
             let consumer = Consumer::Webhook(format!("{queue} unread").leak());
             let after_ms = i64::try_from(config.webhooks.unread_after_ms).unwrap_or(i64::MAX);
-            followers.push(Follower { queue, consumer, wanted: Wanted::Unread { after_ms } });
+            followers.push(Follower { queue, consumer, wanted: Subscription::Unread { after_ms } });
         }
     }
     followers
@@ -51,13 +51,17 @@ pub(super) fn followers(config: &Config) -> Vec<Follower> {
 
 /// The cursors that retention must not pass. A message that has expired needs no `message.unread`.
 pub fn event_consumers(config: &Config) -> Vec<Consumer> {
-    followers(config).into_iter().filter(|it| matches!(it.wanted, Wanted::Topics(_))).map(|it| it.consumer).collect()
+    followers(config)
+        .into_iter()
+        .filter(|it| matches!(it.wanted, Subscription::Topics(_)))
+        .map(|it| it.consumer)
+        .collect()
 }
 
 impl Follower {
-    pub fn lot(&self, group: &Committed) -> Lot {
+    pub fn batch(&self, group: &Committed) -> CommittedBatch {
         let item = |entry: &LogEntry| {
-            let (Wanted::Topics(topics), DeliverEntry::Event(event)) = (&self.wanted, &entry.entry) else {
+            let (Subscription::Topics(topics), DeliverEntry::Event(event)) = (&self.wanted, &entry.entry) else {
                 return None;
             };
             let record = &event.record;
@@ -70,7 +74,7 @@ impl Follower {
                 trace: event.trace,
             })
         };
-        Lot {
+        CommittedBatch {
             slot: group.slot,
             epoch: group.epoch,
             previous: group.previous,

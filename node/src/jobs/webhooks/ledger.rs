@@ -4,7 +4,7 @@
 //! offered repeatedly: soon at first, so that the cursor follows closely, then at growing intervals.
 //!
 //! Invariant: every item in a slot's log up to `read_to` is open or has a final job. Later items are reported as
-//! they commit, unless [`Slate::is_behind`] says that the log must be read.
+//! they commit, unless [`SlotState::is_behind`] says that the log must be read.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -34,7 +34,7 @@ pub struct LedgerSettings {
 
 /// What was committed together in a slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Lot {
+pub struct CommittedBatch {
     pub slot: Slot,
     pub epoch: Epoch,
     /// The newest entry of the log before these.
@@ -70,7 +70,7 @@ pub struct Cursor {
     pub event: EventId,
 }
 
-struct Slate {
+struct SlotState {
     epoch: Epoch,
     store: StoreId,
     read_to: EventId,
@@ -80,7 +80,7 @@ struct Slate {
     /// Not to be read before then.
     read_from_ms: i64,
     /// What the lane was told last.
-    told: EventId,
+    reported: EventId,
     open: BTreeMap<Key, Open>,
 }
 
@@ -92,7 +92,7 @@ struct Open {
     wait_ms: i64,
 }
 
-impl Slate {
+impl SlotState {
     /// Everything up to here is handled.
     fn cursor(&self) -> EventId {
         self.open.first_key_value().map_or(self.read_to, |(_, open)| open.before)
@@ -101,7 +101,7 @@ impl Slate {
 
 pub struct Ledger {
     settings: LedgerSettings,
-    slots: HashMap<Slot, Slate>,
+    slots: HashMap<Slot, SlotState>,
     timers: BTreeSet<(i64, Slot, Key)>,
     behind: BTreeSet<Slot>,
     /// Slots of which the cursor may have moved.
@@ -127,44 +127,44 @@ impl Ledger {
     /// The log goes to `last`, and everything up to `from` is handled.
     pub fn open(&mut self, slot: Slot, epoch: Epoch, store: StoreId, from: EventId, last: EventId) {
         self.close(slot);
-        let slate = Slate {
+        let state = SlotState {
             epoch,
             store,
             read_to: from,
             is_behind: from < last,
             is_reading: false,
             read_from_ms: 0,
-            told: from,
+            reported: from,
             open: BTreeMap::new(),
         };
-        if slate.is_behind {
+        if state.is_behind {
             self.behind.insert(slot);
         }
-        self.slots.insert(slot, slate);
+        self.slots.insert(slot, state);
     }
 
     pub fn close(&mut self, slot: Slot) {
-        let Some(slate) = self.slots.remove(&slot) else { return };
-        for (key, open) in slate.open {
+        let Some(state) = self.slots.remove(&slot) else { return };
+        for (key, open) in state.open {
             self.timers.remove(&(open.due_ms, slot, key));
         }
         self.behind.remove(&slot);
         self.moved.remove(&slot);
     }
 
-    pub fn committed(&mut self, lot: Lot, now_ms: i64) {
-        let Some(slate) = self.slots.get(&lot.slot).filter(|slate| slate.epoch == lot.epoch) else { return };
-        if self.settings.delay_ms > 0 || slate.is_behind || lot.previous > slate.read_to {
-            return self.fall_behind(lot.slot);
+    pub fn committed(&mut self, batch: CommittedBatch, now_ms: i64) {
+        let Some(state) = self.slots.get(&batch.slot).filter(|state| state.epoch == batch.epoch) else { return };
+        if self.settings.delay_ms > 0 || state.is_behind || batch.previous > state.read_to {
+            return self.fall_behind(batch.slot);
         }
-        if self.take(lot.slot, lot.items, now_ms) {
-            self.advance(lot.slot, lot.last);
+        if self.take(batch.slot, batch.items, now_ms) {
+            self.advance(batch.slot, batch.last);
         }
     }
 
     /// Records that a commit in the slot did not fit, and must be read from the log.
     pub fn missed(&mut self, slot: Slot, epoch: Epoch) {
-        if self.slots.get(&slot).is_some_and(|slate| slate.epoch == epoch) {
+        if self.slots.get(&slot).is_some_and(|state| state.epoch == epoch) {
             self.fall_behind(slot);
         }
     }
@@ -176,13 +176,13 @@ impl Ledger {
         }
         let mut readings = Vec::new();
         for &slot in &self.behind {
-            let Some(slate) = self.slots.get_mut(&slot) else { continue };
-            let has_room = slate.open.len() <= self.settings.slot_max / 2;
-            if readings.len() < limit && has_room && !slate.is_reading && slate.read_from_ms <= now_ms {
-                slate.is_reading = true;
+            let Some(state) = self.slots.get_mut(&slot) else { continue };
+            let has_room = state.open.len() <= self.settings.slot_max / 2;
+            if readings.len() < limit && has_room && !state.is_reading && state.read_from_ms <= now_ms {
+                state.is_reading = true;
                 // What falls behind from now on may not be in the page.
-                slate.is_behind = false;
-                readings.push(Reading { slot, epoch: slate.epoch, store: slate.store, after: slate.read_to });
+                state.is_behind = false;
+                readings.push(Reading { slot, epoch: state.epoch, store: state.store, after: state.read_to });
             }
         }
         for reading in &readings {
@@ -192,22 +192,22 @@ impl Ledger {
     }
 
     pub fn page(&mut self, slot: Slot, epoch: Epoch, page: WebhookPage, now_ms: i64) {
-        let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) else { return };
-        slate.is_reading = false;
+        let Some(state) = self.slots.get_mut(&slot).filter(|state| state.epoch == epoch) else { return };
+        state.is_reading = false;
         let is_whole = self.take(slot, page.items, now_ms);
         if is_whole {
             self.advance(slot, page.read_to);
             self.pause(slot, page.reach, now_ms);
         }
-        if !is_whole || page.reach != PageReach::End || self.slots.get(&slot).is_some_and(|slate| slate.is_behind) {
+        if !is_whole || page.reach != PageReach::End || self.slots.get(&slot).is_some_and(|state| state.is_behind) {
             self.fall_behind(slot);
         }
     }
 
     pub fn not_read(&mut self, slot: Slot, epoch: Epoch, again_ms: i64) {
-        let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) else { return };
-        slate.is_reading = false;
-        slate.read_from_ms = again_ms;
+        let Some(state) = self.slots.get_mut(&slot).filter(|state| state.epoch == epoch) else { return };
+        state.is_reading = false;
+        state.read_from_ms = again_ms;
         self.fall_behind(slot);
     }
 
@@ -216,7 +216,7 @@ impl Ledger {
         let mut due = Vec::new();
         while due.len() < limit && self.timers.first().is_some_and(|(at_ms, ..)| *at_ms <= now_ms) {
             let Some((_, slot, key)) = self.timers.pop_first() else { break };
-            let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.get_mut(&key)) else { continue };
+            let Some(open) = self.slots.get_mut(&slot).and_then(|state| state.open.get_mut(&key)) else { continue };
             open.due_ms = now_ms + open.wait_ms;
             open.wait_ms = (2 * open.wait_ms).min(self.settings.offer_every_ms);
             self.timers.insert((open.due_ms, slot, key));
@@ -229,7 +229,7 @@ impl Ledger {
     pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
         for &Due { slot, item } in due {
             let key = (item.event, item.subject);
-            let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.get_mut(&key)) else { continue };
+            let Some(open) = self.slots.get_mut(&slot).and_then(|state| state.open.get_mut(&key)) else { continue };
             self.timers.remove(&(open.due_ms, slot, key));
             (open.due_ms, open.wait_ms) = (at_ms, self.settings.ask_after_ms);
             self.timers.insert((at_ms, slot, key));
@@ -239,7 +239,7 @@ impl Ledger {
     /// The queue says that the item's job is final.
     pub fn is_final(&mut self, slot: Slot, item: WebhookItem) {
         let key = (item.event, item.subject);
-        if let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.remove(&key)) {
+        if let Some(open) = self.slots.get_mut(&slot).and_then(|state| state.open.remove(&key)) {
             self.timers.remove(&(open.due_ms, slot, key));
             self.moved.insert(slot);
         }
@@ -249,11 +249,11 @@ impl Ledger {
     pub fn take_cursors(&mut self) -> Vec<Cursor> {
         let mut cursors = Vec::new();
         for slot in std::mem::take(&mut self.moved) {
-            let Some(slate) = self.slots.get_mut(&slot) else { continue };
-            let event = slate.cursor();
-            if event > slate.told {
-                slate.told = event;
-                cursors.push(Cursor { slot, epoch: slate.epoch, store: slate.store, event });
+            let Some(state) = self.slots.get_mut(&slot) else { continue };
+            let event = state.cursor();
+            if event > state.reported {
+                state.reported = event;
+                cursors.push(Cursor { slot, epoch: state.epoch, store: state.store, event });
             }
         }
         cursors
@@ -262,23 +262,23 @@ impl Ledger {
     /// Opens these items, as far as they are new. False where there is no room for one: the log is not seen any farther then.
     fn take(&mut self, slot: Slot, items: Vec<WebhookItem>, now_ms: i64) -> bool {
         let LedgerSettings { ask_after_ms, slot_max, items_max, .. } = self.settings;
-        let Some(slate) = self.slots.get_mut(&slot) else { return false };
+        let Some(state) = self.slots.get_mut(&slot) else { return false };
         // An event's items are opened together, even beyond the bounds.
         for of_event in items.chunk_by(|one, next| one.event == next.event) {
             let event = of_event[0].event;
-            if event <= slate.read_to {
+            if event <= state.read_to {
                 continue;
             }
-            if slate.open.len() >= slot_max || self.timers.len() >= items_max {
+            if state.open.len() >= slot_max || self.timers.len() >= items_max {
                 self.fall_behind(slot);
                 return false;
             }
             for &item in of_event {
-                let open = Open { item, before: slate.read_to, due_ms: now_ms, wait_ms: ask_after_ms };
-                slate.open.insert((event, item.subject), open);
+                let open = Open { item, before: state.read_to, due_ms: now_ms, wait_ms: ask_after_ms };
+                state.open.insert((event, item.subject), open);
                 self.timers.insert((now_ms, slot, (event, item.subject)));
             }
-            slate.read_to = event;
+            state.read_to = event;
         }
         true
     }
@@ -291,24 +291,24 @@ impl Ledger {
             PageReach::End => now_ms,
             PageReach::Before { created_at_ms } => created_at_ms,
         };
-        if let Some(slate) = self.slots.get_mut(&slot) {
-            slate.read_from_ms = (next_ms + delay_ms).max(now_ms + (delay_ms / 10).min(READ_EVERY_MS_MAX));
+        if let Some(state) = self.slots.get_mut(&slot) {
+            state.read_from_ms = (next_ms + delay_ms).max(now_ms + (delay_ms / 10).min(READ_EVERY_MS_MAX));
         }
     }
 
     fn advance(&mut self, slot: Slot, to: EventId) {
-        if let Some(slate) = self.slots.get_mut(&slot)
-            && slate.read_to < to
+        if let Some(state) = self.slots.get_mut(&slot)
+            && state.read_to < to
         {
-            slate.read_to = to;
+            state.read_to = to;
             self.moved.insert(slot);
         }
     }
 
     fn fall_behind(&mut self, slot: Slot) {
-        if let Some(slate) = self.slots.get_mut(&slot) {
-            slate.is_behind = true;
-            if !slate.is_reading {
+        if let Some(state) = self.slots.get_mut(&slot) {
+            state.is_behind = true;
+            if !state.is_reading {
                 self.behind.insert(slot);
             }
         }

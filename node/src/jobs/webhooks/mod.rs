@@ -28,8 +28,8 @@ use tokio::sync::{mpsc, watch};
 
 use self::{
     driver::{LedgerParts, WebhookInput, run},
-    follower::{Follower, Wanted, followers},
-    ledger::{LedgerSettings, Lot},
+    follower::{Follower, Subscription, followers},
+    ledger::{CommittedBatch, LedgerSettings},
 };
 pub use self::{follower::event_consumers, rows::RowWebhooks};
 use crate::{
@@ -40,7 +40,7 @@ use crate::{
 };
 
 /// The most queued batches of a follower. Further ones are read from the store later.
-const LOTS: usize = 1024;
+const QUEUED_BATCHES: usize = 1024;
 /// The most pending webhooks of a follower, per slot and per node. Further ones wait in the logs.
 const SLOT_MAX: usize = 1_000;
 const ITEMS_MAX: usize = 50_000;
@@ -65,7 +65,7 @@ pub struct WebhooksHandle {
 
 struct FollowerHandle {
     follower: Follower,
-    lots: mpsc::Sender<Lot>,
+    batches: mpsc::Sender<CommittedBatch>,
     /// Bounded by the changes of the map, and by one for each lot that found no room.
     control: mpsc::UnboundedSender<WebhookInput>,
 }
@@ -73,8 +73,8 @@ struct FollowerHandle {
 /// Starts the tasks of each follower.
 pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> WebhooksHandle {
     let start = |follower: Follower| {
-        let (lots, received) = mpsc::channel(LOTS);
-        let (control, told) = mpsc::unbounded_channel();
+        let (batches, received) = mpsc::channel(QUEUED_BATCHES);
+        let (control, control_rx) = mpsc::unbounded_channel();
         let offered = Offered {
             name: "webhooks",
             queue: follower.queue,
@@ -89,15 +89,15 @@ pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> W
             slot_max: SLOT_MAX,
             items_max: ITEMS_MAX,
             delay_ms: match follower.wanted {
-                Wanted::Topics(_) => 0,
-                Wanted::Unread { after_ms } => after_ms,
+                Subscription::Topics(_) => 0,
+                Subscription::Unread { after_ms } => after_ms,
             },
         };
         let parts = LedgerParts {
             follower: follower.clone(),
             settings,
-            lots: received,
-            told,
+            batches: received,
+            control_rx,
             enqueuer,
             outcomes,
             stores: parts.stores.clone(),
@@ -105,7 +105,7 @@ pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> W
             map: parts.map.clone(),
         };
         supervisor.spawn(TaskSpec::fatal(follower.consumer.as_str()), run(parts, supervisor.token()));
-        FollowerHandle { follower, lots, control }
+        FollowerHandle { follower, batches, control }
     };
     WebhooksHandle { followers: followers(config).into_iter().map(start).collect(), best_effort: parts.best_effort }
 }
@@ -139,7 +139,7 @@ impl WebhooksHandle {
     pub fn committed(&self, groups: &[Committed]) {
         for handle in self.followers.iter() {
             for group in groups {
-                if handle.lots.try_send(handle.follower.lot(group)).is_err() {
+                if handle.batches.try_send(handle.follower.batch(group)).is_err() {
                     handle.control(WebhookInput::Missed { slot: group.slot, epoch: group.epoch });
                 }
             }

@@ -11,58 +11,66 @@ use tertulia_wire::{
 
 use super::{
     commit::{Audience, NewEvent},
-    group::{self, Not},
-    log::Scene,
+    group::{self, NotApplied},
+    log::CommandContext,
     past,
     rights::APP,
 };
 use crate::store::PastChange;
 
 /// Valid for the commands that [`Log::wanted_bans`](super::Log::wanted_bans) knows.
-pub(super) fn is_banned(scene: &Scene<'_, '_>, user: UserId) -> bool {
-    scene.details.bans.get(&scene.id).is_some_and(|banned| banned.contains(&user))
+pub(super) fn is_banned(context: &CommandContext<'_, '_>, user: UserId) -> bool {
+    context.details.bans.get(&context.id).is_some_and(|banned| banned.contains(&user))
 }
 
-pub(super) fn ban(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Not> {
-    scene.conversation.require(append, Role::Admin)?;
+pub(super) fn ban(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    users: &[UserId],
+) -> Result<NewEvent, NotApplied> {
+    context.conversation.require(append, Role::Admin)?;
     if users.contains(&APP) || append.authority == Authority::Member && users.contains(&append.sender) {
         return Err(Refusal::Invalid("you cannot ban yourself or the app".into()).into());
     }
-    let new: BTreeSet<UserId> = users.iter().copied().filter(|user| !is_banned(scene, *user)).collect();
+    let new: BTreeSet<UserId> = users.iter().copied().filter(|user| !is_banned(context, *user)).collect();
     if new.is_empty() {
         return Err(Refusal::NoChange("all of these users are already banned".into()).into());
     }
-    if scene.details.bans.get(&scene.id).map_or(0, BTreeSet::len) + new.len() > BANS_MAX {
+    if context.details.bans.get(&context.id).map_or(0, BTreeSet::len) + new.len() > BANS_MAX {
         return Err(Refusal::LimitReached(format!("a group can have at most {BANS_MAX} bans; lift some first")).into());
     }
-    let event = match users.iter().any(|user| scene.conversation.member(*user).is_some()) {
-        true => group::remove(scene, append, users)?,
-        false => updated(scene),
+    let event = match users.iter().any(|user| context.conversation.member(*user).is_some()) {
+        true => group::remove(context, append, users)?,
+        false => updated(context),
     };
     for &user in &new {
-        past::write(scene, PastChange::Banned { user, by: append.sender, at_ms: scene.at_ms });
+        past::write(context, PastChange::Banned { user, by: append.sender, at_ms: context.at_ms });
     }
-    scene.details.bans.entry(scene.id).or_default().extend(new);
+    context.details.bans.entry(context.id).or_default().extend(new);
     Ok(event)
 }
 
-pub(super) fn unban(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Refusal> {
-    scene.conversation.require(append, Role::Admin)?;
-    let banned = scene.details.bans.entry(scene.id).or_default();
+pub(super) fn unban(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    users: &[UserId],
+) -> Result<NewEvent, Refusal> {
+    context.conversation.require(append, Role::Admin)?;
+    let banned = context.details.bans.entry(context.id).or_default();
     let former_ids = append.terms.get().map_or(&[][..], |terms| &terms.former_ids);
     let lifted: Vec<UserId> = users.iter().chain(former_ids).copied().filter(|user| banned.remove(user)).collect();
     if lifted.is_empty() {
         return Err(Refusal::NoChange("none of these users is banned".into()));
     }
-    lifted.into_iter().for_each(|user| past::write(scene, PastChange::Unbanned(user)));
-    Ok(updated(scene))
+    lifted.into_iter().for_each(|user| past::write(context, PastChange::Unbanned(user)));
+    Ok(updated(context))
 }
 
 /// The event of a change that removes nobody. Like every update, it has the settings.
-fn updated(scene: &mut Scene<'_, '_>) -> NewEvent {
-    let seq = scene.conversation.last_seq.next();
-    scene.conversation.settings.change(|settings| settings.seq = seq);
-    let settings = scene.conversation.settings.clone();
+fn updated(context: &mut CommandContext<'_, '_>) -> NewEvent {
+    let seq = context.conversation.last_seq.next();
+    context.conversation.settings.change(|settings| settings.seq = seq);
+    let settings = context.conversation.settings.clone();
     let body = GroupBody { settings, changed: vec!["bans".to_owned()], ..GroupBody::default() };
     group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)
 }

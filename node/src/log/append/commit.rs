@@ -12,7 +12,7 @@ use tertulia_wire::{
 use super::{
     conversation::Existence,
     expiry::{self, Cause},
-    log::{Decision, Due, Scene},
+    log::{CommandContext, Decision, Due},
     rights::APP,
 };
 use crate::store::{
@@ -42,17 +42,22 @@ pub(super) enum Audience {
 }
 
 /// Takes the next seq for an event, and drafts it.
-pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i64, new: NewEvent) -> Decision {
-    let id = scene.next_id();
-    if scene.id.is_direct() && scene.conversation.last_seq.get() == 0 {
-        (scene.conversation.created_by, scene.conversation.created_at_ms) = (append.sender, scene.at_ms);
-        if scene.conversation.existence == Existence::Stored || scene.draft.creates(scene.id) {
-            scene.draft.conversation(scene.conversation.written(scene.id));
+pub(super) fn commit(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    payload_hash: i64,
+    new: NewEvent,
+) -> Decision {
+    let id = context.next_id();
+    if context.id.is_direct() && context.conversation.last_seq.get() == 0 {
+        (context.conversation.created_by, context.conversation.created_at_ms) = (append.sender, context.at_ms);
+        if context.conversation.existence == Existence::Stored || context.draft.creates(context.id) {
+            context.draft.conversation(context.conversation.written(context.id));
         }
     }
-    begin(scene);
+    begin(context);
     let NewEvent { kind, body, target, changing, audience } = new;
-    let conversation = &mut *scene.conversation;
+    let conversation = &mut *context.conversation;
     let seq = conversation.last_seq.next();
     let (on_behalf, silent) = append.terms.get().map_or((false, false), |terms| (terms.on_behalf, terms.silent));
     let message_no =
@@ -62,17 +67,19 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         // Counted from its own time, today's timer would remove old history at once.
         (EventKind::Message, _) if append.is_imported() => append.terms.get().and_then(|it| it.imported_timer),
         (EventKind::Message, _) => conversation.timer(),
-        (EventKind::Edit, Some(target)) => scene.details.target(scene.id, target.id).and_then(|message| message.timer),
+        (EventKind::Edit, Some(target)) => {
+            context.details.target(context.id, target.id).and_then(|message| message.timer)
+        }
         _ => None,
     };
     let record = EventRecord {
         id,
-        conversation: scene.id,
+        conversation: context.id,
         seq,
         message_no,
         kind,
         sender: append.sender,
-        created_at_ms: scene.at_ms,
+        created_at_ms: context.at_ms,
         temp_id: append.temp_id.clone(),
         body,
         target,
@@ -82,16 +89,16 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
     let event = DeliverEvent { record: record.clone(), view: conversation.view(), origin: append.origin, trace: None };
     let reach =
         if conversation.is_large() && audience != Audience::Changing { Reach::Interested } else { Reach::Recipients };
-    let recipients = recipients(scene, &record, &changing, audience);
+    let recipients = recipients(context, &record, &changing, audience);
     let entry = LogEntry { entry: DeliverEntry::Event(event), recipients, reach };
-    let is_by_outsider = append.sender != APP && scene.conversation.member(append.sender).is_none();
-    scene.draft.event(store::NewEvent { slot: scene.slot, record, payload_hash, is_by_outsider }, entry);
-    expiry::note(scene, Cause::Event { timer });
-    Decision::Commit(Due::Event(scene.draft.batch.events.len() - 1))
+    let is_by_outsider = append.sender != APP && context.conversation.member(append.sender).is_none();
+    context.draft.event(store::NewEvent { slot: context.slot, record, payload_hash, is_by_outsider }, entry);
+    expiry::note(context, Cause::Event { timer });
+    Decision::Commit(Due::Event(context.draft.batch.events.len() - 1))
 }
 
 fn recipients(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     record: &EventRecord,
     changing: &[Recipient],
     audience: Audience,
@@ -99,7 +106,7 @@ fn recipients(
     if audience == Audience::Changing {
         return changing.into();
     }
-    let conversation = &mut *scene.conversation;
+    let conversation = &mut *context.conversation;
     let size = if conversation.is_large() { GroupSize::Large } else { GroupSize::Small };
     let may_be_withheld = record.kind == EventKind::Edit;
     if changing.is_empty() && size == GroupSize::Small && !may_be_withheld {
@@ -107,7 +114,7 @@ fn recipients(
     }
     let stays: Vec<UserId> = if size == GroupSize::Small || audience == Audience::Everybody {
         // What is remembered is newer than what was looked up.
-        let stored = scene.details.everybody(scene.id).unwrap_or_default().iter().copied();
+        let stored = context.details.everybody(context.id).unwrap_or_default().iter().copied();
         conversation.present().map(|(user, _)| user).chain(stored.filter(|user| !conversation.knows(*user))).collect()
     } else {
         // Whom it mentions is to be notified of it.
@@ -124,15 +131,18 @@ fn recipients(
 
 /// Has a direct conversation that exists only in memory created with the batch. That one was there before its first event,
 /// because of a block, leaves no trace.
-pub(super) fn begin(scene: &mut Scene<'_, '_>) {
-    if scene.conversation.existence == Existence::Stored || !scene.id.is_direct() || scene.draft.creates(scene.id) {
+pub(super) fn begin(context: &mut CommandContext<'_, '_>) {
+    if context.conversation.existence == Existence::Stored
+        || !context.id.is_direct()
+        || context.draft.creates(context.id)
+    {
         return;
     }
-    scene.draft.conversation(scene.conversation.written(scene.id));
-    for (user, member) in scene.conversation.present() {
-        scene.draft.member(WrittenMember {
-            slot: scene.slot,
-            conversation: scene.id,
+    context.draft.conversation(context.conversation.written(context.id));
+    for (user, member) in context.conversation.present() {
+        context.draft.member(WrittenMember {
+            slot: context.slot,
+            conversation: context.id,
             user,
             role: member.role,
             joined_seq: member.joined_seq,

@@ -64,7 +64,7 @@ pub enum Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Existence {
     /// In memory only: the next batch creates it.
-    Imagined,
+    Provisional,
     Stored,
 }
 
@@ -95,7 +95,7 @@ pub struct Recent {
 
 impl Conversation {
     /// A conversation that does not exist yet.
-    pub fn imagined(slot: Slot, kind: Kind, created_by: UserId, created_at_ms: i64) -> Self {
+    pub fn provisional(slot: Slot, kind: Kind, created_by: UserId, created_at_ms: i64) -> Self {
         let mut conversation = Self {
             slot,
             kind,
@@ -105,7 +105,7 @@ impl Conversation {
             last_seq: Seq::ZERO,
             deleted_seq: Seq::ZERO,
             message_no: MessageNo::ZERO,
-            existence: Existence::Imagined,
+            existence: Existence::Provisional,
             pair_is_blocked: false,
             settings: Open::default(),
             last_messages: None,

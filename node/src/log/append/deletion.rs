@@ -16,7 +16,7 @@ use super::{
     commit::{Audience, commit},
     conversation::{Conversation, Kind, Member},
     group,
-    log::{Decision, Scene},
+    log::{CommandContext, Decision},
     past,
     rights::APP,
 };
@@ -57,16 +57,20 @@ fn was_deferred(append: &Append) -> bool {
     append.authority == Authority::Member && append.terms.get().is_some_and(|terms| terms.on_behalf)
 }
 
-pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
+pub(super) fn decide(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    payload_hash: i64,
+) -> Result<Decision, Refusal> {
     if append.authority != Authority::App {
         return Err(Refusal::NotAllowed("only the app can delete a conversation".into()));
     }
-    let (slot, id, seq) = (scene.slot, scene.id, scene.conversation.last_seq.next());
-    let stored = scene.details.members_ever.get(&id).ok_or(Refusal::Internal)?;
-    let drafted = scene.draft.batch.members.iter().filter(|it| it.conversation == id).map(|it| it.user);
+    let (slot, id, seq) = (context.slot, context.id, context.conversation.last_seq.next());
+    let stored = context.details.members_ever.get(&id).ok_or(Refusal::Internal)?;
+    let drafted = context.draft.batch.members.iter().filter(|it| it.conversation == id).map(|it| it.user);
     let users: BTreeSet<UserId> = stored.iter().copied().chain(drafted).collect();
 
-    let conversation = &mut *scene.conversation;
+    let conversation = &mut *context.conversation;
     (conversation.deleted_seq, conversation.member_count) = (seq, 0);
     if let Kind::Group { name, .. } = &mut conversation.kind {
         name.clear();
@@ -77,10 +81,10 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         conversation.settings =
             Open::new(ConversationSettings { seq, continued_in, encrypted, ..ConversationSettings::default() });
     }
-    scene.draft.conversation(conversation.written(id));
-    past::write(scene, PastChange::Deleted(seq));
-    let due_at_ms = Some(scene.moment.now_ms);
-    scene.draft.expiry(WrittenExpiry {
+    context.draft.conversation(conversation.written(id));
+    past::write(context, PastChange::Deleted(seq));
+    let due_at_ms = Some(context.moment.now_ms);
+    context.draft.expiry(WrittenExpiry {
         slot,
         conversation: id,
         keep_ms: None,
@@ -91,32 +95,32 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
 
     let leaving = users.into_iter().map(|user| Recipient { user, membership: Membership::Leaves }).collect();
     let body = GroupBody { deleted: true, ..GroupBody::default() };
-    Ok(commit(scene, append, payload_hash, group::change(EventKind::Left, &body, leaving, Audience::Changing)))
+    Ok(commit(context, append, payload_hash, group::change(EventKind::Left, &body, leaving, Audience::Changing)))
 }
 
 /// If the direct conversation is deleted, its users join it again by an event of the app's. Call it once nothing can refuse the command.
-pub(super) fn reopen(scene: &mut Scene<'_, '_>, opener: UserId) {
-    if !scene.conversation.is_deleted() {
+pub(super) fn reopen(context: &mut CommandContext<'_, '_>, opener: UserId) {
+    if !context.conversation.is_deleted() {
         return;
     }
-    let joined_seq = scene.conversation.last_seq.next();
-    let mut pair = Vec::from_iter(scene.conversation.present().map(|(user, member)| (user, *member)));
+    let joined_seq = context.conversation.last_seq.next();
+    let mut pair = Vec::from_iter(context.conversation.present().map(|(user, member)| (user, *member)));
     pair.sort_unstable_by_key(|(user, _)| *user);
     for &(user, member) in &pair {
-        scene.conversation.set_member(user, Some(Member { joined_seq, ..member }));
-        group::write(scene, user, member.role, joined_seq, None);
+        context.conversation.set_member(user, Some(Member { joined_seq, ..member }));
+        group::write(context, user, member.role, joined_seq, None);
     }
-    scene.conversation.member_count = pair.len() as u64;
-    (scene.conversation.created_by, scene.conversation.created_at_ms) = (opener, scene.at_ms);
-    scene.draft.conversation(scene.conversation.written(scene.id));
+    context.conversation.member_count = pair.len() as u64;
+    (context.conversation.created_by, context.conversation.created_at_ms) = (opener, context.at_ms);
+    context.draft.conversation(context.conversation.written(context.id));
 
     let body = GroupBody {
         members: pair.iter().map(|&(user, member)| GroupMember { user, role: member.role }).collect(),
-        settings_seq: scene.conversation.settings.get().map(|settings| settings.seq),
+        settings_seq: context.conversation.settings.get().map(|settings| settings.seq),
         ..GroupBody::default()
     };
     let append = Append {
-        conversation: scene.id,
+        conversation: context.id,
         direct_peer: None,
         sender: APP,
         authority: Authority::App,
@@ -126,5 +130,5 @@ pub(super) fn reopen(scene: &mut Scene<'_, '_>, opener: UserId) {
         terms: Open::default(),
     };
     let joining = pair.iter().map(|&(user, _)| Recipient { user, membership: Membership::Joins }).collect();
-    commit(scene, &append, 0, group::change(EventKind::Joined, &body, joining, Audience::Changing));
+    commit(context, &append, 0, group::change(EventKind::Joined, &body, joining, Audience::Changing));
 }

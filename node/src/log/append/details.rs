@@ -8,11 +8,11 @@ use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{EventKind, client::Timer};
 
 use super::import::Past;
-use crate::store::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
+use crate::store::{MemberKey, MemberSeniority, PositionKey, StoredTarget, TargetKey};
 
 /// The look-ups that a batch needs.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Wanted {
+pub struct Lookups {
     pub targets: Vec<TargetKey>,
     /// Those of the targets that are edited.
     pub bodies: Vec<TargetKey>,
@@ -20,12 +20,11 @@ pub struct Wanted {
     pub positions: Vec<PositionKey>,
 }
 
-impl Wanted {
+impl Lookups {
     pub fn is_empty(&self) -> bool {
         self.targets.is_empty() && self.members.is_empty() && self.positions.is_empty()
     }
 
-    /// Each once.
     pub fn dedup(&mut self) {
         fn once<T: Eq + std::hash::Hash + Copy>(keys: &mut Vec<T>) {
             let mut seen = HashSet::new();
@@ -68,7 +67,7 @@ pub struct Details {
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     bodies: HashMap<(ConversationId, EventId), Bytes>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,
-    seniority: HashMap<ConversationId, Vec<Senior>>,
+    seniority: HashMap<ConversationId, Vec<MemberSeniority>>,
     everybody: HashMap<ConversationId, Vec<UserId>>,
 }
 
@@ -107,7 +106,7 @@ impl Details {
         self.positions.insert((key.conversation, key.seq), message_no);
     }
 
-    pub fn add_seniority(&mut self, conversation: ConversationId, members: Vec<Senior>) {
+    pub fn add_seniority(&mut self, conversation: ConversationId, members: Vec<MemberSeniority>) {
         self.seniority.insert(conversation, members);
     }
 
@@ -129,7 +128,7 @@ impl Details {
     }
 
     /// `None` where it is not known, or no longer: it has to be looked up then.
-    pub fn seniority(&self, conversation: ConversationId) -> Option<&[Senior]> {
+    pub fn seniority(&self, conversation: ConversationId) -> Option<&[MemberSeniority]> {
         self.seniority.get(&conversation).map(Vec::as_slice)
     }
 

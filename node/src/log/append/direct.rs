@@ -7,7 +7,7 @@ use super::{
     commit::begin,
     conversation::Conversation,
     deletion,
-    log::{Decision, Scene},
+    log::{CommandContext, Decision},
     update,
 };
 
@@ -28,27 +28,27 @@ pub(super) fn allow_start(
 
 /// An update of the settings, which also [opens](open) the conversation.
 pub(super) fn decide(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     it: &OpenDirect,
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
-    if it.only_if_new && scene.conversation.last_seq.get() > 0 {
+    if it.only_if_new && context.conversation.last_seq.get() > 0 {
         return Err(Refusal::NoChange("the conversation exists".into()));
     }
-    scene.conversation.require_open()?;
-    update::decide(scene, append, &it.settings.value().into(), payload_hash)
+    context.conversation.require_open()?;
+    update::decide(context, append, &it.settings.value().into(), payload_hash)
 }
 
 /// Returns whether the update opens its conversation. It must not be refused after that.
-pub(super) fn open(scene: &mut Scene<'_, '_>, append: &Append) -> bool {
+pub(super) fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::OpenDirect(it) = &append.action else { return false };
-    if has_begun(scene.conversation) {
+    if has_begun(context.conversation) {
         return false;
     }
-    begin(scene);
-    deletion::reopen(scene, append.sender);
-    scene.conversation.settings.change(|settings| settings.key.clone_from(&it.key));
+    begin(context);
+    deletion::reopen(context, append.sender);
+    context.conversation.settings.change(|settings| settings.key.clone_from(&it.key));
     true
 }
 

@@ -38,7 +38,7 @@ impl Draft {
     pub fn conversation(&mut self, written: WrittenConversation) {
         let conversations = &mut self.batch.conversations;
         match self.conversations.get(&written.id) {
-            Some(&place) => conversations[place] = written,
+            Some(&index) => conversations[index] = written,
             None => {
                 self.conversations.insert(written.id, conversations.len());
                 conversations.push(written);
@@ -50,7 +50,7 @@ impl Draft {
     pub fn member(&mut self, written: WrittenMember) {
         let members = &mut self.batch.members;
         match self.members.get(&(written.conversation, written.user)) {
-            Some(&place) => members[place] = written,
+            Some(&index) => members[index] = written,
             None => {
                 self.members.insert((written.conversation, written.user), members.len());
                 members.push(written);
@@ -69,8 +69,8 @@ impl Draft {
     pub fn trace(&mut self, event: usize, trace: Trace) {
         let Some(NewEvent { slot, record, .. }) = self.batch.events.get(event) else { return };
         let Some(entries) = self.entries.get_mut(slot) else { return };
-        if let Ok(place) = entries.binary_search_by_key(&record.id, LogEntry::id)
-            && let DeliverEntry::Event(event) = &mut entries[place].entry
+        if let Ok(index) = entries.binary_search_by_key(&record.id, LogEntry::id)
+            && let DeliverEntry::Event(event) = &mut entries[index].entry
         {
             event.trace = Some(trace);
         }
@@ -102,20 +102,20 @@ impl Draft {
 
     /// Adds a standing, replacing the batch's earlier version and keeping its recipients.
     pub fn standing(&mut self, slot: Slot, mut entry: LogEntry) {
-        let DeliverEntry::Standing(told) = &mut entry.entry else { return };
-        let (id, conversation, standing) = (told.id, told.conversation, told.standing);
+        let DeliverEntry::Standing(delivery) = &mut entry.entry else { return };
+        let (id, conversation, standing) = (delivery.id, delivery.conversation, delivery.standing);
         let key = (conversation, standing.user);
         let written = WrittenStanding { slot, conversation, id, standing };
         let entries = self.entries.entry(slot).or_default();
         match self.standings.get(&key) {
-            Some(&place) => {
-                let replaced = std::mem::replace(&mut self.batch.standings[place], written);
+            Some(&index) => {
+                let replaced = std::mem::replace(&mut self.batch.standings[index], written);
                 // To the end, as its id is: it may tell of events that came after it.
                 let before = entries.remove(entries.partition_point(|it| it.id() < replaced.id));
                 if let DeliverEntry::Standing(before) = &before.entry
-                    && before.origin != told.origin
+                    && before.origin != delivery.origin
                 {
-                    told.origin = None;
+                    delivery.origin = None;
                 }
                 let missing = before.recipients.iter().filter(|it| !entry.recipients.contains(it));
                 entry.recipients = entry.recipients.iter().chain(missing).copied().collect();

@@ -1,7 +1,7 @@
 //! Drains a lane: takes whatever queued during the last commit, decides it, commits it in one round trip, answers.
 
+mod failures;
 mod look_up;
-mod setbacks;
 
 use std::{
     collections::BTreeMap,
@@ -19,7 +19,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Committed, LaneInputs, Outlets, Request,
+    Committed, LaneInputs, LaneOutputs, Request,
     backlog::{Backlog, Command},
     cursors::Cursors,
     draft::Draft,
@@ -27,22 +27,22 @@ use super::{
     journal::{Intake, Journal, JournalSettings},
     log::{Decision, Due, Log, Moment, appended},
     parked::Parked,
-    settle::{Refused, Settler, answer_known},
+    settle::{RefusedCommand, Settler, answer_known},
     waiting_marks::WaitingMarks,
 };
 use crate::{
     clock,
     cluster::peers::Peers,
     known_faults::KnownFault,
-    store::{AppendBatch, Lane, StoreError},
+    store::{AppendBatch, LaneConnection, StoreError},
 };
 
 /// Cursors go with a batch so often, and by themselves where there is none. Who takes over tells mailboxes again of what came since, which
 /// they know.
 const CURSOR_INTERVAL: Duration = Duration::from_millis(500);
 /// After a take-over, and after each retry, others come for so long.
-const RETRIES_COME_FOR: Duration = Duration::from_secs(5);
-const LOOK_AGAIN_AFTER: Duration = Duration::from_millis(50);
+const RETRY_WINDOW: Duration = Duration::from_secs(5);
+const LOSS_CHECK_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone, Copy)]
 pub struct LaneSettings {
@@ -60,10 +60,10 @@ pub struct LaneSettings {
 /// A command that was decided together with the batch: what it is told is true once that is committed.
 struct Awaiting {
     command: Command,
-    verdict: Verdict,
+    pending: PendingReply,
 }
 
-enum Verdict {
+enum PendingReply {
     Due(Due),
     Known(Answer),
     Refused(Refusal),
@@ -86,7 +86,7 @@ fn record_commit(awaiting: &[Awaiting], events: usize, took: Duration) {
 }
 
 struct Committer {
-    lane: Lane,
+    lane: LaneConnection,
     log: Log,
     backlog: Backlog,
     parked: Parked<Command>,
@@ -102,7 +102,7 @@ struct Committer {
     peers: Peers,
     settler: Settler,
     cursors_due: Instant,
-    outlets: Outlets,
+    outputs: LaneOutputs,
     /// Until then it is looked up first whether a command was carried out before. To find that by the commit fails whatever is committed
     /// along with it, and has all of its conversations loaded anew.
     retries_until: Instant,
@@ -110,10 +110,10 @@ struct Committer {
 
 /// Runs until `stop`, or until this process is found deposed, which is an error: another incarnation of the node runs.
 pub async fn run(
-    lane: Lane,
+    lane: LaneConnection,
     settings: LaneSettings,
     inputs: LaneInputs,
-    outlets: Outlets,
+    outputs: LaneOutputs,
     peers: Peers,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
@@ -134,7 +134,7 @@ pub async fn run(
         cursors: Cursors::default(),
         settler,
         cursors_due: Instant::now() + CURSOR_INTERVAL,
-        outlets,
+        outputs,
         retries_until: Instant::now(),
     };
     let mut received = Vec::new();
@@ -151,7 +151,7 @@ pub async fn run(
                 // A slot is opened before its first command.
                 biased;
                 () = stop.cancelled() => break Ok(()),
-                Some(told) = control.recv() => committer.told(told, &cursors_waiting),
+                Some(message) = control.recv() => committer.on_control(message, &cursors_waiting),
                 Some(load) = committer.loads.join_next() => loaded = Some(load),
                 count = queue.recv_many(&mut received, settings.batch_max) => if count == 0 { break Ok(()) },
                 () = sleep_until(marks_due.unwrap_or(committer.cursors_due)), if marks_due.is_some() => {}
@@ -168,8 +168,8 @@ pub async fn run(
         if let Some(loaded) = loaded {
             committer.release(loaded?);
         }
-        while let Ok(told) = control.try_recv() {
-            committer.told(told, &cursors_waiting);
+        while let Ok(message) = control.try_recv() {
+            committer.on_control(message, &cursors_waiting);
         }
         if committer.lane.is_new()
             && !committer.log.open_slots().is_empty()
@@ -235,10 +235,10 @@ impl Committer {
         }
     }
 
-    fn told(&mut self, told: Control, cursors_waiting: &AtomicUsize) {
-        match told {
+    fn on_control(&mut self, message: Control, cursors_waiting: &AtomicUsize) {
+        match message {
             Control::Open { taken, new_consumers } => {
-                self.retries_until = Instant::now() + RETRIES_COME_FOR;
+                self.retries_until = Instant::now() + RETRY_WINDOW;
                 self.log.open_slot(&taken);
                 self.journal.close(taken.slot);
                 self.backlog.back(self.parked.close(|slot| slot == taken.slot));
@@ -283,7 +283,7 @@ impl Committer {
                 Ok(open) | Err((open, _)) => without(open),
             };
             if commands.len() < asked {
-                self.retries_until = Instant::now() + RETRIES_COME_FOR;
+                self.retries_until = Instant::now() + RETRY_WINDOW;
             }
         }
         let mut details = match self.look_up(&commands).await {
@@ -307,17 +307,17 @@ impl Committer {
         let mut awaiting = Vec::with_capacity(commands.len());
         let mut later = Vec::new();
         for (command, decision) in commands.drain(..).zip(decisions) {
-            let verdict = match decision {
+            let pending = match decision {
                 Decision::Reject(refusal) => {
                     self.answer(command, Err(refusal));
                     continue;
                 }
-                Decision::Tell(typing) => {
-                    self.tell(command, typing);
+                Decision::Typing(typing) => {
+                    self.forward_typing(command, typing);
                     continue;
                 }
                 Decision::Deliver(live) => {
-                    let passed = self.outlets.live.try_send(live).map(|()| Answer::Live);
+                    let passed = self.outputs.live.try_send(live).map(|()| Answer::Live);
                     self.answer(command, passed.map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS }));
                     continue;
                 }
@@ -325,16 +325,16 @@ impl Committer {
                     later.push(command);
                     continue;
                 }
-                Decision::Known(answer) => Verdict::Known(answer),
-                Decision::Refuse(refusal) => Verdict::Refused(refusal),
+                Decision::Known(answer) => PendingReply::Known(answer),
+                Decision::Refuse(refusal) => PendingReply::Refused(refusal),
                 Decision::Commit(due) => {
-                    if let (Due::Event(place), Some(trace)) = (&due, command.step.trace()) {
-                        draft.trace(*place, trace);
+                    if let (Due::Event(index), Some(trace)) = (&due, command.step.trace()) {
+                        draft.trace(*index, trace);
                     }
-                    Verdict::Due(due)
+                    PendingReply::Due(due)
                 }
             };
-            awaiting.push(Awaiting { command, verdict });
+            awaiting.push(Awaiting { command, pending });
         }
         self.backlog.back(later);
         if draft.batch.is_empty() {
@@ -345,8 +345,8 @@ impl Committer {
     }
 
     /// Ephemeral: where there is no room it is forgotten.
-    fn tell(&self, command: Command, typing: DeliverTyping) {
-        let _ = self.outlets.typing.try_send(typing);
+    fn forward_typing(&self, command: Command, typing: DeliverTyping) {
+        let _ = self.outputs.typing.try_send(typing);
         self.answer(command, Ok(Answer::Typing));
     }
 
@@ -365,7 +365,7 @@ impl Committer {
         let batch = &draft.batch;
         let awaiting = match KnownFault::AckBeforeCommit.is_on() {
             true => {
-                self.tell_everybody(batch, awaiting);
+                self.answer_committed(batch, awaiting);
                 Vec::new()
             }
             false => awaiting,
@@ -384,27 +384,27 @@ impl Committer {
             match self.find_loss().await {
                 Ok(None) | Err(StoreError::Rejected(_)) => outcome = self.lane.append(batch).await,
                 Ok(Some(lost)) => {
-                    self.tell_of_loss(lost);
+                    self.report_loss(lost);
                     for Awaiting { command, .. } in awaiting {
                         self.answer(command, Err(Refusal::NotServing));
                     }
                     return Ok(());
                 }
                 // As long as that cannot be told, nothing is written.
-                Err(_) => sleep(LOOK_AGAIN_AFTER).await,
+                Err(_) => sleep(LOSS_CHECK_RETRY_DELAY).await,
             }
         }
         self.lane.store().meter().appended(batch.events.len(), started.elapsed());
         // Whatever the outcome: an earlier attempt may have been committed.
         batch.events.iter().for_each(|event| self.lane.store().feed_ends().written(event.slot));
-        batch.expiries.iter().for_each(|expiry| self.outlets.expiring.note(expiry.slot));
+        batch.expiries.iter().for_each(|expiry| self.outputs.expiring.note(expiry.slot));
         let error = match outcome {
             Ok(()) => {
                 record_commit(&awaiting, batch.events.len(), started.elapsed());
                 self.log.confirm(batch);
                 self.journal.confirm(batch, self.started.elapsed());
                 let slots = batch.events.iter().map(|event| event.slot);
-                self.outlets.meter.committed(self.lane.store_id(), slots, started.elapsed());
+                self.outputs.meter.committed(self.lane.store_id(), slots, started.elapsed());
                 self.hand_over(draft, &previous, awaiting).await;
                 return Ok(());
             }
@@ -439,28 +439,30 @@ impl Committer {
 
     /// The batch is committed, or there was nothing to commit: everybody is told, and fan-out has the entries.
     async fn hand_over(&mut self, draft: Draft, previous: &BTreeMap<Slot, EventId>, awaiting: Vec<Awaiting>) {
-        let refused = self.tell_everybody(&draft.batch, awaiting);
+        let refused = self.answer_committed(&draft.batch, awaiting);
         let Draft { batch, mut entries, .. } = draft;
         for &(slot, epoch) in &batch.slots {
             if let (Some(entries), Some(&previous)) = (entries.remove(&slot), previous.get(&slot)) {
-                let _ = self.outlets.committed.send(Committed { slot, epoch, previous, entries }).await;
+                let _ = self.outputs.committed.send(Committed { slot, epoch, previous, entries }).await;
             }
         }
         self.settler.settle(refused).await;
     }
 
     /// Answers what is committed or known. What is to be refused may be in the store already.
-    fn tell_everybody(&self, batch: &AppendBatch, awaiting: Vec<Awaiting>) -> Vec<Refused> {
+    fn answer_committed(&self, batch: &AppendBatch, awaiting: Vec<Awaiting>) -> Vec<RefusedCommand> {
         let mut refused = Vec::new();
-        for Awaiting { command, verdict } in awaiting {
-            match verdict {
-                Verdict::Due(Due::Event(place)) => {
-                    let answer = batch.events.get(place).map(|event| Answer::Append(appended(&event.record)));
+        for Awaiting { command, pending } in awaiting {
+            match pending {
+                PendingReply::Due(Due::Event(index)) => {
+                    let answer = batch.events.get(index).map(|event| Answer::Append(appended(&event.record)));
                     self.answer(command, answer.ok_or(Refusal::Internal));
                 }
-                Verdict::Due(Due::Answer(answer)) | Verdict::Known(answer) => self.answer(command, Ok(answer)),
-                Verdict::Refused(refusal) => match self.log.epoch(command.slot) {
-                    Some(epoch) => refused.push(Refused { command, epoch, refusal }),
+                PendingReply::Due(Due::Answer(answer)) | PendingReply::Known(answer) => {
+                    self.answer(command, Ok(answer))
+                }
+                PendingReply::Refused(refusal) => match self.log.epoch(command.slot) {
+                    Some(epoch) => refused.push(RefusedCommand { command, epoch, refusal }),
                     None => self.answer(command, Err(Refusal::NotServing)),
                 },
             }

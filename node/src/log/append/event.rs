@@ -16,57 +16,61 @@ use super::{
     commit::{Audience, NewEvent, commit},
     deletion,
     details::TargetMessage,
-    log::{Decision, Scene},
+    log::{CommandContext, Decision},
     rights::Right,
 };
 use crate::store::WrittenReaction;
 
-pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
+pub(super) fn decide(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    payload_hash: i64,
+) -> Result<Decision, Refusal> {
     let deletes = matches!(append.action, Action::Delete { .. });
     // One's own words may be taken back from somebody who is blocked.
-    if !deletes && append.authority == Authority::Member && scene.conversation.is_blocked() {
-        scene.conversation.require_open()?;
+    if !deletes && append.authority == Authority::Member && context.conversation.is_blocked() {
+        context.conversation.require_open()?;
         return Err(Refusal::Blocked);
     }
-    let is_shadowed = is_shadowed(scene, append);
+    let is_shadowed = is_shadowed(context, append);
     let mut new = match &append.action {
         Action::Message { body } => {
-            scene.conversation.require_open()?;
-            allow_writing(scene, append)?;
-            scene.conversation.allow_body(append, append.sender, body)?;
-            check_condition(scene, append)?;
-            match wait_ms(scene, append) {
+            context.conversation.require_open()?;
+            allow_writing(context, append)?;
+            context.conversation.allow_body(append, append.sender, body)?;
+            check_condition(context, append)?;
+            match wait_ms(context, append) {
                 None => return Ok(Decision::Later),
                 Some(0) => {}
                 Some(retry_after_ms) => return Err(Refusal::SlowMode { retry_after_ms }),
             }
-            let target = append.thread().map(|first| thread(scene, append, first)).transpose()?;
+            let target = append.thread().map(|first| thread(context, append, first)).transpose()?;
             let audience = if append.mentions_all() && !is_shadowed { Audience::Everybody } else { Audience::Usual };
             if audience == Audience::Everybody
-                && !scene.conversation.is_complete()
-                && scene.details.everybody(scene.id).is_none()
+                && !context.conversation.is_complete()
+                && context.details.everybody(context.id).is_none()
             {
                 return Ok(Decision::Later);
             }
             NewEvent { kind: EventKind::Message, body: body.clone(), target, changing: Vec::new(), audience }
         }
         // An imported edit says what it said then.
-        Action::Edit { message, body } if append.is_imported() => edit(scene, append, *message, body.clone())?,
+        Action::Edit { message, body } if append.is_imported() => edit(context, append, *message, body.clone())?,
         Action::Edit { message, body } => {
-            let author = scene.details.target(scene.id, *message).map_or(append.sender, |it| it.sender);
-            scene.conversation.allow_body(append, author, body)?;
-            let body = app_data::kept(scene.details.body(scene.id, *message), body);
-            edit(scene, append, *message, body)?
+            let author = context.details.target(context.id, *message).map_or(append.sender, |it| it.sender);
+            context.conversation.allow_body(append, author, body)?;
+            let body = app_data::kept(context.details.body(context.id, *message), body);
+            edit(context, append, *message, body)?
         }
         Action::SetAppData { message, app_data } => {
-            let sender = target(scene, append, *message)?.sender;
-            let body = app_data::replaced(scene.details.body(scene.id, *message), sender, app_data)?;
-            edit(scene, append, *message, body)?
+            let sender = target(context, append, *message)?.sender;
+            let body = app_data::replaced(context.details.body(context.id, *message), sender, app_data)?;
+            edit(context, append, *message, body)?
         }
         Action::Delete { message } => {
-            let is_admin = role(scene, append.sender) >= Role::Admin && !append.is(Treatment::Shadowed);
+            let is_admin = role(context, append.sender) >= Role::Admin && !append.is(Treatment::Shadowed);
             let may_delete_others = append.authority == Authority::App || is_admin;
-            let target = found(scene, append, *message)?;
+            let target = found(context, append, *message)?;
             if target.deleted {
                 return Err(Refusal::NoChange("the message is already deleted".into()));
             }
@@ -77,46 +81,46 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
             target.reactions.clear();
             target.emojis.clear();
             let (seq, new) = (target.seq, about(EventKind::Delete, Bytes::new(), *message, target));
-            scene.draft.forget_reactions(scene.id, seq);
+            context.draft.forget_reactions(context.id, seq);
             new
         }
         // It is not counted among the message's reactions.
         Action::React { message, emoji, change } if is_shadowed => {
             let body = encode_reaction(&ReactionBody { emoji: emoji.clone(), change: *change });
-            about(EventKind::Reaction, body, *message, target(scene, append, *message)?)
+            about(EventKind::Reaction, body, *message, target(context, append, *message)?)
         }
-        Action::React { message, emoji, change } => react(scene, append, *message, emoji, *change)?,
+        Action::React { message, emoji, change } => react(context, append, *message, emoji, *change)?,
         _ => return Err(Refusal::Internal),
     };
     if append.is(Treatment::Withheld) {
         return Err(Refusal::Withheld);
     }
     let starts_wait = new.kind == EventKind::Message && !append.is_imported() && !append.is_silent();
-    if scene.conversation.last_messages.is_some() && starts_wait {
-        scene.conversation.note_message(append.sender, scene.at_ms);
+    if context.conversation.last_messages.is_some() && starts_wait {
+        context.conversation.note_message(append.sender, context.at_ms);
     }
     if let Action::Edit { message, .. } | Action::SetAppData { message, .. } = append.action {
-        let at_ms = scene.at_ms;
-        let edited = target(scene, append, message)?;
+        let at_ms = context.at_ms;
+        let edited = target(context, append, message)?;
         if !is_shadowed {
             edited.edited_at_ms = Some(at_ms);
         }
         // As in the store, a shadowed edit changes only a shadowed message.
         if !is_shadowed || edited.kind != EventKind::Message {
-            scene.details.set_body(scene.id, message, new.body.clone());
+            context.details.set_body(context.id, message, new.body.clone());
         }
     }
     if is_shadowed {
         new.kind = new.kind.shadowed();
     }
-    deletion::reopen(scene, append.sender);
-    Ok(commit(scene, append, payload_hash, new))
+    deletion::reopen(context, append.sender);
+    Ok(commit(context, append, payload_hash, new))
 }
 
 /// Whatever refers to a shadowed message is shadowed too. What takes back something that others have seen never is.
-fn is_shadowed(scene: &mut Scene<'_, '_>, append: &Append) -> bool {
+fn is_shadowed(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let by_sanction = append.is(Treatment::Shadowed);
-    let target = append.action.message().or(append.thread()).and_then(|id| scene.details.target(scene.id, id));
+    let target = append.action.message().or(append.thread()).and_then(|id| context.details.target(context.id, id));
     match (&append.action, target) {
         (_, Some(target)) if target.kind != EventKind::Message => true,
         (Action::Delete { .. }, _) => false,
@@ -127,13 +131,13 @@ fn is_shadowed(scene: &mut Scene<'_, '_>, append: &Append) -> bool {
     }
 }
 
-fn allow_writing(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal> {
-    scene.conversation.allow(append, Right::Write)?;
-    if append.mentions_all() { scene.conversation.allow(append, Right::MentionAll) } else { Ok(()) }
+fn allow_writing(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    context.conversation.allow(append, Right::Write)?;
+    if append.mentions_all() { context.conversation.allow(append, Right::MentionAll) } else { Ok(()) }
 }
 
-fn check_condition(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal> {
-    let message_no = scene.conversation.message_no;
+fn check_condition(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    let message_no = context.conversation.message_no;
     match append.terms.get().and_then(|terms| terms.if_last_message_no) {
         Some(expected) if expected != message_no => Err(Refusal::ConditionFailed { message_no }),
         _ => Ok(()),
@@ -141,22 +145,27 @@ fn check_condition(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal
 }
 
 /// Slow mode holds up neither the back end nor what a moderator has released.
-fn wait_ms(scene: &Scene<'_, '_>, append: &Append) -> Option<u64> {
-    if scene.conversation.settings.is_empty()
+fn wait_ms(context: &CommandContext<'_, '_>, append: &Append) -> Option<u64> {
+    if context.conversation.settings.is_empty()
         || append.authority == Authority::App
         || append.terms.get().is_some_and(|terms| terms.held_at_ms.is_some())
     {
         return Some(0);
     }
-    scene.conversation.slow_mode_left_ms(append.sender, scene.moment.now_ms)
+    context.conversation.slow_mode_left_ms(append.sender, context.moment.now_ms)
 }
 
 /// An edit that was held keeps the time at which it was written, and does not replace one that was written later.
-fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: Bytes) -> Result<NewEvent, Refusal> {
-    allow_writing(scene, append)?;
+fn edit(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    message: EventId,
+    body: Bytes,
+) -> Result<NewEvent, Refusal> {
+    allow_writing(context, append)?;
     let held_at_ms = append.terms.get().and_then(|terms| terms.held_at_ms);
-    scene.at_ms = held_at_ms.unwrap_or(scene.at_ms);
-    let target = target(scene, append, message)?;
+    context.at_ms = held_at_ms.unwrap_or(context.at_ms);
+    let target = target(context, append, message)?;
     if append.authority == Authority::Member && !append.is_by(target.sender) {
         return Err(Refusal::NotAllowed("the message was sent by another user".into()));
     }
@@ -167,15 +176,15 @@ fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: Byte
 }
 
 /// A thread goes on without its first message, which may be deleted, expired, or from before the sender joined.
-fn thread(scene: &mut Scene<'_, '_>, append: &Append, id: EventId) -> Result<Target, Refusal> {
-    if let Some(first) = scene
+fn thread(context: &mut CommandContext<'_, '_>, append: &Append, id: EventId) -> Result<Target, Refusal> {
+    if let Some(first) = context
         .details
-        .target(scene.id, id)
-        .filter(|first| first.has_replies && first.seq > scene.conversation.deleted_seq)
+        .target(context.id, id)
+        .filter(|first| first.has_replies && first.seq > context.conversation.deleted_seq)
     {
         return Ok(Target { id, seq: first.seq });
     }
-    let first = found(scene, append, id)?;
+    let first = found(context, append, id)?;
     if first.is_reply {
         return Err(Refusal::Invalid("`thread`: expected the first message of a thread, got a reply".into()));
     }
@@ -183,13 +192,13 @@ fn thread(scene: &mut Scene<'_, '_>, append: &Append, id: EventId) -> Result<Tar
 }
 
 fn react(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     message: EventId,
     emoji: &str,
     change: ReactionChange,
 ) -> Result<NewEvent, Refusal> {
-    let target = target(scene, append, message)?;
+    let target = target(context, append, message)?;
     let own = target.reactions.entry(append.sender).or_default();
     let emoji = &as_there(emoji, [&*own, &target.emojis]);
     match change {
@@ -219,9 +228,9 @@ fn react(
     }
     let body = encode_reaction(&ReactionBody { emoji: emoji.to_owned(), change });
     let (message_seq, new) = (target.seq, about(EventKind::Reaction, body, message, target));
-    scene.draft.reaction(WrittenReaction {
-        slot: scene.slot,
-        conversation: scene.id,
+    context.draft.reaction(WrittenReaction {
+        slot: context.slot,
+        conversation: context.id,
         message_seq,
         user: append.sender,
         emoji: emoji.to_owned(),
@@ -245,28 +254,29 @@ fn about(kind: EventKind, body: Bytes, id: EventId, message: &TargetMessage) -> 
     NewEvent { kind, body, target, changing: Vec::new(), audience: Audience::Usual }
 }
 
-fn role(scene: &Scene<'_, '_>, user: UserId) -> Role {
-    scene.conversation.member(user).map_or(Role::Member, |member| member.role)
+fn role(context: &CommandContext<'_, '_>, user: UserId) -> Role {
+    context.conversation.member(user).map_or(Role::Member, |member| member.role)
 }
 
 /// A message of this conversation that the sender may read and that is not deleted.
 pub(super) fn target<'a>(
-    scene: &'a mut Scene<'_, '_>,
+    context: &'a mut CommandContext<'_, '_>,
     append: &Append,
     message: EventId,
 ) -> Result<&'a mut TargetMessage, Refusal> {
-    let found = found(scene, append, message)?;
+    let found = found(context, append, message)?;
     if found.deleted { Err(Refusal::NotFound) } else { Ok(found) }
 }
 
 fn found<'a>(
-    scene: &'a mut Scene<'_, '_>,
+    context: &'a mut CommandContext<'_, '_>,
     append: &Append,
     message: EventId,
 ) -> Result<&'a mut TargetMessage, Refusal> {
-    let member = scene.conversation.member(append.sender).map(|member| (member.first_seq(), member.granted_seq()));
-    let deleted_seq = scene.conversation.deleted_seq;
-    let found = scene.details.target(scene.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
+    let member = context.conversation.member(append.sender).map(|member| (member.first_seq(), member.granted_seq()));
+    let deleted_seq = context.conversation.deleted_seq;
+    let found =
+        context.details.target(context.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
     // One's own words can be deleted also after clearing them, and if they were shadowed under a former id.
     let deletes_own = matches!(append.action, Action::Delete { .. }) && append.is_by(found.sender);
     let first = member.map(|(first, granted)| if deletes_own { granted } else { first });

@@ -4,7 +4,7 @@
 
 use tertulia_wire::client::{ConversationSettings, Timer, TimerStart};
 
-use super::{conversation::Conversation, log::Scene};
+use super::{conversation::Conversation, log::CommandContext};
 use crate::store::WrittenExpiry;
 
 const DAY_MS: i64 = 86_400_000;
@@ -27,8 +27,8 @@ pub(super) enum Cause {
     NewRules,
 }
 
-pub(super) fn note(scene: &mut Scene<'_, '_>, cause: Cause) {
-    let conversation = &*scene.conversation;
+pub(super) fn note(context: &mut CommandContext<'_, '_>, cause: Cause) {
+    let conversation = &*context.conversation;
     let timer = if let Cause::Event { timer } = cause { timer } else { None };
     let settings = match conversation.settings.get() {
         Some(settings) => settings,
@@ -37,13 +37,13 @@ pub(super) fn note(scene: &mut Scene<'_, '_>, cause: Cause) {
         None => return,
     };
     let (keep_ms, keep_messages) = rules(settings);
-    let now_ms = scene.moment.now_ms;
+    let now_ms = context.moment.now_ms;
     let due_at_ms = match cause {
         Cause::NewRules => Some(now_ms),
         Cause::Reading => None,
         Cause::Event { .. } => {
             let has_surplus = keep_messages.is_some_and(|count| conversation.message_no.get() > count.unsigned_abs());
-            let by_age = keep_ms.map(|keep_ms| scene.at_ms.saturating_add(keep_ms));
+            let by_age = keep_ms.map(|keep_ms| context.at_ms.saturating_add(keep_ms));
             by_age.into_iter().chain(has_surplus.then_some(now_ms + SURPLUS_WAITS_MS)).min()
         }
     };
@@ -51,8 +51,8 @@ pub(super) fn note(scene: &mut Scene<'_, '_>, cause: Cause) {
     let may_start_timers = settings.had_read_timers && !(conversation.is_large() && cause == Cause::Reading);
     let read_at_ms = may_start_timers.then_some(now_ms);
     if due_at_ms.or(read_at_ms).is_some() || timer.is_some() {
-        let (slot, conversation) = (scene.slot, scene.id);
-        scene.draft.expiry(WrittenExpiry { slot, conversation, keep_ms, keep_messages, due_at_ms, read_at_ms });
+        let (slot, conversation) = (context.slot, context.id);
+        context.draft.expiry(WrittenExpiry { slot, conversation, keep_ms, keep_messages, due_at_ms, read_at_ms });
     }
 }
 

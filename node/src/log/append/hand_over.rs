@@ -14,60 +14,61 @@ use super::{
     commit::{Audience, commit},
     conversation::Member,
     group::{change, write},
-    log::{Decision, Scene},
+    log::{CommandContext, Decision},
     past,
     standing::stamp,
 };
 use crate::store::{MemberPast, entry::staying};
 
 pub(super) fn decide(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     it: &HandOver,
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
     let HandOver { from, into, .. } = *it;
-    let gone = *scene.conversation.member(from).ok_or_else(|| Refusal::NoChange("the user is not a member".into()))?;
-    let heir = heir(scene, it, &gone)?;
-    let Standing { read_seq, read_message_no, .. } = heir.standing;
-    let succession = Succession { from, into, joined_seq: heir.granted_seq(), read_seq, read_message_no };
+    let gone =
+        *context.conversation.member(from).ok_or_else(|| Refusal::NoChange("the user is not a member".into()))?;
+    let successor = successor(context, it, &gone)?;
+    let Standing { read_seq, read_message_no, .. } = successor.standing;
+    let succession = Succession { from, into, joined_seq: successor.granted_seq(), read_seq, read_message_no };
     let blockers: Vec<Standing> =
-        scene.conversation.present().map(|(_, member)| member.standing).filter(|own| own.blocks_peer).collect();
+        context.conversation.present().map(|(_, member)| member.standing).filter(|own| own.blocks_peer).collect();
     if blockers.iter().any(|own| !it.blocks_carried.contains(&own.user)) {
         return Err(Refusal::Conflict);
     }
 
-    let was_member = scene.conversation.member(into).is_some();
-    let everybody_before = scene.id.is_direct().then(|| scene.conversation.everybody());
-    scene.conversation.member_count -= u64::from(was_member);
-    past::set_member(scene, into, heir);
-    write(scene, into, heir.role, heir.joined_seq, None);
-    let decision = match scene.id.is_direct() {
-        true => close(scene, append, payload_hash, (&gone, succession)),
-        false => replace(scene, append, payload_hash, (&gone, succession), heir.role),
+    let was_member = context.conversation.member(into).is_some();
+    let everybody_before = context.id.is_direct().then(|| context.conversation.everybody());
+    context.conversation.member_count -= u64::from(was_member);
+    past::set_member(context, into, successor);
+    write(context, into, successor.role, successor.joined_seq, None);
+    let decision = match context.id.is_direct() {
+        true => close(context, append, payload_hash, (&gone, succession)),
+        false => replace(context, append, payload_hash, (&gone, succession), successor.role),
     };
-    scene.draft.conversation(scene.conversation.written(scene.id));
+    context.draft.conversation(context.conversation.written(context.id));
     if let Some(everybody) = everybody_before {
         for own in blockers {
-            stamp(scene, Standing { blocks_peer: false, ..own }, everybody.clone(), None);
+            stamp(context, Standing { blocks_peer: false, ..own }, everybody.clone(), None);
         }
     }
-    if heir.standing.delivered_seq > Seq::ZERO {
-        stamp(scene, heir.standing, staying([into]), None);
+    if successor.standing.delivered_seq > Seq::ZERO {
+        stamp(context, successor.standing, staying([into]), None);
     }
     Ok(decision)
 }
 
 /// The membership of `into`: the higher role and watermarks of the two users, and the earlier start.
-fn heir(scene: &Scene<'_, '_>, it: &HandOver, gone: &Member) -> Result<Member, Refusal> {
-    let conversation = &*scene.conversation;
+fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> Result<Member, Refusal> {
+    let conversation = &*context.conversation;
     let own = conversation.member(it.into).unwrap_or(gone);
     // In a group a row has read at least its user's joining. If these have not, they lag, and what was read is not known.
-    let lags = !scene.id.is_direct() && it.read < gone.joined_seq.max(own.joined_seq);
+    let lags = !context.id.is_direct() && it.read < gone.joined_seq.max(own.joined_seq);
     let by_rows: (Seq, MessageNo) = if lags || it.read > conversation.last_seq {
         (conversation.last_seq, conversation.message_no)
     } else {
-        let message_no = conversation.message_no_at(it.read).or_else(|| scene.details.position(scene.id, it.read));
+        let message_no = conversation.message_no_at(it.read).or_else(|| context.details.position(context.id, it.read));
         (it.read, message_no.ok_or(Refusal::Internal)?)
     };
     let marked = |member: &Member| (member.standing.read_seq, member.standing.read_message_no);
@@ -83,7 +84,7 @@ fn heir(scene: &Scene<'_, '_>, it: &HandOver, gone: &Member) -> Result<Member, R
 
 /// In a group.
 fn replace(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     payload_hash: i64,
     (gone, succession): (&Member, Succession),
@@ -95,46 +96,46 @@ fn replace(
         succession: Some(succession),
         ..GroupBody::default()
     };
-    let joined = GroupBody { settings_seq: scene.conversation.settings.get().map(|it| it.seq), ..body(into, role) };
+    let joined = GroupBody { settings_seq: context.conversation.settings.get().map(|it| it.seq), ..body(into, role) };
     let joined = change(EventKind::Joined, &joined, vec![joins(into)], Audience::Usual);
-    commit(scene, &Append { temp_id: format!("{}+", append.temp_id), ..append.clone() }, payload_hash, joined);
-    part(scene, from, gone);
-    scene.details.forget_seniority(scene.id);
+    commit(context, &Append { temp_id: format!("{}+", append.temp_id), ..append.clone() }, payload_hash, joined);
+    part(context, from, gone);
+    context.details.forget_seniority(context.id);
     let left = change(EventKind::Left, &body(from, Role::Member), vec![leaves(from)], Audience::Usual);
-    commit(scene, append, payload_hash, left)
+    commit(context, append, payload_hash, left)
 }
 
 /// In a direct conversation.
 fn close(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     payload_hash: i64,
     (gone, succession): (&Member, Succession),
 ) -> Decision {
     let Succession { from, into, .. } = succession;
-    part(scene, from, gone);
+    part(context, from, gone);
     // There is no other in the conversation of the two merged users, or in a user's notes.
-    let peer = scene.conversation.present().map(|(user, _)| user).find(|user| *user != into).unwrap_or(into);
-    let seq = scene.conversation.last_seq.next();
-    scene
+    let peer = context.conversation.present().map(|(user, _)| user).find(|user| *user != into).unwrap_or(into);
+    let seq = context.conversation.last_seq.next();
+    context
         .conversation
         .settings
         .change(|it| (it.seq, it.continued_in) = (seq, Some(Continuation::between(into, peer, it.key.as_deref()))));
     let body = GroupBody {
-        settings: scene.conversation.settings.clone(),
+        settings: context.conversation.settings.clone(),
         changed: vec!["continued_in".to_owned()],
         succession: Some(succession),
         ..GroupBody::default()
     };
     let updated = change(EventKind::Updated, &body, vec![joins(into), leaves(from)], Audience::Usual);
-    commit(scene, append, payload_hash, updated)
+    commit(context, append, payload_hash, updated)
 }
 
 /// The next event is the user's last.
-fn part(scene: &mut Scene<'_, '_>, user: UserId, member: &Member) {
-    let left_seq = scene.conversation.last_seq.next();
-    scene.conversation.set_member(user, None);
-    write(scene, user, member.role, member.joined_seq, Some(left_seq));
+fn part(context: &mut CommandContext<'_, '_>, user: UserId, member: &Member) {
+    let left_seq = context.conversation.last_seq.next();
+    context.conversation.set_member(user, None);
+    write(context, user, member.role, member.joined_seq, Some(left_seq));
 }
 
 const fn joins(user: UserId) -> Recipient {

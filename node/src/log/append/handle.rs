@@ -132,11 +132,11 @@ pub struct LaneInputs {
 impl LaneHandle {
     pub fn new(max_bytes: usize) -> (Self, LaneInputs) {
         let (sender, queue) = mpsc::channel(CHANNEL_COMMANDS);
-        let (control, told) = mpsc::unbounded_channel();
+        let (control, control_rx) = mpsc::unbounded_channel();
         let (queued_bytes, cursors_waiting) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
         let inputs = LaneInputs {
             queue,
-            control: told,
+            control: control_rx,
             cursors_waiting: cursors_waiting.clone(),
             queued_bytes: queued_bytes.clone(),
             max_bytes,

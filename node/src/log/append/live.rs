@@ -9,13 +9,17 @@ use tertulia_wire::{
 
 use super::{
     conversation::Conversation,
-    log::{Decision, Scene},
+    log::{CommandContext, Decision},
     rights::Right,
     streams::{Stream, Streams},
 };
 
-pub(super) fn decide(scene: &Scene<'_, '_>, streams: &mut Streams, call: &LiveCall) -> Result<Decision, Refusal> {
-    let (conversation, now_ms) = (&*scene.conversation, scene.moment.now_ms);
+pub(super) fn decide(
+    context: &CommandContext<'_, '_>,
+    streams: &mut Streams,
+    call: &LiveCall,
+) -> Result<Decision, Refusal> {
+    let (conversation, now_ms) = (&*context.conversation, context.moment.now_ms);
     let is_outsider = call.authority == Authority::Member && conversation.member(call.user).is_none();
     if is_outsider || conversation.last_seq.get() == 0 {
         return Err(Refusal::NotFound);
@@ -32,34 +36,34 @@ pub(super) fn decide(scene: &Scene<'_, '_>, streams: &mut Streams, call: &LiveCa
             };
             recipients.retain(|user| !call.is_private || *user == call.user);
             let (name, data) = (name.clone(), data.clone());
-            let signal = Signal { conversation_id: scene.id, sender_id: call.user, name, data };
+            let signal = Signal { conversation_id: context.id, sender_id: call.user, name, data };
             Ok(deliver(call, LivePush::Signal(signal), recipients))
         }
-        LiveAction::Append(part) => append(scene, streams, call, part),
+        LiveAction::Append(part) => append(context, streams, call, part),
         LiveAction::Cancel { temp_id } => {
-            let Some(stream) = streams.end(scene.id, call.user, temp_id) else {
+            let Some(stream) = streams.end(context.id, call.user, temp_id) else {
                 return Ok(Decision::Known(Answer::Live));
             };
-            let last = StreamDelta { text: String::new(), expires_in_ms: 0, ..stream.delta(scene.id, 0, now_ms) };
+            let last = StreamDelta { text: String::new(), expires_in_ms: 0, ..stream.delta(context.id, 0, now_ms) };
             Ok(deliver(call, LivePush::Delta(last), readers(conversation, &stream)))
         }
         LiveAction::List => {
-            let shown = streams.of(scene.id, now_ms).filter(|it| {
+            let shown = streams.of(context.id, now_ms).filter(|it| {
                 (!it.is_private || it.sender == call.user || call.authority == Authority::App)
                     && allow_writing(conversation, it.sender, it.authority).is_ok()
             });
-            Ok(Decision::Known(Answer::Streams(shown.map(|it| it.delta(scene.id, 0, now_ms)).collect())))
+            Ok(Decision::Known(Answer::Streams(shown.map(|it| it.delta(context.id, 0, now_ms)).collect())))
         }
     }
 }
 
 fn append(
-    scene: &Scene<'_, '_>,
+    context: &CommandContext<'_, '_>,
     streams: &mut Streams,
     call: &LiveCall,
     part: &StreamPart,
 ) -> Result<Decision, Refusal> {
-    let conversation = &*scene.conversation;
+    let conversation = &*context.conversation;
     // The message has overtaken this part.
     if conversation.recent(call.user, &part.temp_id).is_some() {
         return Ok(Decision::Known(Answer::Live));
@@ -69,7 +73,7 @@ fn append(
     if part.if_last_message_no.is_some_and(|expected| expected != conversation.message_no) {
         return Err(Refusal::ConditionFailed { message_no: conversation.message_no });
     }
-    let (stream, delta) = streams.append(scene.slot, call, part, scene.moment.now_ms)?;
+    let (stream, delta) = streams.append(context.slot, call, part, context.moment.now_ms)?;
     stream.is_private |= call.is_private || conversation.is_large() || is_slowed(conversation, call);
     Ok(deliver(call, LivePush::Delta(delta), readers(conversation, stream)))
 }

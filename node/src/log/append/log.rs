@@ -49,7 +49,7 @@ pub enum Decision {
     /// It has to wait until the batch is committed, and be decided again.
     Later,
     /// Nothing is to be written: these are to be told.
-    Tell(DeliverTyping),
+    Typing(DeliverTyping),
     /// Nothing is to be written: a signal or a delta is passed on.
     Deliver(Box<DeliverLive>),
 }
@@ -90,7 +90,7 @@ pub struct Moment<'a> {
 }
 
 /// One command, and everything that deciding it may look at or change.
-pub(super) struct Scene<'a, 'm> {
+pub(super) struct CommandContext<'a, 'm> {
     pub slot: Slot,
     pub id: ConversationId,
     pub conversation: &'a mut Conversation,
@@ -104,7 +104,7 @@ pub(super) struct Scene<'a, 'm> {
     owned: &'a mut OwnedSlot,
 }
 
-impl Scene<'_, '_> {
+impl CommandContext<'_, '_> {
     /// Makes the batch commit under this slot's epoch, even if it writes nothing.
     pub fn touch(&mut self) {
         self.draft.touch(self.slot, self.owned.epoch);
@@ -166,7 +166,6 @@ impl Log {
         self.conversations.peek(&id).filter(|it| it.last_seq.get() > 0).map(|it| it.created_at_ms)
     }
 
-    /// The open slots.
     pub fn open_slots(&self) -> Vec<Slot> {
         self.slots.keys().copied().collect()
     }
@@ -250,8 +249,8 @@ impl Log {
         let id = request.conversation();
         let is_new = !self.conversations.contains(&id);
         if is_new {
-            let Some(kind) = imagined(request)? else { return absent(request) };
-            let conversation = Conversation::imagined(slot, kind, request.user(), at_ms);
+            let Some(kind) = provisional(request)? else { return absent(request) };
+            let conversation = Conversation::provisional(slot, kind, request.user(), at_ms);
             self.conversations.insert(id, conversation);
         }
         let mut conversation = self.conversations.get_mut(&id).ok_or(Refusal::Internal)?;
@@ -264,7 +263,7 @@ impl Log {
         {
             return Ok(decision);
         }
-        let mut scene = Scene {
+        let mut context = CommandContext {
             slot,
             id,
             conversation,
@@ -277,21 +276,21 @@ impl Log {
             owned,
         };
         let decision = match request {
-            Request::Append(append) => scene.append(append),
-            Request::Mark(mark) => standing::mark(&mut scene, mark),
-            Request::Block(block) => standing::block(&mut scene, block),
-            Request::Typing(typing) => Ok(standing::typing(&mut scene, typing)),
-            Request::Live(call) => live::decide(&scene, &mut self.streams, call),
+            Request::Append(append) => context.append(append),
+            Request::Mark(mark) => standing::mark(&mut context, mark),
+            Request::Block(block) => standing::block(&mut context, block),
+            Request::Typing(typing) => Ok(standing::typing(&mut context, typing)),
+            Request::Live(call) => live::decide(&context, &mut self.streams, call),
             Request::Import(_) => Err(Refusal::Internal),
         };
         // What nothing came of was never there.
         if is_new && !(matches!(decision, Ok(Decision::Commit(_))) && draft.creates(id)) {
             self.conversations.remove(&id);
         }
-        if let (Request::Append(append), Ok(Decision::Commit(Due::Event(place)))) = (request, &decision)
+        if let (Request::Append(append), Ok(Decision::Commit(Due::Event(index)))) = (request, &decision)
             && append.written().is_some()
         {
-            let record = &draft.batch.events[*place].record;
+            let record = &draft.batch.events[*index].record;
             self.masked.push(record.id);
             return Ok(Decision::Commit(Due::Answer(Answer::Append(appended_whole(record)))));
         }
@@ -351,7 +350,7 @@ impl Log {
     }
 }
 
-impl Scene<'_, '_> {
+impl CommandContext<'_, '_> {
     fn append(&mut self, append: &Append) -> Result<Decision, Refusal> {
         let payload_hash = payload_hash(append);
         if let Some(recent) = self.conversation.recent(append.sender, &append.temp_id) {
@@ -362,7 +361,7 @@ impl Scene<'_, '_> {
             };
         }
         direct::allow_start(self.config, self.conversation, append)?;
-        let may_create = self.conversation.existence == Existence::Imagined && self.conversation.last_seq.get() == 0;
+        let may_create = self.conversation.existence == Existence::Provisional && self.conversation.last_seq.get() == 0;
         match &append.action {
             // The id is taken, unless the store knows this very command.
             Action::Create { .. } if !may_create => return Err(Refusal::Conflict),
@@ -401,7 +400,7 @@ impl Scene<'_, '_> {
 }
 
 /// What a command makes of a conversation that does not exist: `None` where it cannot make one.
-fn imagined(request: &Request) -> Result<Option<Kind>, Refusal> {
+fn provisional(request: &Request) -> Result<Option<Kind>, Refusal> {
     match request {
         Request::Append(append) => match (&append.action, append.direct_peer) {
             (Action::OpenDirect(it), _) => Ok(Some(Kind::Direct(it.pair))),

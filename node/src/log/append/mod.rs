@@ -46,7 +46,7 @@ use tertulia_shard_map::{Epoch, EventId, Slot};
 use tertulia_wire::cluster::{DeliverLive, DeliverTyping};
 
 pub use cursors::Cursors;
-pub use details::{Details, Wanted};
+pub use details::{Details, Lookups};
 pub use draft::Draft;
 pub use driver::{LaneSettings, run};
 pub use handle::{LaneHandle, LaneInputs, Request};
@@ -63,7 +63,7 @@ use crate::{
 
 /// The destinations of committed entries and of ephemeral notices.
 #[derive(Clone)]
-pub struct Outlets {
+pub struct LaneOutputs {
     pub committed: tokio::sync::mpsc::Sender<Committed>,
     /// Ephemeral: dropped where it is full.
     pub typing: tokio::sync::mpsc::Sender<DeliverTyping>,

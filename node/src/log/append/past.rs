@@ -5,7 +5,7 @@ use tertulia_wire::{client::HistoryAccess, cluster::Mark};
 
 use super::{
     conversation::{Conversation, Member},
-    log::Scene,
+    log::CommandContext,
 };
 use crate::store::{MemberPast, PastChange, WrittenPast};
 
@@ -29,24 +29,24 @@ impl Conversation {
 }
 
 /// Remembers a member, and drafts what they may read unless that is the usual.
-pub(super) fn set_member(scene: &mut Scene<'_, '_>, user: UserId, member: Member) {
-    scene.conversation.set_member(user, Some(member));
+pub(super) fn set_member(context: &mut CommandContext<'_, '_>, user: UserId, member: Member) {
+    context.conversation.set_member(user, Some(member));
     if member.past != MemberPast::default() {
-        write(scene, PastChange::Member { user, joined_seq: member.joined_seq, past: member.past });
+        write(context, PastChange::Member { user, joined_seq: member.joined_seq, past: member.past });
     }
 }
 
 /// Returns whether the mark has cleared anything.
-pub(super) fn clear(scene: &mut Scene<'_, '_>, mark: &Mark) -> bool {
+pub(super) fn clear(context: &mut CommandContext<'_, '_>, mark: &Mark) -> bool {
     let cleared_seq = mark.cleared.min(mark.read);
-    let Some(&member) = scene.conversation.member(mark.user).filter(|it| it.past.cleared_seq < cleared_seq) else {
+    let Some(&member) = context.conversation.member(mark.user).filter(|it| it.past.cleared_seq < cleared_seq) else {
         return false;
     };
-    set_member(scene, mark.user, Member { past: MemberPast { cleared_seq, ..member.past }, ..member });
+    set_member(context, mark.user, Member { past: MemberPast { cleared_seq, ..member.past }, ..member });
     true
 }
 
-pub(super) fn write(scene: &mut Scene<'_, '_>, change: PastChange) {
-    scene.touch();
-    scene.draft.batch.pasts.push(WrittenPast { slot: scene.slot, conversation: scene.id, change });
+pub(super) fn write(context: &mut CommandContext<'_, '_>, change: PastChange) {
+    context.touch();
+    context.draft.batch.pasts.push(WrittenPast { slot: context.slot, conversation: context.id, change });
 }

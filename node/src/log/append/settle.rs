@@ -24,7 +24,7 @@ use crate::{
 const LOOK_UPS_MAX: usize = 4;
 
 /// A command that was refused from what the lane of this epoch remembered.
-pub(super) struct Refused {
+pub(super) struct RefusedCommand {
     pub command: Command,
     pub epoch: Epoch,
     pub refusal: Refusal,
@@ -46,7 +46,7 @@ impl Settler {
         answer(&self.queued_bytes, command, result);
     }
 
-    pub async fn settle(&self, refused: Vec<Refused>) {
+    pub async fn settle(&self, refused: Vec<RefusedCommand>) {
         if refused.is_empty() {
             return;
         }
@@ -91,29 +91,29 @@ fn note(command: &mut Command, result: &Result<Answer, Refusal>) {
     }
 }
 
-async fn look_up(store: &Store, queued_bytes: &AtomicUsize, refused: Vec<Refused>) {
+async fn look_up(store: &Store, queued_bytes: &AtomicUsize, refused: Vec<RefusedCommand>) {
     let mut slots: BTreeMap<Slot, Epoch> = BTreeMap::new();
     let commands = refused
         .into_iter()
-        .map(|Refused { command, epoch, refusal }| {
+        .map(|RefusedCommand { command, epoch, refusal }| {
             slots.insert(command.slot, epoch);
             (command, refusal)
         })
         .collect();
-    let tell = |command, result| answer(queued_bytes, command, result);
-    let open = match answer_known(store, commands, tell).await {
+    let respond = |command, result| answer(queued_bytes, command, result);
+    let open = match answer_known(store, commands, respond).await {
         Ok(open) => open,
-        Err((open, error)) => return unavailable(store, &error, open, tell),
+        Err((open, error)) => return unavailable(store, &error, open, respond),
     };
     // Afterwards: who owns a slot now owned it when the refusal was decided, and knew all there was.
     match store.owned(&slots.into_iter().collect::<Vec<_>>()).await {
         Ok(owned) => {
             for (command, refusal) in open {
                 let still = owned.contains(&command.slot);
-                tell(command, Err(if still { refusal } else { Refusal::NotServing }));
+                respond(command, Err(if still { refusal } else { Refusal::NotServing }));
             }
         }
-        Err(error) => unavailable(store, &error, open, tell),
+        Err(error) => unavailable(store, &error, open, respond),
     }
 }
 
@@ -121,11 +121,11 @@ fn unavailable(
     store: &Store,
     error: &StoreError,
     commands: Vec<(Command, Refusal)>,
-    tell: impl Fn(Command, Result<Answer, Refusal>),
+    respond: impl Fn(Command, Result<Answer, Refusal>),
 ) {
     tracing::warn!(store = %store.id(), error = %clock::chain(error), "failed to confirm slot ownership before refusing commands");
     for (command, _) in commands {
-        tell(command, Err(Refusal::StoreUnavailable));
+        respond(command, Err(Refusal::StoreUnavailable));
     }
 }
 
@@ -133,7 +133,7 @@ fn unavailable(
 pub(super) async fn answer_known<T>(
     store: &Store,
     commands: Vec<(Command, T)>,
-    tell: impl Fn(Command, Result<Answer, Refusal>),
+    respond: impl Fn(Command, Result<Answer, Refusal>),
 ) -> Result<Vec<(Command, T)>, (Vec<(Command, T)>, StoreError)> {
     let keys: Vec<DuplicateKey<'_>> = commands.iter().filter_map(|(command, _)| command.key()).collect();
     let mut found = match store.find_duplicates(&keys).await {
@@ -146,7 +146,7 @@ pub(super) async fn answer_known<T>(
         match command.append().zip(stored) {
             Some((append, stored)) => {
                 let result = answer_duplicate(append, &stored).map(Answer::Append);
-                tell(command, result);
+                respond(command, result);
             }
             None => open.push((command, with)),
         }

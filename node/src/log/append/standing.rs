@@ -12,14 +12,14 @@ use super::{
     commit::begin,
     conversation::Kind,
     expiry::{self, Cause},
-    log::{Decision, Due, Scene},
+    log::{CommandContext, Decision, Due},
     past,
     rights::APP,
 };
 use crate::store::entry::{LogEntry, Reach, staying};
 
-pub(super) fn mark(scene: &mut Scene<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
-    let conversation = &mut *scene.conversation;
+pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
+    let conversation = &mut *context.conversation;
     let old = conversation.member(mark.user).ok_or(Refusal::NotFound)?.standing;
     // That it exists because of a block is nobody's business.
     if conversation.last_seq.get() == 0 {
@@ -33,15 +33,15 @@ pub(super) fn mark(scene: &mut Scene<'_, '_>, mark: &Mark) -> Result<Decision, R
         new.read_seq = mark.read;
         let remembered = conversation.message_no_at(mark.read);
         new.read_message_no =
-            remembered.or_else(|| scene.details.position(scene.id, mark.read)).ok_or(Refusal::Internal)?;
+            remembered.or_else(|| context.details.position(context.id, mark.read)).ok_or(Refusal::Internal)?;
     }
     new.delivered_seq = old.delivered_seq.max(mark.delivered).max(new.read_seq);
     let answer = Answer::Mark(Marked { delivered: new.delivered_seq, read: new.read_seq });
-    let has_cleared = past::clear(scene, mark);
+    let has_cleared = past::clear(context, mark);
     if new == old && !has_cleared {
         return Ok(Decision::Known(answer));
     }
-    let conversation = &mut *scene.conversation;
+    let conversation = &mut *context.conversation;
     let news_after = if new.read_seq > old.read_seq { old.read_seq } else { old.delivered_seq };
     let recipients = match &conversation.kind {
         Kind::Direct(_) => conversation.everybody(),
@@ -52,70 +52,70 @@ pub(super) fn mark(scene: &mut Scene<'_, '_>, mark: &Mark) -> Result<Decision, R
             staying(std::iter::once(mark.user).chain(others))
         }
     };
-    stamp(scene, new, recipients, mark.origin);
+    stamp(context, new, recipients, mark.origin);
     if new.read_seq > old.read_seq {
-        expiry::note(scene, Cause::Reading);
+        expiry::note(context, Cause::Reading);
     }
     Ok(Decision::Commit(Due::Answer(answer)))
 }
 
-pub(super) fn block(scene: &mut Scene<'_, '_>, block: &Block) -> Result<Decision, Refusal> {
-    let is_pair = matches!(scene.conversation.kind, Kind::Direct(pair)
+pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Result<Decision, Refusal> {
+    let is_pair = matches!(context.conversation.kind, Kind::Direct(pair)
         if pair.contains(block.user) && pair.contains(block.peer) && block.user != block.peer);
     if !is_pair {
         return Err(Refusal::Invalid("the id does not match the direct conversation of these two users".into()));
     }
     // Its blocks have moved to the conversation that continues it.
-    if scene.conversation.continuation().is_some() && block.change == BlockChange::Unblock {
+    if context.conversation.continuation().is_some() && block.change == BlockChange::Unblock {
         return Ok(Decision::Known(Answer::Block));
     }
-    scene.conversation.require_open()?;
-    let standing = |user| scene.conversation.member(user).map(|member| member.standing).ok_or(Refusal::Internal);
+    context.conversation.require_open()?;
+    let standing = |user| context.conversation.member(user).map(|member| member.standing).ok_or(Refusal::Internal);
     let (mut own, peer) = (standing(block.user)?, standing(block.peer)?);
     let blocks = block.change == BlockChange::Block;
     if own.blocks_peer == blocks {
         // True only as long as this is the owner: the commit says so.
-        scene.touch();
+        context.touch();
         return Ok(Decision::Commit(Due::Answer(Answer::Block)));
     }
     own.blocks_peer = blocks;
-    scene.draft.batch.block_changes.push(scene.id);
-    scene.conversation.set_standing(own);
-    let both = scene.conversation.everybody();
-    stamp(scene, own, both, block.origin);
+    context.draft.batch.block_changes.push(context.id);
+    context.conversation.set_standing(own);
+    let both = context.conversation.everybody();
+    stamp(context, own, both, block.origin);
     if !blocks {
         // What was hidden meanwhile is told now. The peer knows its own, and is not told that anything happened.
-        stamp(scene, peer, staying([block.user]), None);
+        stamp(context, peer, staying([block.user]), None);
     }
-    begin(scene);
+    begin(context);
     Ok(Decision::Commit(Due::Answer(Answer::Block)))
 }
 
 /// Drafts a member's standing as it is from now on, and remembers it.
 pub(super) fn stamp(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     standing: Standing,
     recipients: Arc<[Recipient]>,
     origin: Option<SessionId>,
 ) {
-    scene.conversation.set_standing(standing);
-    let id = scene.next_id();
-    let view = scene.conversation.view();
-    let entry = DeliverEntry::Standing(DeliverStanding { id, conversation: scene.id, view, standing, origin });
-    scene.draft.standing(scene.slot, LogEntry { entry, recipients, reach: Reach::Recipients });
+    context.conversation.set_standing(standing);
+    let id = context.next_id();
+    let view = context.conversation.view();
+    let entry = DeliverEntry::Standing(DeliverStanding { id, conversation: context.id, view, standing, origin });
+    context.draft.standing(context.slot, LogEntry { entry, recipients, reach: Reach::Recipients });
 }
 
 /// Told to the other members of a conversation that is not blocked, closed or large.
-pub(super) fn typing(scene: &mut Scene<'_, '_>, typing: &Typing) -> Decision {
-    let conversation = &mut *scene.conversation;
-    let is_told = conversation.last_seq.get() > 0
+pub(super) fn typing(context: &mut CommandContext<'_, '_>, typing: &Typing) -> Decision {
+    let conversation = &mut *context.conversation;
+    let is_forwarded = conversation.last_seq.get() > 0
         && !conversation.is_large()
         && !conversation.is_blocked()
         && !conversation.is_closed()
         && (typing.user == APP || conversation.member(typing.user).is_some());
-    if !is_told {
+    if !is_forwarded {
         return Decision::Known(Answer::Typing);
     }
     let others = conversation.present().map(|(user, _)| user).filter(|user| *user != typing.user);
-    Decision::Tell(DeliverTyping { typing: typing.clone(), recipients: others.collect() })
+    Decision::Typing(DeliverTyping { typing: typing.clone(), recipients: others.collect() })
 }

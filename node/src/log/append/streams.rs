@@ -75,14 +75,14 @@ impl Streams {
     ) -> Result<(&mut Stream, StreamDelta), Refusal> {
         let open = self.open.entry(call.conversation).or_default();
         open.retain(|it| it.expires_in_ms(now_ms) > 0);
-        let place = open.iter().position(|it| it.is(call.user, &part.temp_id));
-        let new = new_text(place.map_or("", |place| open[place].text.as_str()), part)?;
-        let bytes = new.len() + if place.is_none() { STREAM_BYTES } else { 0 };
+        let index = open.iter().position(|it| it.is(call.user, &part.temp_id));
+        let new = new_text(index.map_or("", |index| open[index].text.as_str()), part)?;
+        let bytes = new.len() + if index.is_none() { STREAM_BYTES } else { 0 };
         let bytes_max = if call.authority == Authority::App { LANE_BYTES_MAX } else { LANE_BYTES_MAX / 2 };
         if self.bytes + bytes > bytes_max {
             return Err(Refusal::Overloaded { retry_after_ms: SWEEP_EVERY_MS });
         }
-        if place.is_none() {
+        if index.is_none() {
             require_room(open, call)?;
             open.push(Stream {
                 sender: call.user,
@@ -95,8 +95,8 @@ impl Streams {
                 appended_at_ms: now_ms,
             });
         }
-        let place = place.unwrap_or(open.len() - 1);
-        let stream = &mut open[place];
+        let index = index.unwrap_or(open.len() - 1);
+        let stream = &mut open[index];
         let from = stream.text.len();
         stream.text.push_str(new);
         stream.appended_at_ms = now_ms;
@@ -107,8 +107,8 @@ impl Streams {
 
     pub fn end(&mut self, id: ConversationId, sender: UserId, temp_id: &str) -> Option<Stream> {
         let open = self.open.get_mut(&id)?;
-        let place = open.iter().position(|it| it.is(sender, temp_id))?;
-        Some(open.remove(place))
+        let index = open.iter().position(|it| it.is(sender, temp_id))?;
+        Some(open.remove(index))
     }
 
     pub fn end_all(&mut self, id: ConversationId) {

@@ -14,49 +14,49 @@ use super::{
     event::target,
     expiry::{self, Cause},
     group,
-    log::{Decision, Scene},
+    log::{CommandContext, Decision},
     rights::{APP, Right},
 };
 
 pub(super) fn decide(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     change: &ConversationChange,
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
     change.settings.iter().try_for_each(|settings| allow_settings(append, settings))?;
     if change.name.is_some() || change.settings.is_some() {
-        scene.conversation.require_unlocked(append)?;
+        context.conversation.require_unlocked(append)?;
     }
-    match scene.conversation.kind {
-        Kind::Direct(_) => allow_in_direct(scene.conversation, append, change)?,
-        Kind::Group { .. } => allow_in_group(scene.conversation, append, change)?,
+    match context.conversation.kind {
+        Kind::Direct(_) => allow_in_direct(context.conversation, append, change)?,
+        Kind::Group { .. } => allow_in_group(context.conversation, append, change)?,
     }
     match change.settings.as_ref().and_then(|settings| settings.encrypted) {
-        Some(true) => encryption::allow_members(scene.conversation.member_count)?,
-        Some(false) if scene.conversation.requires_encryption() => {
+        Some(true) => encryption::allow_members(context.conversation.member_count)?,
+        Some(false) if context.conversation.requires_encryption() => {
             return Err(Refusal::NotAllowed("`encrypted` cannot be turned off".into()));
         }
         _ => {}
     }
-    let opens = direct::open(scene, append);
-    let mut before = scene.conversation.settings.value();
+    let opens = direct::open(context, append);
+    let mut before = context.conversation.settings.value();
     // A message that has expired is no longer pinned. A client may not know that, and unpin it.
     before.pinned.retain(|pin| {
         Some(pin.message_id) == change.unpin
-            || scene.details.target(scene.id, pin.message_id).is_some_and(|it| !it.has_expired)
+            || context.details.target(context.id, pin.message_id).is_some_and(|it| !it.has_expired)
     });
     let mut settings = before.clone();
     let mut changed = change.settings.as_ref().map(|it| it.apply(&mut settings)).unwrap_or_default();
     if opens {
         changed.insert(0, OPENED);
     }
-    change_pins(scene, append, change, &mut settings.pinned)?;
-    change_invitations(scene, append, change, &mut settings.invitations)?;
+    change_pins(context, append, change, &mut settings.pinned)?;
+    change_invitations(context, append, change, &mut settings.invitations)?;
     changed.extend((settings.pinned != before.pinned).then_some("pinned"));
     changed.extend((settings.invitations != before.invitations).then_some("invitations"));
     let mut body = GroupBody::default();
-    if let (Some(new), Kind::Group { name, .. }) = (&change.name, &mut scene.conversation.kind)
+    if let (Some(new), Kind::Group { name, .. }) = (&change.name, &mut context.conversation.kind)
         && new != name
     {
         name.clone_from(new);
@@ -66,17 +66,17 @@ pub(super) fn decide(
     if changed.is_empty() && !append.is_imported() {
         return Err(Refusal::NoChange("the conversation already has these settings".into()));
     }
-    settings.seq = scene.conversation.last_seq.next();
+    settings.seq = context.conversation.last_seq.next();
     settings.had_read_timers |= settings.timer().is_some_and(|timer| timer.from == TimerStart::Reading);
     let has_new_rules = expiry::rules(&settings) != expiry::rules(&before);
     body.settings = Open::new(settings);
     body.changed = changed.into_iter().map(str::to_owned).collect();
-    scene.conversation.settings = body.settings.clone();
-    scene.draft.conversation(scene.conversation.written(scene.id));
+    context.conversation.settings = body.settings.clone();
+    context.draft.conversation(context.conversation.written(context.id));
     if has_new_rules {
-        expiry::note(scene, Cause::NewRules);
+        expiry::note(context, Cause::NewRules);
     }
-    Ok(commit(scene, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)))
+    Ok(commit(context, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)))
 }
 
 fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
@@ -131,32 +131,36 @@ fn allow_in_group(conversation: &Conversation, append: &Append, change: &Convers
 }
 
 /// Gives a new group its settings, and returns their part of its first event.
-pub(super) fn begin(scene: &mut Scene<'_, '_>, append: &Append, member_count: u64) -> Result<GroupBody, Refusal> {
+pub(super) fn begin(
+    context: &mut CommandContext<'_, '_>,
+    append: &Append,
+    member_count: u64,
+) -> Result<GroupBody, Refusal> {
     let mut change = append.first_settings().cloned().unwrap_or_default();
     allow_settings(append, &SettingsChange { encrypted: None, ..change.clone() })?;
     if change.encrypted == Some(true) {
-        if append.authority == Authority::Member && !scene.config.users_require_encryption {
+        if append.authority == Authority::Member && !context.config.users_require_encryption {
             return Err(Refusal::NotAllowed("only the app's back end can require encryption".into()));
         }
         encryption::allow_members(member_count)?;
     }
     change.history = change.history.or(append.terms.get().map(|terms| terms.default_history));
-    let mut settings = scene.conversation.settings.value();
+    let mut settings = context.conversation.settings.value();
     let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));
     if !changed.is_empty() {
-        settings.seq = scene.conversation.last_seq.next();
+        settings.seq = context.conversation.last_seq.next();
         settings.had_read_timers = settings.timer().is_some_and(|timer| timer.from == TimerStart::Reading);
         let has_rules = expiry::rules(&settings) != (None, None);
-        scene.conversation.settings = Open::new(settings);
+        context.conversation.settings = Open::new(settings);
         if has_rules {
-            expiry::note(scene, Cause::NewRules);
+            expiry::note(context, Cause::NewRules);
         }
     }
-    Ok(GroupBody { settings: scene.conversation.settings.clone(), changed, ..GroupBody::default() })
+    Ok(GroupBody { settings: context.conversation.settings.clone(), changed, ..GroupBody::default() })
 }
 
 fn change_pins(
-    scene: &mut Scene<'_, '_>,
+    context: &mut CommandContext<'_, '_>,
     append: &Append,
     change: &ConversationChange,
     pins: &mut Vec<Pin>,
@@ -168,18 +172,18 @@ fn change_pins(
             "a conversation can have at most {PINS_MAX} pinned messages; unpin one first"
         )));
     }
-    pins.push(Pin { message_id, message_seq: target(scene, append, message_id)?.seq });
+    pins.push(Pin { message_id, message_seq: target(context, append, message_id)?.seq });
     Ok(())
 }
 
 fn change_invitations(
-    scene: &Scene<'_, '_>,
+    context: &CommandContext<'_, '_>,
     append: &Append,
     change: &ConversationChange,
     invitations: &mut Vec<Invitation>,
 ) -> Result<(), Refusal> {
     let new = change.invite.as_ref().map(|invite| Invitation {
-        id: Invitation::id_of(scene.id, &invite.code),
+        id: Invitation::id_of(context.id, &invite.code),
         created_by: if append.authority == Authority::App { APP } else { append.sender },
         expires_at_ms: invite.expires_at_ms,
     });
@@ -188,14 +192,14 @@ fn change_invitations(
     };
     for ended in invitations.extract_if(.., ends) {
         if ended.created_by != append.sender {
-            scene.conversation.require(append, Role::Admin)?;
+            context.conversation.require(append, Role::Admin)?;
         }
     }
     let Some(new) = new else { return Ok(()) };
-    if new.expires_at_ms <= scene.moment.now_ms {
+    if new.expires_at_ms <= context.moment.now_ms {
         return Err(Refusal::Invalid("`expires_at_ms` is in the past: expected milliseconds since 1970".into()));
     }
-    invitations.retain(|it| it.expires_at_ms > scene.moment.now_ms);
+    invitations.retain(|it| it.expires_at_ms > context.moment.now_ms);
     if invitations.len() >= INVITATIONS_MAX {
         return Err(Refusal::LimitReached(format!(
             "a group can have at most {INVITATIONS_MAX} invitations; withdraw one first"

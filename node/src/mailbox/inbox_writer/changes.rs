@@ -8,7 +8,7 @@ use tertulia_wire::cluster::InboxRow;
 use super::memory::Memory;
 use crate::{
     jobs::notify::Fact,
-    store::{BlockKey, FoldBatch, Sight, StoredBlock, StoredInboxRow, StoredProfile},
+    store::{BlockKey, FoldBatch, StoredBlock, StoredInboxRow, StoredProfile, WatchPair},
 };
 
 pub(super) type RowKey = (UserId, ConversationId);
@@ -20,7 +20,7 @@ pub(super) struct Changes {
     pub blocks: BTreeMap<BlockKey, ChangedBlock>,
     pub profiles: BTreeMap<UserId, (Slot, ChangedProfile)>,
     /// Direct conversations that have begun, or were closed, deleted or opened again.
-    pub begun: Vec<(Slot, Sight)>,
+    pub begun: Vec<(Slot, WatchPair)>,
     /// What notifications are to know, in order.
     pub facts: Vec<Fact>,
     /// Rows of which the kept state is another one.
@@ -44,7 +44,7 @@ pub(super) struct BlockSeen {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ProfileStanding {
+pub(super) enum ProfileOrigin {
     /// The user was never here before.
     New,
     Known,
@@ -52,7 +52,7 @@ pub(super) enum ProfileStanding {
 
 pub(super) struct ChangedProfile {
     pub profile: StoredProfile,
-    pub standing: ProfileStanding,
+    pub standing: ProfileOrigin,
     /// Whether presence was shared before.
     pub before_shared: bool,
     /// `None` if several sessions made changes.

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// A commit that takes longer, and is without a lane then, holds nothing up but itself.
-const PATIENCE: Duration = Duration::from_millis(500);
+const REFUSE_AFTER: Duration = Duration::from_millis(500);
 
 enum Committed {
     Yes,
@@ -78,9 +78,9 @@ impl InboxWriter {
         stop: &CancellationToken,
     ) -> anyhow::Result<Committed> {
         let started = Instant::now();
-        let patient_until = started + PATIENCE;
+        let refuse_after = started + REFUSE_AFTER;
         while let Err(failure) = self.lane.fold(batch).await {
-            match inputs.give_back_during(self.lane.recover(failure), patient_until, &mut self.broken).await? {
+            match inputs.give_back_during(self.lane.recover(failure), refuse_after, &mut self.broken).await? {
                 Recovery::Repeat => {
                     if let Some((slot, epoch)) = self.find_loss(batch).await {
                         self.losses.found(slot, epoch);
@@ -88,7 +88,7 @@ impl InboxWriter {
                     }
                 }
                 Recovery::Unreachable => {
-                    let pause = inputs.give_back_during(self.lane.pause(), patient_until, &mut self.broken);
+                    let pause = inputs.give_back_during(self.lane.pause(), refuse_after, &mut self.broken);
                     if stop.run_until_cancelled(pause).await.is_none() {
                         return Ok(Committed::Refused);
                     }

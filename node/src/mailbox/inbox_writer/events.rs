@@ -14,9 +14,9 @@ use super::{
 };
 use crate::{
     jobs::notify::{Fact, Item},
-    mailbox::fold::{EventFacts, Folded, apply, fill, fold, is_told, peer_of, stand},
+    mailbox::fold::{EventFacts, Folded, apply, fill, fold, is_visible_to, peer_of, stand},
     metrics as names,
-    store::Sight,
+    store::WatchPair,
 };
 
 /// Questions about missing events that one round asks, and how long each may take.
@@ -27,7 +27,7 @@ impl InboxWriter {
     /// Folds in memory. A stream with a gap that cannot be filled now is dropped from the round, to be sent again.
     pub(super) async fn fold(&mut self, round: &mut Round, changes: &mut Changes) {
         let mut kept = Vec::with_capacity(round.folds.len());
-        let mut questions = GAPS_PER_ROUND;
+        let mut fetches_left = GAPS_PER_ROUND;
         for job in round.folds.drain(..) {
             let mut whole = !self.broken.contains(&(job.from, job.slot));
             for item in &job.items {
@@ -35,9 +35,9 @@ impl InboxWriter {
                     && match &*item.entry {
                         FoldEntry::Event(event) => {
                             let recipient = (job.slot, item.user, item.membership);
-                            self.fold_event(recipient, event, changes, &mut questions).await
+                            self.fold_event(recipient, event, changes, &mut fetches_left).await
                         }
-                        FoldEntry::Standing(told) => self.fold_standing(job.slot, item, told, changes),
+                        FoldEntry::Standing(update) => self.fold_standing(job.slot, item, update, changes),
                     };
             }
             if whole {
@@ -63,18 +63,18 @@ impl InboxWriter {
         (slot, user, membership): (Slot, UserId, Membership),
         event: &EventFacts,
         changes: &mut Changes,
-        questions: &mut u32,
+        fetches_left: &mut u32,
     ) -> bool {
         let key = (user, event.conversation);
         let Some(row) = self.row(changes, &key) else { return false };
-        let sight_before = row.map(sight_of);
+        let visibility_before = row.map(visibility_of);
         let unread_after = row.filter(|row| row.last_message_no > row.read_message_no).map(|row| row.read_seq);
         let (changed, whole) = match fold(row, user, membership, event) {
             Folded::Unchanged => return true,
             Folded::Changed(changed) => (changed, true),
             Folded::Gap { .. } => {
                 let row = row.cloned();
-                match self.fill_gap(row, (user, membership), event, questions).await {
+                match self.fill_gap(row, (user, membership), event, fetches_left).await {
                     Filled::Wholly(changed) => (changed, true),
                     Filled::InPart(changed) => (changed, false),
                     Filled::Not => return false,
@@ -100,9 +100,9 @@ impl InboxWriter {
             }
         }
         if let Some(watcher) = changed.peer
-            && sight_before != Some(sight_of(&changed))
+            && visibility_before != Some(visibility_of(&changed))
         {
-            changes.begun.push((slot, Sight { user, watcher }));
+            changes.begun.push((slot, WatchPair { user, watcher }));
         }
         changes.rows.insert(key, (slot, changed));
         whole
@@ -115,20 +115,20 @@ impl InboxWriter {
         mut row: Option<InboxRow>,
         (user, membership): (UserId, Membership),
         event: &EventFacts,
-        questions: &mut u32,
+        fetches_left: &mut u32,
     ) -> Filled {
         metrics::counter!(names::INBOX_GAPS_TOTAL).increment(1);
         tracing::warn!(conversation = %event.conversation, seq = %event.seq, "gap in a mailbox; fetching the missing state from the conversation's owner");
         let mut answered = false;
         while let Folded::Gap { after } = fold(row.as_ref(), user, membership, event) {
-            if *questions == 0 {
+            if *fetches_left == 0 {
                 return match row {
                     // What was found is kept: the next round needs to ask for less.
                     Some(row) if answered => Filled::InPart(row),
                     _ => Filled::Not,
                 };
             }
-            *questions -= 1;
+            *fetches_left -= 1;
             let asking = self.peers.events_after(event.conversation, Reader::Mailbox(user), after);
             let Ok(Some(missing)) = timeout(GAP_TIMEOUT, asking).await else { return Filled::Not };
             answered = true;
@@ -142,24 +142,24 @@ impl InboxWriter {
         Filled::Wholly(apply(row.as_ref(), user, membership, event))
     }
 
-    fn fold_standing(&mut self, slot: Slot, item: &FoldItem, told: &DeliverStanding, changes: &mut Changes) -> bool {
-        let key = (item.user, told.conversation);
-        if self.notify.is_on() && told.standing.user == item.user {
-            let seq = told.standing.delivered_seq.max(told.standing.read_seq);
-            let seen = Item { slot, user: item.user, conversation: told.conversation, seq };
-            changes.facts.extend([Fact::Seen(seen), Fact::Read(Item { seq: told.standing.read_seq, ..seen })]);
+    fn fold_standing(&mut self, slot: Slot, item: &FoldItem, update: &DeliverStanding, changes: &mut Changes) -> bool {
+        let key = (item.user, update.conversation);
+        if self.notify.is_on() && update.standing.user == item.user {
+            let seq = update.standing.delivered_seq.max(update.standing.read_seq);
+            let seen = Item { slot, user: item.user, conversation: update.conversation, seq };
+            changes.facts.extend([Fact::Seen(seen), Fact::Read(Item { seq: update.standing.read_seq, ..seen })]);
         }
         let Some(row) = self.row(changes, &key) else { return false };
         if let Some(row) = row
-            && is_told(item.user, told)
-            && let Some(changed) = stand(row, item.user, &told.standing)
+            && is_visible_to(item.user, update)
+            && let Some(changed) = stand(row, item.user, &update.standing)
         {
             changes.rows.insert(key, (slot, changed));
         }
-        self.mirror_block(slot, item, told, changes)
+        self.mirror_block(slot, item, update, changes)
     }
 
-    fn mirror_block(&mut self, slot: Slot, item: &FoldItem, told: &DeliverStanding, changes: &mut Changes) -> bool {
+    fn mirror_block(&mut self, slot: Slot, item: &FoldItem, update: &DeliverStanding, changes: &mut Changes) -> bool {
         let Some(key) = block_key(slot, item) else { return true };
         let change = match changes.blocks.get_mut(&key) {
             Some(change) => change,
@@ -168,34 +168,34 @@ impl InboxWriter {
                 changes.blocks.entry(key).or_insert(ChangedBlock { before, now: before, seen, origin: None })
             }
         };
-        let is_own = told.standing.user == item.user;
-        if !is_own && peer_of(&told.view, item.user) != Some(told.standing.user) {
+        let is_own = update.standing.user == item.user;
+        if !is_own && peer_of(&update.view, item.user) != Some(update.standing.user) {
             return true;
         }
         // A conversation with a key has no blocks of its own. Its id is derived only where that matters.
         let blocks = if is_own { change.now.by_user } else { change.now.by_other };
-        if blocks && !DirectPair::new(key.user, key.other).owns(told.conversation, None) {
+        if blocks && !DirectPair::new(key.user, key.other).owns(update.conversation, None) {
             return true;
         }
         let seen = if is_own { &mut change.seen.by_user } else { &mut change.seen.by_other };
-        if *seen >= Some(told.id) {
+        if *seen >= Some(update.id) {
             return true;
         }
-        *seen = Some(told.id);
+        *seen = Some(update.id);
         if is_own {
-            if change.now.by_user != told.standing.blocks_peer {
-                change.origin = told.origin;
+            if change.now.by_user != update.standing.blocks_peer {
+                change.origin = update.origin;
             }
-            change.now.by_user = told.standing.blocks_peer;
+            change.now.by_user = update.standing.blocks_peer;
         } else {
-            change.now.by_other = told.standing.blocks_peer;
+            change.now.by_other = update.standing.blocks_peer;
         }
         true
     }
 }
 
 /// What presence depends on in a direct conversation's row.
-fn sight_of(row: &InboxRow) -> [bool; 3] {
+fn visibility_of(row: &InboxRow) -> [bool; 3] {
     let (has_key, hides_presence) = row.fields.get().map_or((false, false), |it| (it.has_key, it.hides_presence));
     [row.left_seq.is_some(), has_key, hides_presence]
 }

@@ -8,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::{InboxWriter, changes::Changes, memory::Memory};
-use crate::mailbox::{fold, news::News};
+use crate::mailbox::{fold, updates::SessionUpdate};
 
 pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, slot: Slot, keep: &Keep) {
     let key = (keep.user, keep.conversation);
@@ -26,7 +26,7 @@ impl InboxWriter {
         let row = self.memory.row(&(user, conversation)).ok_or(Refusal::StoreUnavailable)?.ok_or(Refusal::NotFound)?;
         let kept = Open::new(row.fields.value().kept.unwrap_or_default());
         if changes.kept.contains(&(user, conversation)) {
-            self.send(News::Kept { slot, user, conversation, kept: kept.clone(), origin }).await;
+            self.send(SessionUpdate::Kept { slot, user, conversation, kept: kept.clone(), origin }).await;
         }
         Ok(Answer::Keep(kept))
     }

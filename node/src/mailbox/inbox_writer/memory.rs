@@ -35,9 +35,9 @@ pub(super) struct Memory {
 
 /// The block that a standing tells the mailbox of a recipient of: its key there.
 pub(super) fn block_key(slot: Slot, item: &FoldItem) -> Option<BlockKey> {
-    let FoldEntry::Standing(told) = &*item.entry else { return None };
-    let ConversationView::Direct { .. } = &told.view else { return None };
-    let other = peer_of(&told.view, item.user).filter(|other| *other != item.user)?;
+    let FoldEntry::Standing(update) = &*item.entry else { return None };
+    let ConversationView::Direct { .. } = &update.view else { return None };
+    let other = peer_of(&update.view, item.user).filter(|other| *other != item.user)?;
     Some(BlockKey { slot, user: item.user, other })
 }
 
@@ -87,12 +87,12 @@ impl Memory {
     /// Whether the standing's block differs from the cached one or, if none is cached, whether it has one.
     pub fn would_change_block(&self, slot: Slot, item: &FoldItem) -> bool {
         let Some(key) = block_key(slot, item) else { return false };
-        let FoldEntry::Standing(told) = &*item.entry else { return false };
-        let (is_own, blocks) = (told.standing.user == item.user, told.standing.blocks_peer);
+        let FoldEntry::Standing(update) = &*item.entry else { return false };
+        let (is_own, blocks) = (update.standing.user == item.user, update.standing.blocks_peer);
         match self.blocks.peek(&key) {
             Some((known, _)) if is_own => known.by_user != blocks,
             Some((known, _)) => known.by_other != blocks,
-            None => blocks || matches!(told.view, ConversationView::Direct { blocked: true, .. }),
+            None => blocks || matches!(update.view, ConversationView::Direct { blocked: true, .. }),
         }
     }
 
@@ -105,7 +105,7 @@ impl Memory {
     ///
     /// What is here counts as used now, so that loading the others does not push it out.
     pub async fn load(&mut self, store: &Store, round: &Round, syncs: &[(Slot, UserId)]) -> Result<(), StoreError> {
-        let mut wanted = Wanted::default();
+        let mut wanted = MissingRows::default();
         for &(slot, user) in syncs {
             self.want_head(slot, user, &mut wanted);
         }
@@ -161,11 +161,11 @@ impl Memory {
         Ok(())
     }
 
-    fn want(&mut self, slot: Slot, item: &FoldItem, wanted: &mut Wanted) {
+    fn want(&mut self, slot: Slot, item: &FoldItem, wanted: &mut MissingRows) {
         self.want_head(slot, item.user, wanted);
         let conversation = match &*item.entry {
             FoldEntry::Event(event) => event.conversation,
-            FoldEntry::Standing(told) => told.conversation,
+            FoldEntry::Standing(update) => update.conversation,
         };
         self.want_row(InboxKey { slot, user: item.user, conversation }, wanted);
         if let Some(key) = block_key(slot, item)
@@ -176,7 +176,7 @@ impl Memory {
         }
     }
 
-    fn want_row(&mut self, key: InboxKey, wanted: &mut Wanted) {
+    fn want_row(&mut self, key: InboxKey, wanted: &mut MissingRows) {
         let row = (key.user, key.conversation);
         if self.rows.get_mut(&row).is_none() && wanted.seen_rows.insert(row) {
             wanted.rows.push(key);
@@ -193,7 +193,7 @@ impl Memory {
         self.profiles.insert_weighed(user, (slot, profile), weight);
     }
 
-    fn want_head(&mut self, slot: Slot, user: UserId, wanted: &mut Wanted) {
+    fn want_head(&mut self, slot: Slot, user: UserId, wanted: &mut MissingRows) {
         if self.heads.get_mut(&user).is_none() && wanted.seen_heads.insert(user) {
             wanted.heads.push((slot, user));
         }
@@ -231,7 +231,7 @@ impl Memory {
 }
 
 #[derive(Default)]
-struct Wanted {
+struct MissingRows {
     heads: Vec<(Slot, UserId)>,
     rows: Vec<InboxKey>,
     blocks: Vec<BlockKey>,
@@ -256,7 +256,7 @@ mod tests {
     const BEA: UserId = UserId::from_u128(2);
 
     /// Ana's mailbox is told where Bea stands.
-    fn told(by: UserId, blocks_peer: bool) -> FoldItem {
+    fn update(by: UserId, blocks_peer: bool) -> FoldItem {
         let pair = DirectPair::new(ANA, BEA);
         let seq = Seq::new(1);
         let marks =
@@ -275,14 +275,14 @@ mod tests {
     fn a_block_that_begins_or_ends_is_noticed_before_it_is_folded() {
         let mut memory = Memory::new();
         for by in [ANA, BEA] {
-            assert!(memory.would_change_block(SLOT, &told(by, true)));
-            assert!(!memory.would_change_block(SLOT, &told(by, false)), "a mark, as there are many");
+            assert!(memory.would_change_block(SLOT, &update(by, true)));
+            assert!(!memory.would_change_block(SLOT, &update(by, false)), "a mark, as there are many");
         }
         let key = BlockKey { slot: SLOT, user: ANA, other: BEA };
         memory.blocks.insert(key, (StoredBlock { by_user: true, by_other: false }, BlockSeen::default()));
-        assert!(!memory.would_change_block(SLOT, &told(ANA, true)));
-        assert!(memory.would_change_block(SLOT, &told(ANA, false)), "an unblock");
-        assert!(memory.would_change_block(SLOT, &told(BEA, true)));
-        assert!(!memory.would_change_block(SLOT, &told(BEA, false)));
+        assert!(!memory.would_change_block(SLOT, &update(ANA, true)));
+        assert!(memory.would_change_block(SLOT, &update(ANA, false)), "an unblock");
+        assert!(memory.would_change_block(SLOT, &update(BEA, true)));
+        assert!(!memory.would_change_block(SLOT, &update(BEA, false)));
     }
 }

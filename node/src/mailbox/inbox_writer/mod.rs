@@ -31,17 +31,17 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use self::{
-    changes::{Changes, ProfileStanding},
+    changes::{Changes, ProfileOrigin},
     memory::Memory,
     queue::{Control, FlushJob, Next, Round},
     unwritten::{FoldedDelivery, Unwritten},
 };
-use super::{news::News, presence::PresenceHandle};
+use super::{presence::PresenceHandle, updates::SessionUpdate};
 use crate::{
     clock,
     cluster::{losses::Losses, peers::Peers},
     jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
-    store::{Lane, Sight, cache::Cache},
+    store::{LaneConnection, WatchPair, cache::Cache},
 };
 
 pub use queue::{FlushScope, Flushed, InboxWriterHandle, InboxWriterInputs};
@@ -58,7 +58,7 @@ pub struct InboxWriterSettings {
 
 /// What an inbox writer works with.
 pub struct InboxWriterParts {
-    pub lane: Lane,
+    pub lane: LaneConnection,
     pub peers: Peers,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub settings: InboxWriterSettings,
@@ -67,11 +67,11 @@ pub struct InboxWriterParts {
     pub webhooks: WebhooksHandle,
     pub cache: Cache,
     pub losses: Losses,
-    pub(super) news: mpsc::Sender<News>,
+    pub(super) updates: mpsc::Sender<SessionUpdate>,
 }
 
 struct InboxWriter {
-    lane: Lane,
+    lane: LaneConnection,
     peers: Peers,
     map: watch::Receiver<Option<Arc<ShardMap>>>,
     presence: PresenceHandle,
@@ -79,7 +79,7 @@ struct InboxWriter {
     webhooks: WebhooksHandle,
     cache: Cache,
     losses: Losses,
-    news: mpsc::Sender<News>,
+    updates: mpsc::Sender<SessionUpdate>,
     slots: HashMap<Slot, Epoch>,
     memory: Memory,
     unwritten: Unwritten,
@@ -93,7 +93,7 @@ pub async fn run(
     mut inputs: InboxWriterInputs,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
-    let InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, news } = parts;
+    let InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, updates } = parts;
     let mut inbox_writer = InboxWriter {
         lane,
         peers,
@@ -103,7 +103,7 @@ pub async fn run(
         webhooks,
         cache,
         losses,
-        news,
+        updates,
         slots: HashMap::new(),
         memory: Memory::new(),
         unwritten: Unwritten::new(settings.delay, Instant::now()),
@@ -114,7 +114,7 @@ pub async fn run(
     loop {
         let write_at = inbox_writer.unwritten.due_at();
         match inputs.next(&mut gathering, &inbox_writer.memory, not_before, write_at, &stop).await {
-            Next::Control(told) => inbox_writer.control(told),
+            Next::Control(message) => inbox_writer.control(message),
             Next::Round(round) => {
                 inbox_writer.cycle(round, &mut inputs, &stop).await?;
                 not_before = Instant::now() + settings.interval;
@@ -137,8 +137,8 @@ pub async fn run(
 }
 
 impl InboxWriter {
-    fn control(&mut self, told: Control) {
-        match told {
+    fn control(&mut self, message: Control) {
+        match message {
             Control::Open(slot, epoch) => {
                 self.forget_slot(slot);
                 self.slots.insert(slot, epoch);
@@ -196,7 +196,7 @@ impl InboxWriter {
         for person in round.people {
             self.answer(person, &changes, &failed).await;
         }
-        self.tell(changes).await;
+        self.publish(changes).await;
         for flush in round.flushes {
             let plan = match flush.scope {
                 FlushScope::Sync { user, after, limit, .. } if self.syncing(&flush).is_some() => {
@@ -263,35 +263,36 @@ impl InboxWriter {
     }
 
     /// Publishes the round's results. The sessions never wait for an inbox writer, so that it can wait for them.
-    async fn tell(&mut self, changes: Changes) {
+    async fn publish(&mut self, changes: Changes) {
         self.notify.facts(changes.facts);
-        for (_, sight) in changes.begun {
-            self.presence.sight_changed(sight);
+        for (_, watch_pair) in changes.begun {
+            self.presence.visibility_changed(watch_pair);
         }
         for (key, change) in changes.blocks {
             if change.now == change.before {
                 continue;
             }
-            self.presence.sight_changed(Sight { user: key.user, watcher: key.other });
+            self.presence.visibility_changed(WatchPair { user: key.user, watcher: key.other });
             if change.now.by_user != change.before.by_user {
-                let said = if change.now.by_user { BlockChange::Block } else { BlockChange::Unblock };
+                let block_change = if change.now.by_user { BlockChange::Block } else { BlockChange::Unblock };
                 let (slot, user, other) = (key.slot, key.user, key.other);
-                self.send(News::Blocked { slot, user, other, change: said, origin: change.origin }).await;
+                self.send(SessionUpdate::Blocked { slot, user, other, change: block_change, origin: change.origin })
+                    .await;
             }
         }
         for (_, (slot, changed)) in changes.profiles {
-            if changed.standing == ProfileStanding::New {
+            if changed.standing == ProfileOrigin::New {
                 self.webhooks.first_seen(changed.profile.record.user);
             }
             if changed.before_shared != changed.profile.record.shares_presence {
                 self.presence.user_changed(changed.profile.record.user);
             }
-            self.send(News::Profile { slot, record: changed.profile.record, origin: changed.origin }).await;
+            self.send(SessionUpdate::Profile { slot, record: changed.profile.record, origin: changed.origin }).await;
         }
     }
 
-    async fn send(&self, news: News) {
+    async fn send(&self, update: SessionUpdate) {
         // Sessions that have ended take their process down with them: nobody is left to be told.
-        let _ = self.news.send(news).await;
+        let _ = self.updates.send(update).await;
     }
 }

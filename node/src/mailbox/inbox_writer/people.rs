@@ -10,13 +10,13 @@ use tertulia_wire::{
 
 use super::{
     InboxWriter,
-    changes::{ChangedProfile, Changes, ProfileStanding},
+    changes::{ChangedProfile, Changes, ProfileOrigin},
     kept,
     memory::Memory,
     queue::{PersonJob, PersonWork},
 };
 use crate::{
-    mailbox::news::News,
+    mailbox::updates::SessionUpdate,
     store::{NameFrom, StoredProfile},
 };
 
@@ -70,7 +70,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
         };
         let is_new =
             committed.is_none() && !matches!(job.what, PersonWork::ImportProfile(_) | PersonWork::Erase { .. });
-        let standing = if is_new { ProfileStanding::New } else { ProfileStanding::Known };
+        let standing = if is_new { ProfileOrigin::New } else { ProfileOrigin::Known };
         let changed = ChangedProfile { profile: next, standing, before_shared, origin };
         changes.profiles.insert(job.user, (job.slot, changed));
     }
@@ -163,7 +163,7 @@ fn imported(known: Option<StoredProfile>, import: &ImportProfile) -> StoredProfi
 impl InboxWriter {
     pub(super) async fn refuse(&self, job: PersonJob) {
         if let PersonWork::Attach { session, .. } = job.what {
-            self.send(News::Refused { slot: job.slot, user: job.user, session }).await;
+            self.send(SessionUpdate::Refused { slot: job.slot, user: job.user, session }).await;
         }
         job.reply.refuse(Refusal::NotAllowed("this user is disabled".to_owned()));
     }
@@ -190,13 +190,13 @@ impl InboxWriter {
                 // The router reads the same from the profile, and closes the session.
                 let is_signed_out = sign_in.is_some_and(|sign_in| profile.has_signed_out(&sign_in));
                 let attached = Attached { rev, in_large_group: !large.is_empty(), profile, epoch };
-                let news = if is_signed_out {
-                    News::Refused { slot, user, session }
+                let update = if is_signed_out {
+                    SessionUpdate::Refused { slot, user, session }
                 } else {
-                    News::Attached { slot, epoch, user, session, large }
+                    SessionUpdate::Attached { slot, epoch, user, session, large }
                 };
                 // Before the answer: whoever is told of being attached is pushed what happens in large groups.
-                self.send(news).await;
+                self.send(update).await;
                 reply.send(Answer::Attach(attached));
             }
         }

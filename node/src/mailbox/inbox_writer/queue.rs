@@ -182,10 +182,10 @@ pub struct InboxWriterInputs {
 impl InboxWriterHandle {
     pub fn new() -> (Self, InboxWriterInputs) {
         let (sender, jobs) = mpsc::channel(CHANNEL);
-        let (control, told) = mpsc::unbounded_channel();
+        let (control, control_rx) = mpsc::unbounded_channel();
         (
             Self { jobs: sender, control, budget: Budget::new() },
-            InboxWriterInputs { jobs, control: told, given_back: 0 },
+            InboxWriterInputs { jobs, control: control_rx, given_back: 0 },
         )
     }
 
@@ -309,7 +309,7 @@ impl InboxWriterInputs {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => return Next::Stopped,
-                Some(told) = self.control.recv() => return Next::Control(told),
+                Some(message) = self.control.recv() => return Next::Control(message),
                 job = self.jobs.recv() => {
                     let Some(job) = job else { return Next::Stopped };
                     round.add(job, memory);
@@ -329,19 +329,19 @@ impl InboxWriterInputs {
         }
     }
 
-    /// Gives back what comes until `waiting` is over, but not before `patient_until`: what would wait for a store that is away
+    /// Gives back what comes until `waiting` is over, but not before `refuse_after`: what would wait for a store that is away
     /// is better where it came from. Of the streams, what follows has a hole.
     pub(super) async fn give_back_during<T>(
         &mut self,
         waiting: impl Future<Output = T>,
-        patient_until: Instant,
+        refuse_after: Instant,
         broken: &mut HashSet<(Slot, Slot)>,
     ) -> T {
         tokio::pin!(waiting);
         tokio::select! {
             biased;
             done = &mut waiting => return done,
-            () = sleep_until(patient_until) => {}
+            () = sleep_until(refuse_after) => {}
         }
         loop {
             tokio::select! {

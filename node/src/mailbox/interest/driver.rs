@@ -14,7 +14,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::super::news::News;
+use super::super::updates::SessionUpdate;
 use crate::cluster::peers::Peers;
 
 /// An interest survives two refreshes that fail.
@@ -26,7 +26,7 @@ const ASK_TIMEOUT: Duration = Duration::from_secs(3);
 const GROUPS_AT_ONCE: usize = 1000;
 const COMMANDS_AT_ONCE: usize = 1024;
 /// Questions under way; a refresh that finds so many waits for its next turn.
-const QUESTIONS_MAX: usize = 256;
+const REQUESTS_MAX: usize = 256;
 /// Fetches of newest events under way; the others wait. At most one is asked for per group.
 const FETCHES_MAX: usize = 32;
 
@@ -43,18 +43,18 @@ pub struct InterestHandle(mpsc::UnboundedSender<Command>);
 pub struct InterestParts {
     commands: mpsc::UnboundedReceiver<Command>,
     pub(in super::super) peers: Peers,
-    pub(in super::super) news: mpsc::Sender<News>,
+    pub(in super::super) updates: mpsc::Sender<SessionUpdate>,
 }
 
 impl InterestHandle {
-    pub(in super::super) fn new(peers: Peers, news: mpsc::Sender<News>) -> (Self, InterestParts) {
+    pub(in super::super) fn new(peers: Peers, updates: mpsc::Sender<SessionUpdate>) -> (Self, InterestParts) {
         let (sender, commands) = mpsc::unbounded_channel();
-        (Self(sender), InterestParts { commands, peers, news })
+        (Self(sender), InterestParts { commands, peers, updates })
     }
 
     /// That reaches nobody.
     #[cfg(test)]
-    pub(in super::super) fn unheard() -> Self {
+    pub(in super::super) fn disconnected() -> Self {
         Self(mpsc::unbounded_channel().0)
     }
 
@@ -104,27 +104,27 @@ fn owner(map: &ShardMap, conversation: ConversationId) -> Option<Owner> {
 #[derive(Default)]
 struct Fetches {
     waiting: VecDeque<ConversationId>,
-    under_way: usize,
+    in_flight: usize,
 }
 
 impl Fetches {
     fn start(&mut self) -> Option<ConversationId> {
-        if self.under_way >= FETCHES_MAX {
+        if self.in_flight >= FETCHES_MAX {
             return None;
         }
         let conversation = self.waiting.pop_front()?;
-        self.under_way += 1;
+        self.in_flight += 1;
         Some(conversation)
     }
 }
 
 /// Runs until `stop`.
 pub async fn run(parts: InterestParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let InterestParts { mut commands, peers, news } = parts;
+    let InterestParts { mut commands, peers, updates } = parts;
     let mut groups = Declared::default();
     let mut fetches = Fetches::default();
     let mut map = peers.map();
-    let mut under_way: FuturesUnordered<BoxFuture<'static, News>> = FuturesUnordered::new();
+    let mut in_flight: FuturesUnordered<BoxFuture<'static, SessionUpdate>> = FuturesUnordered::new();
     let mut received = Vec::new();
     let mut refresh = interval(REFRESH);
     refresh.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -133,15 +133,15 @@ pub async fn run(parts: InterestParts, stop: CancellationToken) -> anyhow::Resul
         tokio::select! {
             () = stop.cancelled() => return Ok(()),
             _ = commands.recv_many(&mut received, COMMANDS_AT_ONCE) => {}
-            Some(answer) = under_way.next() => {
-                if let News::Newest(..) = answer {
-                    fetches.under_way -= 1;
+            Some(answer) = in_flight.next() => {
+                if let SessionUpdate::Newest(..) = answer {
+                    fetches.in_flight -= 1;
                 }
                 // The sessions never wait for this task.
-                let _ = news.send(answer).await;
+                let _ = updates.send(answer).await;
             }
             _ = refresh.tick() => {
-                if under_way.len() < QUESTIONS_MAX {
+                if in_flight.len() < REQUESTS_MAX {
                     asked.extend(groups.owners.keys());
                 }
             }
@@ -169,18 +169,18 @@ pub async fn run(parts: InterestParts, stop: CancellationToken) -> anyhow::Resul
             let peers = peers.clone();
             let fetching = async move {
                 let newest = timeout(ASK_TIMEOUT, peers.latest_event(conversation)).await.ok().flatten();
-                News::Newest(conversation, newest.map(Box::new))
+                SessionUpdate::Newest(conversation, newest.map(Box::new))
             };
-            under_way.push(fetching.boxed());
+            in_flight.push(fetching.boxed());
         }
         for conversations in asked.chunks(GROUPS_AT_ONCE) {
             let (peers, conversations) = (peers.clone(), conversations.to_vec());
             let asking = async move {
                 let heads = timeout(ASK_TIMEOUT, peers.interest(conversations)).await.unwrap_or_default();
                 sleep(SETTLE).await;
-                News::Heads(heads)
+                SessionUpdate::Heads(heads)
             };
-            under_way.push(asking.boxed());
+            in_flight.push(asking.boxed());
         }
     }
 }
@@ -198,12 +198,12 @@ mod tests {
     #[test]
     fn few_fetches_are_under_way_and_none_is_lost() {
         let groups: Vec<ConversationId> = (0..100).map(group).collect();
-        let mut fetches = Fetches { waiting: groups.clone().into(), under_way: 0 };
+        let mut fetches = Fetches { waiting: groups.clone().into(), in_flight: 0 };
         let mut started = Vec::new();
         while started.len() < groups.len() {
             started.extend(std::iter::from_fn(|| fetches.start()));
-            assert!(fetches.under_way <= FETCHES_MAX);
-            fetches.under_way -= 1;
+            assert!(fetches.in_flight <= FETCHES_MAX);
+            fetches.in_flight -= 1;
         }
         assert_eq!(started, groups);
     }

@@ -21,7 +21,7 @@ const CLOCKS_DIFFER_MS: i64 = 5_000;
 #[derive(Default)]
 pub(super) struct Interest {
     groups: HashMap<ConversationId, Group>,
-    users: HashMap<UserId, HashMap<ConversationId, Place>>,
+    users: HashMap<UserId, HashMap<ConversationId, GroupMembership>>,
 }
 
 struct Group {
@@ -34,7 +34,7 @@ struct Group {
 }
 
 #[derive(Clone, Copy)]
-enum Place {
+enum GroupMembership {
     Member {
         /// Unknown between the user's own event and the reading of the rows.
         joined_seq: Option<Seq>,
@@ -61,14 +61,14 @@ impl Interest {
     /// The first event that an attached member may read.
     pub fn joined_seq(&self, user: UserId, conversation: ConversationId) -> Option<Seq> {
         match self.users.get(&user)?.get(&conversation)? {
-            Place::Member { joined_seq } => *joined_seq,
-            Place::Gone { .. } => None,
+            GroupMembership::Member { joined_seq } => *joined_seq,
+            GroupMembership::Gone { .. } => None,
         }
     }
 
     pub fn set_joined_seq(&mut self, user: UserId, conversation: ConversationId, seq: Seq) {
-        if let Some(Place::Member { joined_seq }) =
-            self.users.get_mut(&user).and_then(|places| places.get_mut(&conversation))
+        if let Some(GroupMembership::Member { joined_seq }) =
+            self.users.get_mut(&user).and_then(|memberships| memberships.get_mut(&conversation))
         {
             *joined_seq = Some(seq);
         }
@@ -87,13 +87,13 @@ impl Interest {
 
     /// Whether the group is new here.
     fn enter(&mut self, user: UserId, conversation: ConversationId, since: Seq, now_ms: i64) -> bool {
-        let Some(places) = self.users.get_mut(&user) else { return false };
-        match places.get(&conversation) {
-            Some(Place::Member { .. }) => return false,
-            Some(Place::Gone { at }) if *at >= since => return false,
-            Some(Place::Gone { .. }) | None => {}
+        let Some(memberships) = self.users.get_mut(&user) else { return false };
+        match memberships.get(&conversation) {
+            Some(GroupMembership::Member { .. }) => return false,
+            Some(GroupMembership::Gone { at }) if *at >= since => return false,
+            Some(GroupMembership::Gone { .. }) | None => {}
         }
-        places.insert(conversation, Place::Member { joined_seq: None });
+        memberships.insert(conversation, GroupMembership::Member { joined_seq: None });
         let is_new = !self.groups.contains_key(&conversation);
         let group = self.groups.entry(conversation).or_insert_with(|| Group {
             members: HashMap::new(),
@@ -110,19 +110,19 @@ impl Interest {
         if self.since(user, conversation).is_some_and(|since| since > seq) {
             return None;
         }
-        let places = self.users.get_mut(&user)?;
-        let at = match places.get(&conversation) {
-            Some(Place::Gone { at }) => seq.max(*at),
-            Some(Place::Member { .. }) | None => seq,
+        let memberships = self.users.get_mut(&user)?;
+        let at = match memberships.get(&conversation) {
+            Some(GroupMembership::Gone { at }) => seq.max(*at),
+            Some(GroupMembership::Member { .. }) | None => seq,
         };
-        places.insert(conversation, Place::Gone { at });
+        memberships.insert(conversation, GroupMembership::Gone { at });
         self.remove(user, conversation)
     }
 
     /// Records that the user's last session ended. Returns the groups that have no attached member left.
     pub fn left(&mut self, user: UserId) -> Vec<ConversationId> {
-        let places = self.users.remove(&user).unwrap_or_default();
-        places.into_keys().filter_map(|conversation| self.remove(user, conversation)).collect()
+        let memberships = self.users.remove(&user).unwrap_or_default();
+        memberships.into_keys().filter_map(|conversation| self.remove(user, conversation)).collect()
     }
 
     fn remove(&mut self, user: UserId, conversation: ConversationId) -> Option<ConversationId> {

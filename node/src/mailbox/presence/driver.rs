@@ -61,7 +61,7 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
         missed: HashSet::new(),
     };
     let mut loads = Loads::default();
-    let mut under_way: FuturesUnordered<BoxFuture<'static, Loaded>> = FuturesUnordered::new();
+    let mut in_flight: FuturesUnordered<BoxFuture<'static, Loaded>> = FuturesUnordered::new();
     let (mut facts, mut requests) = (Vec::new(), Vec::new());
     let mut tick = interval(TICK);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -71,14 +71,14 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
             () = stop.cancelled() => break,
             _ = inputs.facts.recv_many(&mut facts, FACTS_AT_ONCE) => {}
             _ = inputs.requests.recv_many(&mut requests, REQUESTS_AT_ONCE) => {}
-            Some((load, found)) = under_way.next() => {
+            Some((load, found)) = in_flight.next() => {
                 loads.done(load.store);
                 driver.board.loaded(load, found, now(), &mut effects);
             }
             _ = tick.tick() => {
                 driver.board.tick(now(), &mut effects);
                 for (connection, session, user) in driver.missed.drain() {
-                    driver.board.tell_again(connection, session, user, &mut effects);
+                    driver.board.resend(connection, session, user, &mut effects);
                 }
             }
         }
@@ -92,7 +92,7 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
         driver.board.take_loads().into_iter().for_each(|load| loads.add(load));
         while let Some(load) = loads.start() {
             let store = stores.get(&load.store);
-            under_way.push(look_up(store, load).boxed());
+            in_flight.push(look_up(store, load).boxed());
         }
     }
     // Whoever waits is told at once to look for another owner.
@@ -114,7 +114,7 @@ fn now() -> Now {
 
 async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
     let Some(store) = store else { return (load, Err(Refusal::Internal)) };
-    let asking = store.presence_is_shared(load.slot, load.epoch, &load.sights);
+    let asking = store.presence_is_shared(load.slot, load.epoch, &load.watch_pairs);
     let found = match timeout(LOAD_TIMEOUT, asking).await {
         Ok(Ok(found)) => Ok(found),
         Ok(Err(StoreError::NotOwner)) => Err(Refusal::NotServing),
@@ -134,7 +134,7 @@ impl Driver {
             Fact::Close(slot) => self.board.close(slot, effects),
             Fact::Attached { slot, user } => self.board.attached(slot, user, now(), effects),
             Fact::Left { slot, user } => self.board.left(slot, user, now()),
-            Fact::SightChanged(sight) => self.board.sight_changed(sight),
+            Fact::VisibilityChanged(watch_pair) => self.board.visibility_changed(watch_pair),
             Fact::UserChanged(user) => self.board.user_changed(user),
         }
     }
@@ -166,11 +166,11 @@ impl Driver {
 
     fn perform(&mut self, effects: Vec<Effect<ConnectionId>>) {
         let mut pushes = Pushes::default();
-        let mut told: HashMap<ConnectionId, Vec<(SessionId, UserId)>> = HashMap::new();
+        let mut sent: HashMap<ConnectionId, Vec<(SessionId, UserId)>> = HashMap::new();
         for effect in effects {
             match effect {
                 Effect::Push { connection, session, presence } => {
-                    told.entry(connection).or_default().push((session, presence.user));
+                    sent.entry(connection).or_default().push((session, presence.user));
                     pushes.add(connection, [session].into(), PushItem::Presence(presence));
                 }
                 Effect::Answer { ticket, states } => {
@@ -191,7 +191,7 @@ impl Driver {
         for (id, batch) in pushes.into_batches() {
             let Some(connection) = self.connections.get(&id) else { continue };
             if !notify_ephemeral(connection, batch) {
-                let missed = told.remove(&id).unwrap_or_default();
+                let missed = sent.remove(&id).unwrap_or_default();
                 let room = MISSED_MAX.saturating_sub(self.missed.len());
                 self.missed.extend(missed.into_iter().take(room).map(|(session, user)| (id, session, user)));
             }

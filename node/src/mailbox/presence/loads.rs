@@ -11,7 +11,7 @@ use super::board::Load;
 
 /// Look-ups of one store under way, and what one asks for.
 const LOADS_MAX: usize = 2;
-const SIGHTS_AT_ONCE: usize = 1000;
+const PAIRS_AT_ONCE: usize = 1000;
 
 #[derive(Default)]
 pub(super) struct Loads {
@@ -23,14 +23,14 @@ struct OfStore {
     waiting: HashMap<Slot, Load>,
     /// Each slot of `waiting`, once.
     order: VecDeque<Slot>,
-    under_way: usize,
+    in_flight: usize,
 }
 
 impl Loads {
     pub fn add(&mut self, load: Load) {
         let of_store = self.stores.entry(load.store).or_default();
         match of_store.waiting.get_mut(&load.slot) {
-            Some(waiting) if waiting.epoch == load.epoch => waiting.sights.extend(load.sights),
+            Some(waiting) if waiting.epoch == load.epoch => waiting.watch_pairs.extend(load.watch_pairs),
             // Of the slot as it was before, nobody wants to know any more.
             Some(waiting) => *waiting = load,
             None => {
@@ -47,24 +47,24 @@ impl Loads {
 
     pub fn done(&mut self, store: StoreId) {
         if let Some(of_store) = self.stores.get_mut(&store) {
-            of_store.under_way -= 1;
+            of_store.in_flight -= 1;
         }
     }
 }
 
 impl OfStore {
     fn start(&mut self) -> Option<Load> {
-        if self.under_way >= LOADS_MAX {
+        if self.in_flight >= LOADS_MAX {
             return None;
         }
         let slot = self.order.pop_front()?;
         let mut load = self.waiting.remove(&slot)?;
-        if load.sights.len() > SIGHTS_AT_ONCE {
-            let rest = Load { sights: load.sights.split_off(SIGHTS_AT_ONCE), ..load };
+        if load.watch_pairs.len() > PAIRS_AT_ONCE {
+            let rest = Load { watch_pairs: load.watch_pairs.split_off(PAIRS_AT_ONCE), ..load };
             self.waiting.insert(slot, rest);
             self.order.push_back(slot);
         }
-        self.under_way += 1;
+        self.in_flight += 1;
         Some(load)
     }
 }
@@ -74,16 +74,16 @@ mod tests {
     use tertulia_shard_map::{Epoch, UserId};
 
     use super::*;
-    use crate::store::Sight;
+    use crate::store::WatchPair;
 
     fn load(store: u16, slot: u16, watchers: std::ops::Range<u128>) -> Load {
-        let sight = |watcher| Sight { user: UserId::from_u128(1), watcher: UserId::from_u128(watcher) };
-        let sights = watchers.map(sight).collect();
-        Load { slot: Slot::new(slot), epoch: Epoch::new(1), store: StoreId::new(store.into()), sights }
+        let watch_pair = |watcher| WatchPair { user: UserId::from_u128(1), watcher: UserId::from_u128(watcher) };
+        let watch_pairs = watchers.map(watch_pair).collect();
+        Load { slot: Slot::new(slot), epoch: Epoch::new(1), store: StoreId::new(store.into()), watch_pairs }
     }
 
     fn started(loads: &mut Loads) -> Vec<(u16, usize)> {
-        std::iter::from_fn(|| loads.start()).map(|load| (load.slot.get(), load.sights.len())).collect()
+        std::iter::from_fn(|| loads.start()).map(|load| (load.slot.get(), load.watch_pairs.len())).collect()
     }
 
     #[test]
@@ -93,13 +93,13 @@ mod tests {
         loads.add(load(2, 9, 0..1));
         assert_eq!(started(&mut loads), [(0, 1), (1, 1), (9, 1)], "one that does not answer holds nobody else up");
         loads.add(load(1, 3, 1..4));
-        loads.add(load(1, 4, 0..SIGHTS_AT_ONCE as u128 + 1));
+        loads.add(load(1, 4, 0..PAIRS_AT_ONCE as u128 + 1));
         loads.done(StoreId::new(1));
         loads.done(StoreId::new(1));
         assert_eq!(started(&mut loads), [(2, 1), (3, 4)]);
         loads.done(StoreId::new(1));
         loads.done(StoreId::new(1));
-        assert_eq!(started(&mut loads), [(4, SIGHTS_AT_ONCE), (4, 2)]);
+        assert_eq!(started(&mut loads), [(4, PAIRS_AT_ONCE), (4, 2)]);
         loads.done(StoreId::new(2));
         assert_eq!(started(&mut loads), []);
     }

@@ -19,7 +19,7 @@ use tertulia_wire::cluster::{Refusal, UnwatchPresence, WatchPresence};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::RETRY_AFTER_MS;
-use crate::store::Sight;
+use crate::store::WatchPair;
 
 pub(super) use self::{
     driver::{PresenceParts, run},
@@ -47,7 +47,7 @@ enum Fact {
         user: UserId,
     },
     /// A first event in the conversation of two users, or a block between them: committed.
-    SightChanged(Sight),
+    VisibilityChanged(WatchPair),
     /// Whether the user shares presence: committed.
     UserChanged(UserId),
 }
@@ -88,37 +88,37 @@ pub(super) struct PresenceInputs {
 
 impl PresenceHandle {
     pub(super) fn new() -> (Self, PresenceInputs) {
-        let (facts, told) = mpsc::unbounded_channel();
+        let (facts, facts_rx) = mpsc::unbounded_channel();
         let (requests, asked) = mpsc::unbounded_channel();
         let may_wait = Arc::new(Semaphore::new(WATCHES_WAITING));
-        (Self { facts, requests, may_wait }, PresenceInputs { facts: told, requests: asked })
+        (Self { facts, requests, may_wait }, PresenceInputs { facts: facts_rx, requests: asked })
     }
 
     pub(super) fn open(&self, slot: Slot, epoch: Epoch, store: StoreId) {
-        self.tell(Fact::Open { slot, epoch, store });
+        self.send_fact(Fact::Open { slot, epoch, store });
     }
 
     pub(super) fn close(&self, slot: Slot) {
-        self.tell(Fact::Close(slot));
+        self.send_fact(Fact::Close(slot));
     }
 
     pub(super) fn attached(&self, slot: Slot, user: UserId) {
-        self.tell(Fact::Attached { slot, user });
+        self.send_fact(Fact::Attached { slot, user });
     }
 
     pub(super) fn left(&self, slot: Slot, user: UserId) {
-        self.tell(Fact::Left { slot, user });
+        self.send_fact(Fact::Left { slot, user });
     }
 
-    pub(super) fn sight_changed(&self, sight: Sight) {
-        self.tell(Fact::SightChanged(sight));
+    pub(super) fn visibility_changed(&self, watch_pair: WatchPair) {
+        self.send_fact(Fact::VisibilityChanged(watch_pair));
     }
 
     pub(super) fn user_changed(&self, user: UserId) {
-        self.tell(Fact::UserChanged(user));
+        self.send_fact(Fact::UserChanged(user));
     }
 
-    fn tell(&self, fact: Fact) {
+    fn send_fact(&self, fact: Fact) {
         // At the stop of the process nobody is left to be told.
         let _ = self.facts.send(fact);
     }

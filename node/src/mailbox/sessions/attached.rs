@@ -77,8 +77,8 @@ impl Sessions {
         // The store could not hold it, and refusing it there would fail all that is folded along with it.
         let name = name.filter(|name| name.len() <= NAME_BYTES && !name.contains('\0'));
         let attached = mailboxes.users.entry(user).or_default();
-        if let Some(place) = attached.iter().position(|other| other.session == session) {
-            let before = attached.swap_remove(place);
+        if let Some(index) = attached.iter().position(|other| other.session == session) {
+            let before = attached.swap_remove(index);
             if let Some(router) = self.routers.get_mut(&before.connection) {
                 router.sessions.remove(&session);
             }

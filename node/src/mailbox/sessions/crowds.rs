@@ -111,7 +111,7 @@ impl Run {
         let records = || announcements.iter().map(|it| &it.event.record);
         let first_seq = records().map(|it| it.seq).min();
         let edits =
-            records().enumerate().filter(|(_, it)| it.kind == EventKind::Edit).map(|(place, _)| place).collect();
+            records().enumerate().filter(|(_, it)| it.kind == EventKind::Edit).map(|(index, _)| index).collect();
         let named = announcements.iter().flat_map(with_own_stream).collect();
         Self { conversation, announcements, first_seq, edits, named }
     }
@@ -119,7 +119,7 @@ impl Run {
     /// Every event, and then every edit again without its content.
     pub fn items(&self) -> impl Iterator<Item = (PushItem, Option<Trace>)> {
         let whole = self.announcements.iter().map(|it| (PushItem::Event(it.event.record.clone()), it.event.trace));
-        let edits = self.edits.iter().map(|&place| &self.announcements[place].event);
+        let edits = self.edits.iter().map(|&index| &self.announcements[index].event);
         whole.chain(edits.map(|event| (emptied(&event.record), event.trace)))
     }
 
@@ -127,18 +127,18 @@ impl Run {
     pub fn select(&self, user: UserId, since: Seq, joined_seq: impl FnOnce() -> Option<Seq>) -> Selection {
         let joined_seq = if self.edits.is_empty() { None } else { joined_seq() };
         let is_withheld =
-            |place: usize| joined_seq.is_some_and(|seq| self.announcements[place].event.record.edits_before(seq));
+            |index: usize| joined_seq.is_some_and(|seq| self.announcements[index].event.record.edits_before(seq));
         if Some(since) <= self.first_seq && !self.named.contains(&user) && !self.edits.iter().any(|it| is_withheld(*it))
         {
             return Selection::EveryEvent;
         }
         let is_for_user = |it: &Announcement| since <= it.event.record.seq && with_own_stream(it).all(|it| it != user);
-        let item = |place| match self.edits.binary_search(&place) {
-            Ok(nth) if is_withheld(place) => self.announcements.len() + nth,
-            _ => place,
+        let item = |index| match self.edits.binary_search(&index) {
+            Ok(nth) if is_withheld(index) => self.announcements.len() + nth,
+            _ => index,
         };
-        let places = (0..self.announcements.len()).filter(|&place| is_for_user(&self.announcements[place]));
-        Selection::Items(places.map(|place| item(place) as u32).collect())
+        let indexes = (0..self.announcements.len()).filter(|&index| is_for_user(&self.announcements[index]));
+        Selection::Items(indexes.map(|index| item(index) as u32).collect())
     }
 
     pub fn indexes(&self, selection: Selection) -> Vec<u32> {

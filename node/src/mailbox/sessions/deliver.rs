@@ -35,9 +35,9 @@ impl Sessions {
         let steps = self.follow(&mut entries);
         let ticket = Ticket::new(streams.len(), reply, bytes, steps);
         let shared: Vec<Arc<FoldEntry>> = entries.iter().map(|entry| Arc::new(fold_entry(entry))).collect();
-        for (place, stream) in streams.iter().enumerate() {
+        for (index, stream) in streams.iter().enumerate() {
             // A stream that is refused stands still until its sender has the answer.
-            may_wait &= self.pass_on(stream, (&ticket, place), (&entries, &shared), pushes);
+            may_wait &= self.pass_on(stream, (&ticket, index), (&entries, &shared), pushes);
         }
         if !may_wait || inbox_writer.is_half_full() {
             inbox_writer.write_soon();
@@ -48,7 +48,7 @@ impl Sessions {
     fn pass_on(
         &mut self,
         stream: &DeliverStream,
-        (ticket, place): (&Arc<Ticket>, usize),
+        (ticket, index): (&Arc<Ticket>, usize),
         (entries, shared): (&[DeliverEntry], &[Arc<FoldEntry>]),
         pushes: &mut Pushes,
     ) -> bool {
@@ -63,7 +63,7 @@ impl Sessions {
         let items = self.take(stream, entries, shared, pushes);
         let start = if stream.previous.is_none() { Start::Afresh } else { Start::Following };
         let is_queued =
-            inbox_writer.fold(FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: place });
+            inbox_writer.fold(FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: index });
         if !is_queued && let Some(mailboxes) = self.slots.get_mut(&slot) {
             // Nothing is promised for this stream, so what follows on it must not be taken either.
             mailboxes.streams.remove(&from);
@@ -101,20 +101,20 @@ impl Sessions {
         let mut items = Few::with_capacity(stream.deliveries.iter().map(|delivery| delivery.recipients.len()).sum());
         let mut last = None;
         for delivery in &stream.deliveries {
-            let place = delivery.entry as usize;
-            let (Some(entry), Some(to_fold)) = (entries.get(place), shared.get(place)) else { continue };
+            let index = delivery.entry as usize;
+            let (Some(entry), Some(to_fold)) = (entries.get(index), shared.get(index)) else { continue };
             for recipient in &delivery.recipients {
                 let Recipient { user, membership } = *recipient;
                 if let (DeliverEntry::Event(event), FoldEntry::Event(facts)) = (entry, &**to_fold) {
                     self.take_event(stream.to, *recipient, event, facts, pushes);
-                } else if let DeliverEntry::Standing(told) = entry {
-                    self.take_standing(stream.to, user, told, pushes);
+                } else if let DeliverEntry::Standing(update) = entry {
+                    self.take_standing(stream.to, user, update, pushes);
                 }
                 items.push(FoldItem { user, membership, entry: to_fold.clone() });
             }
             last = Some(match entry {
                 DeliverEntry::Event(event) => event.record.id,
-                DeliverEntry::Standing(told) => told.id,
+                DeliverEntry::Standing(update) => update.id,
             });
         }
         if let (Some(last), Some(mailboxes)) = (last, self.slots.get_mut(&stream.to)) {
@@ -158,14 +158,14 @@ impl Sessions {
         }
     }
 
-    fn take_standing(&self, slot: Slot, user: UserId, told: &DeliverStanding, pushes: &mut Pushes) {
-        if !is_pushed(user, told) {
+    fn take_standing(&self, slot: Slot, user: UserId, update: &DeliverStanding, pushes: &mut Pushes) {
+        if !is_pushed(user, update) {
             return;
         }
         for attached in self.sessions_of(slot, user) {
-            if Some(attached.session) != told.origin {
-                let item = || PushItem::Receipt { conversation: told.conversation, standing: told.standing };
-                pushes.add_entry(attached.connection, attached.session, (told.id, None), item);
+            if Some(attached.session) != update.origin {
+                let item = || PushItem::Receipt { conversation: update.conversation, standing: update.standing };
+                pushes.add_entry(attached.connection, attached.session, (update.id, None), item);
             }
         }
     }
@@ -174,6 +174,6 @@ impl Sessions {
 fn fold_entry(entry: &DeliverEntry) -> FoldEntry {
     match entry {
         DeliverEntry::Event(event) => FoldEntry::Event(EventFacts::from(event)),
-        DeliverEntry::Standing(told) => FoldEntry::Standing(told.clone()),
+        DeliverEntry::Standing(update) => FoldEntry::Standing(update.clone()),
     }
 }

@@ -34,9 +34,9 @@ use super::{
     delivery::DeliverReply,
     inbox_writer::InboxWriterHandle,
     interest::{Interest, InterestHandle},
-    news::News,
     presence::PresenceHandle,
     pushes::Pushes,
+    updates::SessionUpdate,
 };
 use crate::{cluster::peers::Peers, jobs::notify::NotifyHandle, metrics as names, store::PerStore};
 
@@ -52,7 +52,7 @@ pub(super) enum Input {
 }
 
 /// What promises nothing.
-pub(super) enum Passing {
+pub(super) enum Ephemeral {
     Live(Box<DeliverLive>),
     Typing(DeliverTyping),
     KeysWaiting { slot: Slot, user: UserId, device: KeyDeviceId },
@@ -68,8 +68,8 @@ pub(super) enum Control {
 pub struct SessionsParts {
     pub(super) inputs: mpsc::Receiver<Input>,
     pub(super) control: mpsc::UnboundedReceiver<Control>,
-    pub(super) news: mpsc::Receiver<News>,
-    pub(super) passing: mpsc::Receiver<Passing>,
+    pub(super) updates: mpsc::Receiver<SessionUpdate>,
+    pub(super) ephemeral: mpsc::Receiver<Ephemeral>,
     pub(super) inbox_writers: PerStore<InboxWriterHandle>,
     pub(super) presence: PresenceHandle,
     pub(super) notify: NotifyHandle,
@@ -112,7 +112,7 @@ struct Sessions {
 
 /// Runs until `stop`.
 pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let SessionsParts { mut inputs, mut control, mut news, mut passing, .. } = parts;
+    let SessionsParts { mut inputs, mut control, mut updates, mut ephemeral, .. } = parts;
     let SessionsParts { inbox_writers, presence, notify, interest, traces, attached, peers, .. } = parts;
     let mut sessions = Sessions {
         inbox_writers,
@@ -128,32 +128,32 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
         interest,
         traces,
     };
-    let (mut received, mut told) = (Vec::new(), Vec::new());
+    let (mut received, mut pending) = (Vec::new(), Vec::new());
     loop {
-        let (mut pushes, mut ephemeral) = (Pushes::default(), Pushes::default());
+        let (mut pushes, mut ephemeral_pushes) = (Pushes::default(), Pushes::default());
         let crowd_due = sessions.crowds.due_at();
         tokio::select! {
             biased;
             () = stop.cancelled() => break,
-            Some(told) = control.recv() => match told {
+            Some(message) = control.recv() => match message {
                 Control::Open { slot, epoch, store } => sessions.open(slot, epoch, store),
                 Control::Close(slot) => sessions.close(slot),
             },
-            _ = news.recv_many(&mut told, INPUTS_AT_ONCE) => {}
+            _ = updates.recv_many(&mut pending, INPUTS_AT_ONCE) => {}
             count = inputs.recv_many(&mut received, INPUTS_AT_ONCE) => if count == 0 { break },
             () = async { sleep_until(crowd_due.unwrap_or_else(Instant::now)).await }, if crowd_due.is_some() => {}
             // Last: never ahead of a message.
-            Some(passing) = passing.recv() => sessions.passing(passing, &mut ephemeral),
+            Some(notice) = ephemeral.recv() => sessions.on_ephemeral(notice, &mut ephemeral_pushes),
         }
         sessions.level = peers.level();
-        for news in told.drain(..) {
-            sessions.news(news, &mut pushes);
+        for update in pending.drain(..) {
+            sessions.on_update(update, &mut pushes);
         }
         for input in received.drain(..) {
             sessions.input(input, &mut pushes);
         }
         sessions.push(pushes);
-        sessions.push_ephemeral(ephemeral);
+        sessions.push_ephemeral(ephemeral_pushes);
         sessions.push_to_crowds();
     }
     // Whoever waits is told at once to look for another owner.
@@ -194,31 +194,31 @@ impl Sessions {
         }
     }
 
-    fn news(&mut self, news: News, pushes: &mut Pushes) {
-        match news {
-            News::Attached { slot, epoch, user, session, large } => {
+    fn on_update(&mut self, update: SessionUpdate, pushes: &mut Pushes) {
+        match update {
+            SessionUpdate::Attached { slot, epoch, user, session, large } => {
                 self.attachment_answered(slot, epoch, user, session, large);
             }
-            News::Refused { slot, user, session } => self.detach(slot, user, session),
-            News::Blocked { slot, user, other, change, origin } => {
-                self.tell(slot, user, origin, PushItem::Blocked { user: other, change }, pushes);
+            SessionUpdate::Refused { slot, user, session } => self.detach(slot, user, session),
+            SessionUpdate::Blocked { slot, user, other, change, origin } => {
+                self.push_to_user(slot, user, origin, PushItem::Blocked { user: other, change }, pushes);
             }
-            News::Profile { slot, record, origin } => {
-                self.tell(slot, record.user, origin, PushItem::Profile(record), pushes);
+            SessionUpdate::Profile { slot, record, origin } => {
+                self.push_to_user(slot, record.user, origin, PushItem::Profile(record), pushes);
             }
-            News::Kept { slot, user, conversation, kept, origin } => {
+            SessionUpdate::Kept { slot, user, conversation, kept, origin } => {
                 if let (Some(kept), Some(first_seq)) = (kept.get(), self.large.joined_seq(user, conversation)) {
                     self.large.set_joined_seq(user, conversation, first_seq.max(kept.cleared_seq.next()));
                 }
-                self.tell(slot, user, origin, PushItem::Kept { conversation, kept }, pushes);
+                self.push_to_user(slot, user, origin, PushItem::Kept { conversation, kept }, pushes);
             }
-            News::Heads(heads) => self.heads(heads),
-            News::Newest(conversation, record) => self.newest(conversation, record, pushes),
+            SessionUpdate::Heads(heads) => self.heads(heads),
+            SessionUpdate::Newest(conversation, record) => self.newest(conversation, record, pushes),
         }
     }
 
     /// All sessions of the user but the one that knows.
-    fn tell(&self, slot: Slot, user: UserId, origin: Option<SessionId>, item: PushItem, pushes: &mut Pushes) {
+    fn push_to_user(&self, slot: Slot, user: UserId, origin: Option<SessionId>, item: PushItem, pushes: &mut Pushes) {
         let mut by_connection: BTreeMap<ConnectionId, Few<SessionId>> = BTreeMap::new();
         for attached in self.sessions_of(slot, user) {
             if Some(attached.session) != origin {
@@ -230,12 +230,12 @@ impl Sessions {
         }
     }
 
-    fn passing(&self, passing: Passing, pushes: &mut Pushes) {
-        match passing {
-            Passing::Live(deliver) => self.live(&deliver, pushes),
-            Passing::Typing(deliver) => self.typing(&deliver, pushes),
-            Passing::KeysWaiting { slot, user, device } => {
-                self.tell(slot, user, None, PushItem::KeysWaiting(device), pushes);
+    fn on_ephemeral(&self, ephemeral: Ephemeral, pushes: &mut Pushes) {
+        match ephemeral {
+            Ephemeral::Live(deliver) => self.live(&deliver, pushes),
+            Ephemeral::Typing(deliver) => self.typing(&deliver, pushes),
+            Ephemeral::KeysWaiting { slot, user, device } => {
+                self.push_to_user(slot, user, None, PushItem::KeysWaiting(device), pushes);
             }
         }
     }
@@ -243,7 +243,13 @@ impl Sessions {
     fn typing(&self, deliver: &DeliverTyping, pushes: &mut Pushes) {
         for user in &deliver.recipients {
             if let Some(slot) = self.slot_of.get(user) {
-                self.tell(*slot, *user, deliver.typing.origin, PushItem::Typing(deliver.typing.clone()), pushes);
+                self.push_to_user(
+                    *slot,
+                    *user,
+                    deliver.typing.origin,
+                    PushItem::Typing(deliver.typing.clone()),
+                    pushes,
+                );
             }
         }
     }

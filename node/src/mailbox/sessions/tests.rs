@@ -20,7 +20,7 @@ fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
         large: Interest::default(),
         crowds: Crowds::default(),
         level: Level::ZERO,
-        interest: InterestHandle::unheard(),
+        interest: InterestHandle::disconnected(),
         traces: Traces::default(),
     };
     for (slot, store) in [(1, AWAY), (2, HERE)] {

@@ -86,10 +86,10 @@ mod tests {
         fn a_value_with_any_byte_changed_cut_off_or_added_is_none(number: u64, at: prop::sample::Index, change in 1_u8.., more: Vec<u8>) {
             let bytes = encode("key", &(number, vec!["text".to_owned()])).expect("it is small");
             let mut changed = bytes.clone();
-            let place = at.index(bytes.len());
-            changed[place] ^= change;
+            let index = at.index(bytes.len());
+            changed[index] ^= change;
             prop_assert_eq!(decode::<Value>("key", &changed), None);
-            prop_assert_eq!(decode::<Value>("key", &bytes[..place]), None);
+            prop_assert_eq!(decode::<Value>("key", &bytes[..index]), None);
             if !more.is_empty() {
                 prop_assert_eq!(decode::<Value>("key", &[&bytes[..], &more].concat()), None);
             }

@@ -14,7 +14,7 @@ use tokio::{sync::watch, time::timeout};
 
 /// The loads under way. As many as there are askers at most, each of which holds a permit to read.
 pub struct Flights<K, V> {
-    under_way: Mutex<HashMap<K, watch::Receiver<Option<Arc<V>>>>>,
+    in_flight: Mutex<HashMap<K, watch::Receiver<Option<Arc<V>>>>>,
 }
 
 pub enum Turn<'a, K: Eq + Hash, V> {
@@ -33,18 +33,18 @@ pub struct Follow<V>(watch::Receiver<Option<Arc<V>>>);
 
 impl<K: Eq + Hash, V> Default for Flights<K, V> {
     fn default() -> Self {
-        Self { under_way: Mutex::default() }
+        Self { in_flight: Mutex::default() }
     }
 }
 
 impl<K: Eq + Hash + Clone, V> Flights<K, V> {
     pub fn join(&self, key: &K) -> Turn<'_, K, V> {
-        let mut under_way = self.under_way.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(flight) = under_way.get(key) {
+        let mut in_flight = self.in_flight.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(flight) = in_flight.get(key) {
             return Turn::Follow(Follow(flight.clone()));
         }
         let (landing, flight) = watch::channel(None);
-        under_way.insert(key.clone(), flight);
+        in_flight.insert(key.clone(), flight);
         Turn::Lead(Lead { flights: self, key: key.clone(), landing })
     }
 }
@@ -57,14 +57,14 @@ impl<K: Eq + Hash, V> Lead<'_, K, V> {
 
 impl<K: Eq + Hash, V> Drop for Lead<'_, K, V> {
     fn drop(&mut self) {
-        self.flights.under_way.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.key);
+        self.flights.in_flight.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.key);
     }
 }
 
 impl<V> Follow<V> {
     /// `None` where nothing comes, or not in time.
-    pub async fn landed(mut self, patience: Duration) -> Option<Arc<V>> {
-        let landed = timeout(patience, self.0.wait_for(Option::is_some)).await;
+    pub async fn landed(mut self, max_wait: Duration) -> Option<Arc<V>> {
+        let landed = timeout(max_wait, self.0.wait_for(Option::is_some)).await;
         landed.ok()?.ok()?.clone()
     }
 }
@@ -78,7 +78,7 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(5);
+    const MAX_WAIT: Duration = Duration::from_secs(5);
 
     #[tokio::test]
     async fn many_who_ask_at_once_cause_one_load_and_the_next_one_another() {
@@ -93,11 +93,11 @@ mod tests {
                     lead.land(Arc::new(number));
                     number
                 }
-                Turn::Follow(follow) => *follow.landed(PATIENCE).await.expect("it landed"),
+                Turn::Follow(follow) => *follow.landed(MAX_WAIT).await.expect("it landed"),
             });
             assert_eq!(join_all(askers).await, [round; 100]);
         }
-        assert!(flights.under_way.lock().unwrap().is_empty());
+        assert!(flights.in_flight.lock().unwrap().is_empty());
     }
 
     #[tokio::test]
@@ -114,12 +114,12 @@ mod tests {
         let lead = flights.join(&1);
         let Turn::Follow(follow) = flights.join(&1) else { panic!("a second leader") };
         drop(lead);
-        assert_eq!(follow.landed(PATIENCE).await, None);
+        assert_eq!(follow.landed(MAX_WAIT).await, None);
         assert!(matches!(flights.join(&1), Turn::Lead(_)));
     }
 
     #[tokio::test]
-    async fn patience_has_an_end() {
+    async fn a_follower_times_out() {
         let flights = Flights::<u32, u32>::default();
         let _lead = flights.join(&1);
         let Turn::Follow(follow) = flights.join(&1) else { panic!("a second leader") };

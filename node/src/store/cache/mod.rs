@@ -14,7 +14,7 @@ mod codec;
 mod flights;
 mod pages;
 mod profiles;
-mod shelf;
+mod remote;
 mod versions;
 
 use std::{sync::Arc, time::Duration};
@@ -27,7 +27,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::UserId;
 use tertulia_wire::cluster::{HistoryEvents, HistoryRead, ProfileRecord};
 
-use self::{pages::Pages, profiles::Profiles, shelf::Shelf};
+use self::{pages::Pages, profiles::Profiles, remote::RemoteCache};
 use crate::{
     metrics as names,
     store::{FoldBatch, StoreError},
@@ -49,11 +49,11 @@ pub fn start(config: CacheConfig, client: RedisClient, supervisor: &Supervisor) 
     if !has_pages && !has_profiles {
         return Cache { pages: None, profiles: None };
     }
-    let (shelf, inputs) = Shelf::new(client, Duration::from_millis(config.ttl_ms), config.bytes_max);
-    supervisor.spawn(TaskSpec::fatal("cache"), shelf.clone().run(inputs, supervisor.token()));
+    let (remote, inputs) = RemoteCache::new(client, Duration::from_millis(config.ttl_ms), config.bytes_max);
+    supervisor.spawn(TaskSpec::fatal("cache"), remote.clone().run(inputs, supervisor.token()));
     Cache {
-        pages: has_pages.then(|| Arc::new(Pages::new(shelf.clone()))),
-        profiles: has_profiles.then(|| Arc::new(Profiles::new(shelf))),
+        pages: has_pages.then(|| Arc::new(Pages::new(remote.clone()))),
+        profiles: has_profiles.then(|| Arc::new(Profiles::new(remote))),
     }
 }
 

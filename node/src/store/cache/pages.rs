@@ -21,12 +21,12 @@ use tertulia_wire::{
 use super::{
     CacheLookup, Kind, codec, count,
     flights::{Flights, Lead, Turn},
-    shelf::{Away, Lying, Shelf},
+    remote::{CachedValue, RedisUnavailable, RemoteCache},
 };
-use crate::store::{FoundHistory, OwnReaction, ReaderSight, Store, StoreError};
+use crate::store::{FoundHistory, OwnReaction, ReaderView, Store, StoreError};
 
 /// How long a reader waits for another one's load. Longer than loads take where all is well.
-const FLIGHT_PATIENCE: Duration = Duration::from_millis(250);
+const FLIGHT_TIMEOUT: Duration = Duration::from_millis(250);
 /// How often a reader waits for a load that turns out to be out of date.
 const FLIGHTS_MAX: u32 = 2;
 
@@ -53,7 +53,7 @@ const fn is_zero(count: &u64) -> bool {
 }
 
 /// What becomes of a page that somebody has.
-enum Verdict {
+enum PageCheck {
     Answer(HistoryEvents),
     MayNotRead,
     /// The conversation has gone on.
@@ -71,13 +71,13 @@ pub struct At<'a> {
 }
 
 pub struct Pages {
-    shelf: Shelf,
+    remote: RemoteCache,
     flights: Flights<PageKey, Page>,
 }
 
 impl Pages {
-    pub fn new(shelf: Shelf) -> Self {
-        Self { shelf, flights: Flights::default() }
+    pub fn new(remote: RemoteCache) -> Self {
+        Self { remote, flights: Flights::default() }
     }
 
     /// A cached [`Store::history`].
@@ -88,15 +88,15 @@ impl Pages {
                 Turn::Lead(lead) => return self.lead(lead, key, at, read).await,
                 Turn::Follow(follow) => follow,
             };
-            let Some(page) = follow.landed(FLIGHT_PATIENCE).await else { break };
+            let Some(page) = follow.landed(FLIGHT_TIMEOUT).await else { break };
             match judge(at, read, &page).await? {
-                Verdict::Answer(answer) => {
+                PageCheck::Answer(answer) => {
                     count(Kind::Page, CacheLookup::Shared);
                     return Ok(Some(answer));
                 }
-                Verdict::MayNotRead => return Ok(None),
-                Verdict::Stale => {}
-                Verdict::Unfit => break,
+                PageCheck::MayNotRead => return Ok(None),
+                PageCheck::Stale => {}
+                PageCheck::Unfit => break,
             }
         }
         count(Kind::Page, CacheLookup::Skipped);
@@ -114,18 +114,18 @@ impl Pages {
         let (known, mut outcome) = self.look_up(&key, &name).await;
         if let Some(known) = known {
             match judge(at, read, &known).await? {
-                Verdict::Answer(answer) => {
+                PageCheck::Answer(answer) => {
                     lead.land(Arc::new(known));
                     count(Kind::Page, CacheLookup::Hit);
                     return Ok(Some(answer));
                 }
                 // Others may: each is judged for itself.
-                Verdict::MayNotRead => {
+                PageCheck::MayNotRead => {
                     lead.land(Arc::new(known));
                     return Ok(None);
                 }
-                Verdict::Stale => outcome = CacheLookup::Stale,
-                Verdict::Unfit => outcome = CacheLookup::Skipped,
+                PageCheck::Stale => outcome = CacheLookup::Stale,
+                PageCheck::Unfit => outcome = CacheLookup::Skipped,
             }
         }
         count(Kind::Page, outcome);
@@ -136,29 +136,30 @@ impl Pages {
             if page.events.iter().all(|event| event.timer().is_none())
                 && let Some(value) = codec::encode(&name, &*page)
             {
-                self.shelf.put(name, value);
+                self.remote.put(name, value);
             }
         }
         Ok(Some(found.readable()))
     }
 
     async fn look_up(&self, key: &PageKey, name: &str) -> (Option<Page>, CacheLookup) {
-        match self.shelf.get(name).await {
-            Ok(Lying::Value(bytes)) => match codec::decode(name, &bytes).filter(|page: &Page| page.is_sound(key)) {
+        match self.remote.get(name).await {
+            Ok(CachedValue::Value(bytes)) => match codec::decode(name, &bytes).filter(|page: &Page| page.is_sound(key))
+            {
                 Some(page) => (Some(page), CacheLookup::Hit),
                 None => (None, CacheLookup::Invalid),
             },
-            Ok(Lying::Foreign) => (None, CacheLookup::Invalid),
-            Ok(Lying::Nothing) => (None, CacheLookup::Miss),
-            Err(Away) => (None, CacheLookup::Skipped),
+            Ok(CachedValue::Foreign) => (None, CacheLookup::Invalid),
+            Ok(CachedValue::Nothing) => (None, CacheLookup::Miss),
+            Err(RedisUnavailable) => (None, CacheLookup::Skipped),
         }
     }
 }
 
-async fn judge(at: At<'_>, read: &HistoryRead, page: &Page) -> Result<Verdict, StoreError> {
-    Ok(match at.store.sight(at.slot, at.epoch, read, page.reacted()).await? {
-        Some((sight, own)) => page.seen(read.range, sight, &own),
-        None => Verdict::MayNotRead,
+async fn judge(at: At<'_>, read: &HistoryRead, page: &Page) -> Result<PageCheck, StoreError> {
+    Ok(match at.store.view(at.slot, at.epoch, read, page.reacted()).await? {
+        Some((view, own)) => page.seen(read.range, view, &own),
+        None => PageCheck::MayNotRead,
     })
 }
 
@@ -175,30 +176,30 @@ impl PageKey {
 
 /// Whether whoever sees this sees a page of this range begin where it begins for all: what is beyond the page's other end only is
 /// to be cut off, then.
-fn begins_alike(range: HistoryRange, sight: ReaderSight) -> bool {
+fn begins_alike(range: HistoryRange, view: ReaderView) -> bool {
     let begins = match range {
-        HistoryRange::After(seq) => seq.get().saturating_add(1) >= sight.first_seq.get(),
+        HistoryRange::After(seq) => seq.get().saturating_add(1) >= view.first_seq.get(),
         HistoryRange::Before(_) | HistoryRange::Latest => true,
     };
-    begins && sight.last_seq == sight.log_seq
+    begins && view.last_seq == view.log_seq
 }
 
 impl Page {
     /// `None` where it is one of this reader's alone.
     fn of(found: &FoundHistory, range: HistoryRange) -> Option<Self> {
-        let FoundHistory { page, sight } = found;
+        let FoundHistory { page, view } = found;
         let ends_alike = match range {
             HistoryRange::After(_) => true,
-            HistoryRange::Before(_) | HistoryRange::Latest => page.has_more || sight.first_seq.get() <= 1,
+            HistoryRange::Before(_) | HistoryRange::Latest => page.has_more || view.first_seq.get() <= 1,
         };
-        if !begins_alike(range, *sight) || !ends_alike {
+        if !begins_alike(range, *view) || !ends_alike {
             return None;
         }
         let mut events = page.events.clone();
         for reaction in events.iter_mut().flat_map(|event| &mut event.since).flat_map(|since| &mut since.reactions) {
             reaction.mine = false;
         }
-        Some(Self { as_of: sight.log_id, has_more: page.has_more, events, emptyings: sight.emptyings })
+        Some(Self { as_of: view.log_id, has_more: page.has_more, events, emptyings: view.emptyings })
     }
 
     /// Whether it can be a page of this key at all.
@@ -223,20 +224,20 @@ impl Page {
     }
 
     /// What of it a reader is answered.
-    fn seen(&self, range: HistoryRange, sight: ReaderSight, own: &[OwnReaction]) -> Verdict {
-        if (self.as_of, self.emptyings) != (sight.log_id, sight.emptyings) {
-            return Verdict::Stale;
+    fn seen(&self, range: HistoryRange, view: ReaderView, own: &[OwnReaction]) -> PageCheck {
+        if (self.as_of, self.emptyings) != (view.log_id, view.emptyings) {
+            return PageCheck::Stale;
         }
-        if !begins_alike(range, sight) {
-            return Verdict::Unfit;
+        if !begins_alike(range, view) {
+            return PageCheck::Unfit;
         }
         let mut events: Vec<EventRecord> =
-            self.events.iter().filter(|event| event.seq >= sight.first_seq).cloned().collect();
+            self.events.iter().filter(|event| event.seq >= view.first_seq).cloned().collect();
         let has_more = match range {
             HistoryRange::After(_) => self.has_more,
             // Seqs have no holes: there is one below, and the reader may see it or not.
             HistoryRange::Before(_) | HistoryRange::Latest => {
-                self.has_more && events.first().is_some_and(|event| event.seq > sight.first_seq)
+                self.has_more && events.first().is_some_and(|event| event.seq > view.first_seq)
             }
         };
         for event in &mut events {
@@ -245,8 +246,8 @@ impl Page {
                 reaction.mine = own.iter().any(|(to, emoji)| *to == seq && *emoji == reaction.emoji);
             }
         }
-        let page = HistoryEvents { events, has_more, last_seq: sight.last_seq };
-        Verdict::Answer(FoundHistory { page, sight }.readable())
+        let page = HistoryEvents { events, has_more, last_seq: view.last_seq };
+        PageCheck::Answer(FoundHistory { page, view }.readable())
     }
 }
 

@@ -17,23 +17,23 @@ use super::{
     CacheLookup, Kind, codec, count,
     flights::{Flights, Turn},
     pages::At,
-    shelf::{Away, Lying, Shelf},
+    remote::{CachedValue, RedisUnavailable, RemoteCache},
     versions::{Ticket, Version, Versions},
 };
 use crate::store::{FoldBatch, StoreError};
 
 /// How long a reader waits for another one's load.
-const FLIGHT_PATIENCE: Duration = Duration::from_millis(250);
+const FLIGHT_TIMEOUT: Duration = Duration::from_millis(250);
 
 pub struct Profiles {
-    shelf: Shelf,
+    remote: RemoteCache,
     versions: Mutex<Versions>,
     flights: Flights<Vec<UserId>, Vec<ProfileRecord>>,
 }
 
 impl Profiles {
-    pub fn new(shelf: Shelf) -> Self {
-        Self { shelf, versions: Mutex::new(Versions::new()), flights: Flights::default() }
+    pub fn new(remote: RemoteCache) -> Self {
+        Self { remote, versions: Mutex::new(Versions::new()), flights: Flights::default() }
     }
 
     fn versions(&self) -> MutexGuard<'_, Versions> {
@@ -53,7 +53,7 @@ impl Profiles {
                 Ok(found)
             }
             Turn::Follow(follow) => {
-                let landed = follow.landed(FLIGHT_PATIENCE).await;
+                let landed = follow.landed(FLIGHT_TIMEOUT).await;
                 let kept = landed.iter().flat_map(|landed| landed.iter()).map(|it| (it.user, it.clone())).collect();
                 self.complete(at, &users, kept, CacheLookup::Shared).await
             }
@@ -69,20 +69,20 @@ impl Profiles {
         };
         (0..users.len() - asked.len()).for_each(|_| count(Kind::Profile, CacheLookup::Miss));
         let names: Vec<String> = asked.iter().map(|user| name(*user)).collect();
-        let lying = join_all(names.iter().map(|name| self.shelf.get(name))).await;
+        let lying = join_all(names.iter().map(|name| self.remote.get(name))).await;
         let mut kept = HashMap::new();
         for ((user, name), lying) in asked.into_iter().zip(&names).zip(lying) {
             let outcome = match lying {
-                Ok(Lying::Value(bytes)) => match codec::decode::<ProfileRecord>(name, &bytes) {
+                Ok(CachedValue::Value(bytes)) => match codec::decode::<ProfileRecord>(name, &bytes) {
                     Some(record) if record.user == user => {
                         kept.insert(user, record);
                         continue;
                     }
                     Some(_) | None => CacheLookup::Invalid,
                 },
-                Ok(Lying::Foreign) => CacheLookup::Invalid,
-                Ok(Lying::Nothing) => CacheLookup::Miss,
-                Err(Away) => CacheLookup::Skipped,
+                Ok(CachedValue::Foreign) => CacheLookup::Invalid,
+                Ok(CachedValue::Nothing) => CacheLookup::Miss,
+                Err(RedisUnavailable) => CacheLookup::Skipped,
             };
             count(Kind::Profile, outcome);
         }
@@ -135,7 +135,7 @@ impl Profiles {
     fn keep(&self, record: &ProfileRecord) {
         let name = name(record.user);
         if let Some(value) = codec::encode(&name, record) {
-            self.shelf.put(name, value);
+            self.remote.put(name, value);
         }
     }
 

@@ -4,7 +4,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, 
 use tertulia_wire::{EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
 use tokio_postgres::{error::SqlState, types::ToSql};
 
-use super::{JournalStep, Lane, StoreError, WrittenExpiry, WrittenPast, collect, fence_columns};
+use super::{JournalStep, LaneConnection, StoreError, WrittenExpiry, WrittenPast, collect, fence_columns};
 use crate::store::{Consumer, MemberKey, column, conversation_column, event_column, slot_column, user_column};
 
 pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, \
@@ -166,7 +166,7 @@ impl AppendBatch {
     }
 }
 
-impl Lane {
+impl LaneConnection {
     pub async fn append(&mut self, batch: &AppendBatch) -> Result<(), StoreError> {
         if batch.has_messages_alone() {
             return match self.append_messages(batch).await {

@@ -3,12 +3,12 @@
 use tertulia_shard_map::{Epoch, Slot};
 use uuid::Uuid;
 
-use super::{Lane, collect, fence_columns};
+use super::{LaneConnection, collect, fence_columns};
 use crate::store::{StoreError, column};
 
 const APPEND: &str = "SELECT append_audit($1,$2,$3,$4,$5,$6, $7,$8,$9)";
 
-impl Lane {
+impl LaneConnection {
     /// Takes ids with the JSON of their fields. Returns whether lines below `trim_before` are left.
     pub async fn append_audit(
         &mut self,

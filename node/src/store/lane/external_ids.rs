@@ -2,12 +2,12 @@
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 
-use super::{Lane, collect, fence_columns};
+use super::{LaneConnection, collect, fence_columns};
 use crate::store::{StoreError, slot_column, user_column};
 
 const STORE: &str = "SELECT store_user_texts($1,$2,$3,$4,$5,$6, $7,$8,$9)";
 
-impl Lane {
+impl LaneConnection {
     /// Texts that are stored already stay as they are.
     pub async fn store_external_ids(
         &mut self,

@@ -4,7 +4,7 @@ use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::GroupSize;
 use tokio_postgres::types::ToSql;
 
-use super::{Lane, collect, fence_columns};
+use super::{LaneConnection, collect, fence_columns};
 use crate::store::{
     BlockKey, Layout, NameFrom, StoreError, StoredBlock, StoredInboxRow, StoredProfile, column, conversation_column,
     event_column, slot_column, user_column,
@@ -39,7 +39,7 @@ pub struct FoldBatch {
     pub rows_only_advance: bool,
 }
 
-impl Lane {
+impl LaneConnection {
     pub async fn fold(&mut self, batch: &FoldBatch) -> Result<(), StoreError> {
         let is_narrow = batch.rows_only_advance
             && batch.rows.len() >= ADVANCED_ROWS_MIN

@@ -13,7 +13,7 @@ use tertulia_wire::{
 };
 use tokio_postgres::{Row, types::ToSql};
 
-use super::{Lane, collect, fence_columns};
+use super::{LaneConnection, collect, fence_columns};
 use crate::store::{
     StoreError,
     keys::{device_message_column, key_device_column, position_column},
@@ -72,7 +72,7 @@ struct Claim<'a> {
     spared: &'a [DeviceAddress],
 }
 
-impl Lane {
+impl LaneConnection {
     /// Writes of one kind, in one commit; what became of each, in their order. Every slot is named once, with its epoch.
     pub async fn write_keys(
         &mut self,

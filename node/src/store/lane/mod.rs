@@ -93,7 +93,7 @@ impl LaneId {
 }
 
 /// A lane of this process, opened and re-opened under a growing token.
-pub struct Lane {
+pub struct LaneConnection {
     store: Store,
     id: LaneId,
     token: i64,
@@ -113,7 +113,7 @@ struct Open {
     others: HashMap<&'static str, Statement>,
 }
 
-impl Lane {
+impl LaneConnection {
     pub fn new(store: Store, id: LaneId) -> Self {
         Self { store, id, token: 0, open: None, unreached: Recurring::default(), backoff: recovery::BACKOFF }
     }
@@ -139,7 +139,7 @@ impl Lane {
     /// Opens the lane under a new token, on a new connection: waits for what the old one has in flight, after which that
     /// one can commit nothing more.
     pub async fn reopen(&mut self) -> Result<(), StoreError> {
-        let opened = self.open_anew().await;
+        let opened = self.open_connection().await;
         let store = self.store.id;
         match &opened {
             Ok(()) => {
@@ -158,7 +158,7 @@ impl Lane {
         opened
     }
 
-    async fn open_anew(&mut self) -> Result<(), StoreError> {
+    async fn open_connection(&mut self) -> Result<(), StoreError> {
         self.open = None;
         self.token += 1;
         let client = self.store.connect(&format!("lane {}", self.id.0)).await?;

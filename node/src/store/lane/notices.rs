@@ -7,7 +7,7 @@ use tertulia_wire::{
 };
 use tokio_postgres::types::ToSql;
 
-use super::{Lane, collect, fence_columns};
+use super::{LaneConnection, collect, fence_columns};
 use crate::store::{
     StoreError, StoredDevice, WrittenNotice, column, conversation_column, notices::device_column, slot_column,
     user_column,
@@ -27,7 +27,7 @@ pub struct NoticeBatch {
     pub attempts: Vec<(Slot, UserId, PushAttempt)>,
 }
 
-impl Lane {
+impl LaneConnection {
     pub async fn keep_notices(&mut self, batch: &NoticeBatch) -> Result<(), StoreError> {
         let (slots, epochs) = fence_columns(&batch.slots);
         let (devices, notices) = (&batch.devices, &batch.notices);

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tokio_postgres::types::ToSql;
 
-use super::{Lane, collect};
+use super::{LaneConnection, collect};
 use crate::store::{StoreError, column, conversation_column, slot_column, user_column};
 
 /// How a member's history differs from the events since they joined.
@@ -32,7 +32,7 @@ pub enum PastChange {
     Deleted(Seq),
 }
 
-impl Lane {
+impl LaneConnection {
     /// `of_batch` are the parameters of `statement`, which is the same in every call.
     pub(super) async fn append_with_past(
         &mut self,

@@ -12,7 +12,7 @@ use tertulia_wire::{
 };
 use tokio_postgres::{Row, types::ToSql};
 
-use super::{Lane, collect};
+use super::{LaneConnection, collect};
 use crate::store::{StoreError, column, conversation_column, counter, personal::job, slot_column, user_column};
 
 macro_rules! jobs_of {
@@ -44,7 +44,7 @@ enum Existing {
     IsReplaced,
 }
 
-impl Lane {
+impl LaneConnection {
     /// Carries out a call that writes.
     pub async fn write_personal(
         &mut self,

@@ -7,7 +7,7 @@ use tertulia_backoff::Backoff;
 use tertulia_shard_map::Slot;
 use tokio::time::{Sleep, sleep};
 
-use super::{Lane, StoreError};
+use super::{LaneConnection, StoreError};
 
 pub(super) const BACKOFF: Backoff = Backoff::from_millis(50, 2_000);
 
@@ -16,7 +16,7 @@ pub(super) const BACKOFF: Backoff = Backoff::from_millis(50, 2_000);
 pub enum Recovery {
     /// The write may be committed or not, and the lane is open again: repeat it.
     Repeat,
-    /// The outcome is unknown and the store does not answer. Retry after a [`pause`](Lane::pause).
+    /// The outcome is unknown and the store does not answer. Retry after a [`pause`](LaneConnection::pause).
     Unreachable,
     /// Nothing was written, because these slots belong to another owner or epoch.
     Deposed(Vec<Slot>),
@@ -29,7 +29,7 @@ pub enum Recovery {
 #[error("a newer incarnation of this node is running")]
 pub struct Superseded;
 
-impl Lane {
+impl LaneConnection {
     pub async fn recover(&mut self, failure: StoreError) -> Result<Recovery, Superseded> {
         match failure {
             StoreError::SlotsFenced(slots) if !slots.is_empty() => Ok(Recovery::Deposed(slots)),

@@ -9,7 +9,7 @@ use tertulia_wire::{
 };
 use tokio_postgres::{Row, types::ToSql};
 
-use super::{Lane, collect};
+use super::{LaneConnection, collect};
 use crate::store::{
     Case, RemovalCursor, StoreError, column, conversation_column, event_column,
     reports::{REMOVAL, case, report_column, report_id},
@@ -26,7 +26,7 @@ const SETTLE: &str = "SELECT settle_report($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11,$
 const CLAIMED_AT_ONCE: i64 = 8;
 /// A user's removals that run at the same time.
 const REMOVALS_RUNNING_MAX: i64 = 10;
-/// The bits of the column `untold`.
+/// The bits of the column `unsent`.
 const FILED: i16 = 1;
 const ENDED: i16 = 2;
 
@@ -73,14 +73,14 @@ pub struct Claimed {
     pub case: Case,
     /// Whether a released message is still to be sent, or a removal to be continued.
     pub is_pending: bool,
-    pub untold: Milestones,
+    pub unsent: Milestones,
 }
 
 /// What was done for a claimed row.
 #[derive(Debug)]
 pub struct Settled {
     pub id: ReportId,
-    pub told: Milestones,
+    pub sent: Milestones,
     /// Set if the pending work is over.
     pub end: Option<WorkEnd>,
     /// A removal's count and cursor.
@@ -96,7 +96,7 @@ pub enum WorkEnd {
     Removed,
 }
 
-impl Lane {
+impl LaneConnection {
     pub async fn file_report(
         &mut self,
         owned: (Slot, Epoch),
@@ -171,8 +171,8 @@ impl Lane {
         again_ms: i64,
         settled: &Settled,
     ) -> Result<(), StoreError> {
-        let Settled { id, told, end, progress, next_ms } = settled;
-        let told = if told.filed { FILED } else { 0 } | if told.ended { ENDED } else { 0 };
+        let Settled { id, sent, end, progress, next_ms } = settled;
+        let sent = if sent.filed { FILED } else { 0 } | if sent.ended { ENDED } else { 0 };
         let (message, failure) = match end {
             Some(WorkEnd::Sent(message)) => (Some(event_column(*message)), None),
             Some(WorkEnd::Refused(code)) => (None, Some(code.as_str())),
@@ -181,7 +181,7 @@ impl Lane {
         let cursor = progress.as_ref().map(|(_, cursor)| cursor);
         let params: [&(dyn ToSql + Sync); 10] = [
             &report_column(*id),
-            &told,
+            &sent,
             &end.is_some(),
             &message,
             &failure,
@@ -196,11 +196,11 @@ impl Lane {
 }
 
 fn claimed(row: &Row) -> Result<Claimed, StoreError> {
-    let untold: i16 = row.try_get("untold")?;
+    let unsent: i16 = row.try_get("untold")?;
     Ok(Claimed {
         id: report_id(row)?,
         case: case(row)?,
         is_pending: row.try_get("is_pending")?,
-        untold: Milestones { filed: untold & FILED != 0, ended: untold & ENDED != 0 },
+        unsent: Milestones { filed: unsent & FILED != 0, ended: unsent & ENDED != 0 },
     })
 }

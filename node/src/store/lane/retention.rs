@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, Epoch, Slot};
 use tertulia_wire::{client::Timer, cluster::ReleasedFile};
 use tokio_postgres::types::ToSql;
 
-use super::{AppendBatch, Lane, append, collect};
+use super::{AppendBatch, LaneConnection, append, collect};
 use crate::store::{Consumer, StoreError, column, conversation_column, counter, retention::timer_column, slot_column};
 
 const EXPIRE: &str =
@@ -71,7 +71,7 @@ pub struct ExpiryStep {
     pub next_ms: Option<i64>,
 }
 
-impl Lane {
+impl LaneConnection {
     pub async fn expire(
         &mut self,
         owned: (Slot, Epoch),

@@ -9,7 +9,7 @@ use tertulia_wire::{
 use tokio_postgres::{Row, types::ToSql};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::{Lane, collect};
+use super::{LaneConnection, collect};
 use crate::store::{
     StoreError, column, conversation_column, event_column,
     schedule::{KeptTerms, scheduled},
@@ -26,7 +26,7 @@ const POSTPONE: &str = "SELECT postpone_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9,$1
 /// The most messages claimed at once from one slot.
 const CLAIMED_AT_ONCE: i64 = 32;
 
-impl Lane {
+impl LaneConnection {
     pub async fn change_schedule(
         &mut self,
         owned: (Slot, Epoch),

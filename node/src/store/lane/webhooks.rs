@@ -5,7 +5,7 @@ use tertulia_wire::cluster::{PersonalJob, PersonalJobKind};
 use tokio::time::timeout;
 use tokio_postgres::types::ToSql;
 
-use super::Lane;
+use super::LaneConnection;
 use crate::store::{REPLY_TIMEOUT, Store, StoreError, personal::job, slot_column, user_column};
 
 const EXPECT: &str = "SELECT expect_personal_webhook($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11,$12)";
@@ -14,7 +14,7 @@ const CLAIM: &str = "SELECT user_id, kind, started_at_ms, ended_at_ms, progress,
 const SETTLE: &str = "SELECT settle_personal_webhooks($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 
 /// Pending webhooks of one user and kind. The oldest are dropped.
-const UNTOLD_MAX: i32 = 16;
+const UNSENT_MAX: i32 = 16;
 const CLAIMED_AT_ONCE: i64 = 16;
 
 /// A job that is about to end.
@@ -34,7 +34,7 @@ pub struct JobWebhooks {
     pub started_at_ms: Vec<i64>,
 }
 
-impl Lane {
+impl LaneConnection {
     pub async fn expect_personal_webhook(
         &mut self,
         owned: (Slot, Epoch),
@@ -42,7 +42,7 @@ impl Lane {
         job: &EndingJob,
     ) -> Result<(), StoreError> {
         let params: [&(dyn ToSql + Sync); 5] =
-            [&user_column(job.user), &(job.kind as i16), &job.lease, &job.offer_at_ms, &UNTOLD_MAX];
+            [&user_column(job.user), &(job.kind as i16), &job.lease, &job.offer_at_ms, &UNSENT_MAX];
         self.ask_of_slot(EXPECT, owned, now_ms, &params).await.map(drop)
     }
 

@@ -37,7 +37,7 @@ const LEFT_BEHIND: &str = "SELECT DISTINCT split_part(name, '_', 4) FROM (\
          UNION ALL SELECT s.subname::text FROM pg_subscription s \
              JOIN pg_database d ON d.oid = s.subdbid AND d.datname = current_database()) o WHERE starts_with(name, $1)";
 /// Unlike the store's owners, nobody waits for this: better late than in the way.
-const LOCK_GENTLY: &str = "SET lock_timeout = '2s'";
+const SET_LOCK_TIMEOUT: &str = "SET lock_timeout = '2s'";
 
 impl Store {
     /// The moves that have replication objects here.
@@ -142,7 +142,7 @@ impl MoveEnd {
         if self.client.query_opt(IS_GIVEN_UP, &[&slot_column(slot), &self.id_column()]).await?.is_none() {
             return Ok(());
         }
-        self.client.batch_execute(LOCK_GENTLY).await?;
+        self.client.batch_execute(SET_LOCK_TIMEOUT).await?;
         for row in self.client.query(HALF_DETACHED, &[]).await? {
             let (parent, leaf): (String, String) = (row.try_get(0)?, row.try_get(1)?);
             self.client.batch_execute(&format!("ALTER TABLE {parent} DETACH PARTITION {leaf} FINALIZE")).await?;

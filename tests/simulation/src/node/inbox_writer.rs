@@ -12,7 +12,7 @@ use tertulia_node::{
         addressed::Addressed,
         tail::{Priority, SendId, SendOutcome},
     },
-    mailbox::fold::{EventFacts, Folded, fold, is_told, stand},
+    mailbox::fold::{EventFacts, Folded, fold, is_visible_to, stand},
 };
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};
 use tertulia_test_invariants::Invariant;
@@ -340,7 +340,7 @@ fn folded(
             }
         },
         DeliverEntry::Standing(told) => {
-            Ok(row.filter(|_| is_told(user, told)).and_then(|row| stand(&row, user, &told.standing)))
+            Ok(row.filter(|_| is_visible_to(user, told)).and_then(|row| stand(&row, user, &told.standing)))
         }
     }
 }

@@ -233,7 +233,7 @@ impl World {
                 Decision::Known(answer) => awaiting.push((command, Verdict::Known(answer))),
                 Decision::Refuse(refusal) => awaiting.push((command, Verdict::Refused(refusal))),
                 Decision::Commit(due) => awaiting.push((command, Verdict::Due(due))),
-                Decision::Tell(_) | Decision::Deliver(_) => unreachable!("nobody types here"),
+                Decision::Typing(_) | Decision::Deliver(_) => unreachable!("nobody types here"),
             }
         }
         lane.back(later.into_iter());

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::{Targets, reading::Reading};
 
-const ANSWER_WITHIN: Duration = Duration::from_millis(1_500);
+const ANSWER_TIMEOUT: Duration = Duration::from_millis(1_500);
 const AT_ONCE: usize = 32;
 /// A router's metrics are about 100 KiB.
 const BODY_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -38,7 +38,7 @@ impl Scraper {
     pub fn new(own: PeerName, metrics: Metrics) -> reqwest::Result<Self> {
         // Plain HTTP, straight to the process's address. No connection stays open: on a router it would take a client's place.
         let http = Client::builder().no_proxy().redirect(Policy::none()).tls_certs_only([]).pool_max_idle_per_host(0);
-        Ok(Self { own, metrics, http: http.timeout(ANSWER_WITHIN).build()? })
+        Ok(Self { own, metrics, http: http.timeout(ANSWER_TIMEOUT).build()? })
     }
 
     /// `None` for a process that has no known address or does not answer in time.

@@ -9,7 +9,7 @@ use tertulia_wire::cluster::ProcessLevel;
 
 use super::rounded;
 use crate::admin::console::{
-    look::{Heard, connected},
+    look::{NodeReport, connected},
     measure::{Activity, Distribution, Measured, Percentiles, Targets},
 };
 
@@ -65,12 +65,12 @@ impl<'a> Processes<'a> {
     /// Nodes are those of the map. Routers and workers are those of the configuration, and any others that are connected.
     pub fn new(
         map: Option<&ShardMap>,
-        nodes: &'a [Heard],
+        nodes: &'a [NodeReport],
         targets: &'a Targets,
         measured: &'a BTreeMap<PeerName, Option<Measured>>,
     ) -> Self {
         let is_edge = |name: &PeerName| matches!(name, PeerName::Router(_) | PeerName::Worker(_));
-        let statuses = || nodes.iter().filter_map(|heard| heard.status.as_ref());
+        let statuses = || nodes.iter().filter_map(|reported| reported.status.as_ref());
         let introduced: BTreeMap<_, _> = statuses().flat_map(connected).collect();
         let mut answering: BTreeSet<PeerName> = introduced.keys().copied().filter(is_edge).collect();
         let in_map = map.into_iter().flat_map(ShardMap::nodes).map(|(node, _)| PeerName::Node(node));

@@ -118,8 +118,8 @@ fn shown(map: Option<&ShardMap>) -> State {
         },
         map,
         nodes: &[
-            Heard { node: NODE, status: Some(status), load: Some(load) },
-            Heard { node: NodeId::new(2), status: None, load: None },
+            NodeReport { node: NODE, status: Some(status), load: Some(load) },
+            NodeReport { node: NodeId::new(2), status: None, load: None },
         ],
         moves: &[MoveProgress { bytes: 5, bytes_total: 10, ..MoveProgress::new(MoveId::new(5)) }],
         queues: Some(&[QueueSeen {

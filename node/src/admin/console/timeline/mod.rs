@@ -82,8 +82,8 @@ fn runs(changes: &[AppliedChange]) -> Vec<Run> {
         }
         let is_merged = match &event {
             MapEvent::Move { id, .. } => {
-                let place = *moves.entry(*id).or_insert(runs.len());
-                runs.get_mut(place).map(|run| (run.until_ms, run.event) = (change.at_ms, event.clone())).is_some()
+                let index = *moves.entry(*id).or_insert(runs.len());
+                runs.get_mut(index).map(|run| (run.until_ms, run.event) = (change.at_ms, event.clone())).is_some()
             }
             MapEvent::Handover(batch) => runs.last_mut().is_some_and(|run| run.absorb(batch, change.at_ms)),
             _ => false,

@@ -55,7 +55,7 @@ fn who_is_away_is_told_at_once_and_who_is_here_when_nobody_acknowledges() {
     tracker.fact(message(ANA, 3), LATER);
     tracker.fact(Fact::Seen(item(ANA, 3)), LATER);
     assert!(tracker.due(LATER + 100_000, 10).is_empty(), "a session has acknowledged all of them");
-    assert_eq!((tracker.len(), tracker.wants(&item(ANA, 3))), (0, Some(Wish::Unneeded)));
+    assert_eq!((tracker.len(), tracker.wants(&item(ANA, 3))), (0, Some(NotificationNeed::Unneeded)));
     tracker.left(SLOT, ANA);
     tracker.fact(message(ANA, 4), LATER);
     assert_eq!(seqs(&tracker.due(LATER, 10)), [4]);
@@ -69,7 +69,7 @@ fn who_has_no_device_and_what_is_old_is_nothing_to_tell_of() {
     assert_eq!(tracker.len(), 0);
     tracker.registered(SLOT, BEA);
     tracker.fact(message(BEA, 2), LATER);
-    assert_eq!(tracker.wants(&item(BEA, 2)), Some(Wish::Wanted));
+    assert_eq!(tracker.wants(&item(BEA, 2)), Some(NotificationNeed::Wanted));
 }
 
 #[test]
@@ -102,12 +102,12 @@ fn after_a_take_over_nothing_is_unneeded_before_the_store_has_been_asked_and_ses
     tracker.fact(message(ANA, 2), LATER);
     tracker.fact(message(BEA, 1), LATER);
     assert_eq!(tracker.wants(&item(ANA, 1)), None);
-    let untold = Due { item: item(ANA, 1), event: EventId::from_u128(1), trace: None };
+    let unnotified = Due { item: item(ANA, 1), event: EventId::from_u128(1), trace: None };
     tracker.loaded(SLOT, Epoch::new(6), vec![BEA], vec![], LATER);
-    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![(untold, LATER)], LATER);
+    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![(unnotified, LATER)], LATER);
     assert_eq!(
         (tracker.len(), tracker.wants(&item(ANA, 1)), tracker.wants(&item(BEA, 1))),
-        (2, Some(Wish::Wanted), Some(Wish::Unneeded))
+        (2, Some(NotificationNeed::Wanted), Some(NotificationNeed::Unneeded))
     );
     assert!(tracker.due(LATER + 4_999, 10).is_empty(), "sessions attach again");
     assert_eq!(seqs(&tracker.due(LATER + 5_000, 10)), [1, 2]);
@@ -120,11 +120,11 @@ fn what_is_seen_while_the_store_is_asked_is_not_told() {
     let mut tracker = PendingNotifications::new(SETTINGS);
     tracker.open(SLOT, EPOCH, STORE, LATER);
     tracker.fact(Fact::Seen(item(ANA, 2)), LATER);
-    let untold = |seq| (Due { item: item(ANA, seq), event: EventId::from_u128(seq.into()), trace: None }, LATER);
-    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![untold(2), untold(3)], LATER);
+    let unnotified = |seq| (Due { item: item(ANA, seq), event: EventId::from_u128(seq.into()), trace: None }, LATER);
+    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![unnotified(2), unnotified(3)], LATER);
     assert_eq!(
         (tracker.wants(&item(ANA, 2)), tracker.wants(&item(ANA, 3))),
-        (Some(Wish::Unneeded), Some(Wish::Wanted))
+        (Some(NotificationNeed::Unneeded), Some(NotificationNeed::Wanted))
     );
 }
 
@@ -138,12 +138,16 @@ fn what_finds_no_room_is_loaded_again_once_there_is_some() {
     tracker.fact(Fact::Seen(item(ANA, 4)), LATER);
     assert_eq!(tracker.to_load(), [(SLOT, EPOCH, STORE)]);
     let has_room = (tracker.wants(&item(ANA, 4)), tracker.wants(&item(ANA, 7)));
-    assert_eq!(has_room, (Some(Wish::Unneeded), Some(Wish::Unsure)), "nobody may take the last one for told");
-    let untold = Due { item: item(ANA, 7), event: EventId::from_u128(7), trace: None };
+    assert_eq!(
+        has_room,
+        (Some(NotificationNeed::Unneeded), Some(NotificationNeed::Unsure)),
+        "nobody may take the last one for told"
+    );
+    let unnotified = Due { item: item(ANA, 7), event: EventId::from_u128(7), trace: None };
     tracker.loads(SLOT);
-    assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(Wish::Unsure), 0));
-    tracker.loaded(SLOT, EPOCH, vec![], vec![(untold, LATER)], LATER);
-    assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(Wish::Wanted), 0));
+    assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(NotificationNeed::Unsure), 0));
+    tracker.loaded(SLOT, EPOCH, vec![], vec![(unnotified, LATER)], LATER);
+    assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(NotificationNeed::Wanted), 0));
 }
 
 #[test]
@@ -153,17 +157,24 @@ fn what_is_left_out_while_the_store_is_asked_is_asked_again() {
     tracker.loads(SLOT);
     tracker.missed(&[message(ANA, 2)]);
     tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
-    assert_eq!((tracker.to_load(), tracker.wants(&item(ANA, 2))), (vec![(SLOT, EPOCH, STORE)], Some(Wish::Unsure)));
+    assert_eq!(
+        (tracker.to_load(), tracker.wants(&item(ANA, 2))),
+        (vec![(SLOT, EPOCH, STORE)], Some(NotificationNeed::Unsure))
+    );
     tracker.loads(SLOT);
     tracker.not_loaded(SLOT, EPOCH);
     assert_eq!(tracker.to_load().len(), 1);
     tracker.loads(SLOT);
     tracker.not_loaded(SLOT, EPOCH);
     tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
-    assert_eq!((tracker.to_load().len(), tracker.wants(&item(ANA, 2))), (1, Some(Wish::Unsure)), "that was not all");
+    assert_eq!(
+        (tracker.to_load().len(), tracker.wants(&item(ANA, 2))),
+        (1, Some(NotificationNeed::Unsure)),
+        "that was not all"
+    );
     tracker.loads(SLOT);
     tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
-    assert_eq!((tracker.to_load().len(), tracker.wants(&item(ANA, 2))), (0, Some(Wish::Unneeded)));
+    assert_eq!((tracker.to_load().len(), tracker.wants(&item(ANA, 2))), (0, Some(NotificationNeed::Unneeded)));
 }
 
 #[test]

@@ -25,9 +25,9 @@ fn item(number: u128) -> WebhookItem {
     }
 }
 
-fn lot(previous: u128, items: &[u128], last: u128) -> Lot {
+fn batch(previous: u128, items: &[u128], last: u128) -> CommittedBatch {
     let items = items.iter().copied().map(item).collect();
-    Lot { slot: SLOT, epoch: EPOCH, previous: id(previous), last: id(last), items }
+    CommittedBatch { slot: SLOT, epoch: EPOCH, previous: id(previous), last: id(last), items }
 }
 
 fn page(items: &[u128], read_to: u128, reach: PageReach) -> WebhookPage {
@@ -58,7 +58,7 @@ fn to_read(ledger: &mut Ledger, now_ms: i64) -> Vec<EventId> {
 #[test]
 fn a_message_is_offered_less_and_less_often_until_it_is_final_and_the_cursor_waits_for_it() {
     let mut ledger = ledger();
-    ledger.committed(lot(10, &[11, 13], 14), 0);
+    ledger.committed(batch(10, &[11, 13], 14), 0);
     assert_eq!(due(&mut ledger, 0), [11, 13]);
     assert!(due(&mut ledger, 999).is_empty());
     ledger.is_final(SLOT, item(13));
@@ -69,18 +69,18 @@ fn a_message_is_offered_less_and_less_often_until_it_is_final_and_the_cursor_wai
     assert_eq!(due(&mut ledger, 6_000), [11], "never less often than that");
     ledger.is_final(SLOT, item(11));
     assert_eq!((cursor(&mut ledger), cursor(&mut ledger), ledger.len()), (Some(id(14)), None, 0));
-    ledger.committed(lot(14, &[15], 15), 9_000);
-    ledger.committed(lot(15, &[17], 17), 9_000);
+    ledger.committed(batch(14, &[15], 15), 9_000);
+    ledger.committed(batch(15, &[17], 17), 9_000);
     ledger.is_final(SLOT, item(15));
     assert_eq!(cursor(&mut ledger), Some(id(15)));
-    ledger.committed(lot(17, &[], 18), 9_000);
+    ledger.committed(batch(17, &[], 18), 9_000);
     assert_eq!(cursor(&mut ledger), None);
 }
 
 #[test]
 fn an_offer_that_is_not_taken_is_made_again() {
     let mut ledger = ledger();
-    ledger.committed(lot(10, &[11], 11), 0);
+    ledger.committed(batch(10, &[11], 11), 0);
     let offered = ledger.due(0, 10);
     assert_eq!(offered, [Due { slot: SLOT, item: item(11) }]);
     ledger.not_taken(&offered, 500);
@@ -93,7 +93,7 @@ fn after_a_take_over_the_log_is_read_from_the_cursor_and_what_is_committed_meanw
     let mut ledger = Ledger::new(SETTINGS);
     ledger.open(SLOT, EPOCH, STORE, id(5), id(10));
     assert_eq!((to_read(&mut ledger, 0), to_read(&mut ledger, 0)), (vec![id(5)], vec![]));
-    ledger.committed(lot(10, &[11], 11), 0);
+    ledger.committed(batch(10, &[11], 11), 0);
     ledger.page(SLOT, Epoch::new(6), page(&[6], 6, PageReach::End), 0);
     assert_eq!(ledger.len(), 0, "another epoch's");
     // The page was read before 11 was committed.
@@ -103,7 +103,7 @@ fn after_a_take_over_the_log_is_read_from_the_cursor_and_what_is_committed_meanw
     assert_eq!((to_read(&mut ledger, 99), to_read(&mut ledger, 100)), (vec![], vec![id(8)]));
     // This one after it, and after 12, of which nobody has told yet.
     ledger.page(SLOT, EPOCH, page(&[9, 11, 12], 12, PageReach::End), 100);
-    ledger.committed(lot(11, &[12], 12), 100);
+    ledger.committed(batch(11, &[12], 12), 100);
     assert_eq!((due(&mut ledger, 100), to_read(&mut ledger, 100)), (vec![9, 11, 12], vec![]));
     ledger.is_final(SLOT, item(7));
     assert_eq!(cursor(&mut ledger), Some(id(8)));
@@ -112,7 +112,7 @@ fn after_a_take_over_the_log_is_read_from_the_cursor_and_what_is_committed_meanw
 #[test]
 fn what_was_missed_is_read() {
     let mut ledger = ledger();
-    ledger.committed(lot(12, &[13], 13), 0);
+    ledger.committed(batch(12, &[13], 13), 0);
     assert_eq!((ledger.len(), to_read(&mut ledger, 0)), (0, vec![id(10)]));
     ledger.missed(SLOT, EPOCH);
     ledger.page(SLOT, EPOCH, page(&[11, 13], 13, PageReach::End), 0);
@@ -121,16 +121,16 @@ fn what_was_missed_is_read() {
     ledger.missed(SLOT, Epoch::new(6));
     assert_eq!((due(&mut ledger, 0), to_read(&mut ledger, 0)), (vec![11, 13], vec![]));
     // The lane found entries of its own of which nobody has told.
-    ledger.committed(lot(15, &[], 15), 0);
+    ledger.committed(batch(15, &[], 15), 0);
     assert_eq!(to_read(&mut ledger, 0), [id(13)]);
 }
 
 #[test]
 fn beyond_its_room_a_slot_waits_in_its_log_and_goes_on_where_it_stopped() {
     let mut ledger = ledger();
-    ledger.committed(lot(10, &[11, 12, 13, 14, 15, 16], 16), 0);
+    ledger.committed(batch(10, &[11, 12, 13, 14, 15, 16], 16), 0);
     assert_eq!((due(&mut ledger, 0), to_read(&mut ledger, 0)), (vec![11, 12, 13, 14], vec![]));
-    ledger.committed(lot(16, &[17], 17), 0);
+    ledger.committed(batch(16, &[17], 17), 0);
     ledger.is_final(SLOT, item(12));
     assert!(to_read(&mut ledger, 0).is_empty());
     ledger.is_final(SLOT, item(11));
@@ -150,14 +150,14 @@ fn beyond_its_room_a_slot_waits_in_its_log_and_goes_on_where_it_stopped() {
 fn all_slots_share_a_bound_and_one_that_is_closed_takes_nothing_of_it() {
     let mut ledger = ledger();
     ledger.open(OTHER, EPOCH, STORE, id(0), id(0));
-    ledger.committed(lot(10, &[11, 12, 13, 14], 14), 0);
-    ledger.committed(Lot { slot: OTHER, ..lot(0, &[1, 2, 3], 3) }, 0);
+    ledger.committed(batch(10, &[11, 12, 13, 14], 14), 0);
+    ledger.committed(CommittedBatch { slot: OTHER, ..batch(0, &[1, 2, 3], 3) }, 0);
     assert_eq!((ledger.len(), to_read(&mut ledger, 0)), (6, vec![]));
     ledger.close(SLOT);
     assert_eq!((ledger.len(), to_read(&mut ledger, 0)), (2, vec![id(2)]));
     ledger.is_final(SLOT, item(11));
     assert_eq!(cursor(&mut ledger), None);
-    ledger.committed(lot(14, &[15], 15), 0);
+    ledger.committed(batch(14, &[15], 15), 0);
     assert_eq!(ledger.len(), 2);
 }
 
@@ -165,7 +165,7 @@ fn all_slots_share_a_bound_and_one_that_is_closed_takes_nothing_of_it() {
 fn a_delayed_ledger_reads_an_event_when_it_is_old_enough() {
     let mut ledger = Ledger::new(LedgerSettings { delay_ms: 5_000, ..SETTINGS });
     ledger.open(SLOT, EPOCH, STORE, id(10), id(10));
-    ledger.committed(lot(10, &[], 12), 100);
+    ledger.committed(batch(10, &[], 12), 100);
     assert_eq!((cursor(&mut ledger), to_read(&mut ledger, 100)), (None, vec![id(10)]));
     ledger.page(SLOT, EPOCH, page(&[], 10, PageReach::Before { created_at_ms: 90 }), 100);
     assert_eq!((to_read(&mut ledger, 5_089), to_read(&mut ledger, 5_090)), (vec![], vec![id(10)]));

@@ -9,7 +9,7 @@ use tertulia_wire::cluster::Refusal;
 use super::Committer;
 use crate::{
     clock,
-    log::append::{Details, Log, Request, Wanted, backlog::Command, import::Past},
+    log::append::{Details, Log, Lookups, Request, backlog::Command, import::Past},
     store::{ConversationKey, StoreError, StoredConversation, StoredMember, StoredTarget},
 };
 
@@ -130,7 +130,7 @@ impl Committer {
 
     fn note(
         &mut self,
-        wanted: Wanted,
+        wanted: Lookups,
         targets: Vec<Option<StoredTarget>>,
         members: Vec<Option<StoredMember>>,
         positions: Vec<Option<MessageNo>>,

@@ -38,13 +38,13 @@ impl Log {
         draft.touch(import.slot, self.epoch(import.slot).ok_or(Refusal::NotServing)?);
         let past = mem::take(&mut details.past);
         let mut importer = Importer { log: self, slot: import.slot, past, draft, details, moment, is_full: false };
-        let outcomes = import.entries.iter().enumerate().map_while(|(place, entry)| importer.entry(place, entry));
+        let outcomes = import.entries.iter().enumerate().map_while(|(index, entry)| importer.entry(index, entry));
         Ok(Decision::Commit(Due::Answer(Answer::Import(outcomes.collect()))))
     }
 }
 
 impl Importer<'_, '_> {
-    fn entry(&mut self, place: usize, entry: &ImportEntry) -> Option<ImportOutcome> {
+    fn entry(&mut self, index: usize, entry: &ImportEntry) -> Option<ImportOutcome> {
         if self.is_full {
             return None;
         }
@@ -75,8 +75,8 @@ impl Importer<'_, '_> {
                         return Some(ImportOutcome::Superseded);
                     }
                 }
-                Action::React { .. } if self.past.has_later_reaction(place) => return Some(ImportOutcome::Superseded),
-                Action::HandOver(_) if place > 0 => return None,
+                Action::React { .. } if self.past.has_later_reaction(index) => return Some(ImportOutcome::Superseded),
+                Action::HandOver(_) if index > 0 => return None,
                 _ => {}
             }
         }

@@ -35,7 +35,7 @@ impl Past {
             }
         }
         let (mut members, mut reactions, mut times) = (Vec::new(), Vec::new(), Vec::new());
-        for (place, &ImportEntry { conversation, user, ref what, .. }) in import.entries.iter().enumerate() {
+        for (index, &ImportEntry { conversation, user, ref what, .. }) in import.entries.iter().enumerate() {
             match what {
                 Imported::Event { key, .. } if past.event(conversation, key).is_some() => {}
                 Imported::Event {
@@ -48,10 +48,10 @@ impl Past {
                     let Some(message) = past.message(conversation, message) else { continue };
                     let body = encode_reaction(&ReactionBody { emoji: emoji.clone(), change: opposite(*change) });
                     reactions.push(SoughtReaction { conversation, message: message.seq, user, body });
-                    times.push((place, *at_ms));
+                    times.push((index, *at_ms));
                 }
                 Imported::Event { action: ImportAction::Group(Action::HandOver(it)), .. }
-                    if place == 0 && !conversation.is_direct() =>
+                    if index == 0 && !conversation.is_direct() =>
                 {
                     past.merge_read = store.last_joined(import.slot, conversation, &[it.from, it.into]).await?;
                 }
@@ -88,8 +88,8 @@ impl Past {
     }
 
     /// The same for the reaction at this place of the import.
-    pub(super) fn has_later_reaction(&self, place: usize) -> bool {
-        self.undone.contains(&place)
+    pub(super) fn has_later_reaction(&self, index: usize) -> bool {
+        self.undone.contains(&index)
     }
 }
 

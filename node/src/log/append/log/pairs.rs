@@ -48,7 +48,7 @@ impl Log {
         for (ConversationKey { slot, id }, pair) in missing {
             match stored.remove(&id) {
                 Some(found) => self.load(slot, found),
-                None => self.conversations.insert(id, Conversation::imagined(slot, Kind::Direct(pair), APP, 0)),
+                None => self.conversations.insert(id, Conversation::provisional(slot, Kind::Direct(pair), APP, 0)),
             }
         }
     }

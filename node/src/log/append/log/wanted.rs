@@ -10,14 +10,14 @@ use tertulia_wire::{
 
 use super::Log;
 use crate::{
-    log::append::{Request, conversation::Conversation, details::Wanted, rights::Right},
+    log::append::{Request, conversation::Conversation, details::Lookups, rights::Right},
     store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey, entry::mentions},
 };
 
 impl Log {
     /// What else must be looked up before these commands can be decided; their conversations are loaded.
-    pub fn wanted<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)> + Clone) -> Wanted {
-        let mut wanted = Wanted::default();
+    pub fn wanted<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)> + Clone) -> Lookups {
+        let mut wanted = Lookups::default();
         for (_, request) in commands.clone() {
             if let Some(conversation) = self.conversations.get_mut(&request.conversation()) {
                 conversation.make_room();
@@ -100,7 +100,7 @@ impl Log {
     pub fn wanted_bans<'a>(commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
         let wanted = |(slot, request): (Slot, &Request)| {
             let Request::Append(append) = request else { return None };
-            let minds_bans = matches!(
+            let checks_bans = matches!(
                 append.action,
                 Action::Add { .. }
                     | Action::Join { .. }
@@ -108,7 +108,7 @@ impl Log {
                     | Action::Ban { .. }
                     | Action::Unban { .. }
             );
-            (minds_bans && !append.conversation.is_direct())
+            (checks_bans && !append.conversation.is_direct())
                 .then_some(ConversationKey { slot, id: append.conversation })
         };
         commands.filter_map(wanted).collect::<HashSet<_>>().into_iter().collect()

@@ -49,6 +49,6 @@ fn a_block_stops_a_keyed_conversation_within_its_batch() {
     }
     let batch = vec![write("1"), bea(BlockChange::Block), write("2"), bea(BlockChange::Unblock), write("3")];
     let of_messages = Vec::from_iter(lane.commit(batch).0.into_iter().step_by(2));
-    let commit = |place| Decision::Commit(Due::Event(place));
+    let commit = |index| Decision::Commit(Due::Event(index));
     assert_eq!(of_messages, [commit(0), Decision::Refuse(Refusal::Blocked), commit(1)]);
 }

@@ -8,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::*;
-use crate::store::{MemberKey, Senior, StoredMember, WrittenKind, entry::Reach};
+use crate::store::{MemberKey, MemberSeniority, StoredMember, WrittenKind, entry::Reach};
 
 fn users(range: std::ops::Range<u128>) -> Vec<UserId> {
     range.map(UserId::from_u128).collect()
@@ -150,14 +150,14 @@ fn one_more_than_the_limit_makes_a_group_large_by_an_event_that_all_get() {
     assert_eq!((crossing.recipients.len(), crossing.reach), (6, Reach::Interested));
     assert!(matches!(draft.batch.conversations[0].kind, WrittenKind::Group { large: true, .. }));
     // From then on mailboxes get what concerns their user; the others are told if they want to.
-    let said = lane.made(append(GROUP, BEA, "m", message("hello")));
-    assert_eq!((recipients(&said), said.reach), (vec![(BEA, Membership::Stays)], Reach::Interested));
+    let plain = lane.made(append(GROUP, BEA, "m", message("hello")));
+    assert_eq!((recipients(&plain), plain.reach), (vec![(BEA, Membership::Stays)], Reach::Interested));
     let mentions = |users: &[UserId]| Action::Message {
         body: encode_message(&MessageBody { mentions: users.to_vec(), ..MessageBody::default() }),
     };
-    let told = lane.made(append(GROUP, BEA, "m2", mentions(&[ANA, EVE, BEA, ANA])));
+    let delivery = lane.made(append(GROUP, BEA, "m2", mentions(&[ANA, EVE, BEA, ANA])));
     let concerned = [(ANA, Membership::Stays), (BEA, Membership::Stays)];
-    assert_eq!(recipients(&told), concerned, "whom it mentions, if they are members");
+    assert_eq!(recipients(&delivery), concerned, "whom it mentions, if they are members");
     let joined = lane.made(add("a2", ANA, &[EVE]));
     assert_eq!(recipients(&joined), [(ANA, Membership::StaysSince(Seq::new(1))), (EVE, Membership::Joins)]);
     assert!(!body(&joined).became_large, "once");
@@ -230,7 +230,7 @@ fn the_last_owner_of_a_large_group_goes_when_it_is_known_who_follows() {
     let key = |user| MemberKey { slot: SLOT, conversation: GROUP, user };
     lane.log.learn(&key(ANA), Some(StoredMember { role: Role::Owner, ..stored_member(ANA) }));
     lane.log.learn(&key(BEA), None);
-    let senior = |user, role| Senior { user, role, joined_seq: Seq::new(1) };
+    let senior = |user, role| MemberSeniority { user, role, joined_seq: Seq::new(1) };
     lane.details.add_seniority(GROUP, vec![senior(ANA, Role::Owner)]);
     let requests =
         || vec![Request::Append(Box::new(add("a", ANA, &[BEA]))), Request::Append(Box::new(leave("l", ANA)))];

@@ -22,7 +22,7 @@ fn seqs_are_contiguous_per_conversation_across_batches() {
     let mut lane = Lane::new();
     let first = [send(ANA, BEA, "1", "a"), send(ANA, EVE, "1", "a"), send(BEA, ANA, "1", "b")];
     let (decisions, draft) = lane.commit(requests(&first));
-    let due = |place| Decision::Commit(Due::Event(place));
+    let due = |index| Decision::Commit(Due::Event(index));
     assert_eq!(decisions, [due(0), due(1), due(2)]);
     assert_eq!(seqs(&draft), [1, 1, 2]);
     assert_eq!(draft.batch.slots, [(SLOT, Epoch::new(7))]);

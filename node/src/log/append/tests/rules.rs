@@ -12,13 +12,13 @@ fn set(sender: UserId, settings: Value) -> Append {
     Append { authority, ..append(GROUP, sender, &settings.to_string(), Action::Update(Open::new(change))) }
 }
 
-fn say(sender: UserId, text: &str) -> Append {
+fn send(sender: UserId, text: &str) -> Append {
     append(GROUP, sender, text, message(text))
 }
 
-fn say_if(sender: UserId, text: &str, last: u64) -> Append {
+fn send_if(sender: UserId, text: &str, last: u64) -> Append {
     let terms = Terms { if_last_message_no: Some(MessageNo::new(last)), ..Terms::default() };
-    Append { terms: Open::new(terms), ..say(sender, text) }
+    Append { terms: Open::new(terms), ..send(sender, text) }
 }
 
 fn group() -> Lane {
@@ -37,7 +37,7 @@ fn only_the_back_end_closes_and_then_only_it_makes_events() {
     for settings in [json!({ "closed": true }), json!({ "closed_reason": "mine" }), json!({ "type": "official" })] {
         assert!(matches!(lane.refusal(set(ANA, settings)), Refusal::NotAllowed(_)));
     }
-    let before = event_of(&lane.made(say(ANA, "before"))).id;
+    let before = event_of(&lane.made(send(ANA, "before"))).id;
     lane.knows_message(GROUP, before, ANA, ANA, 2);
     lane.made(set(APP, json!({ "closed": true, "open": true })));
     let closed = Refusal::NotAllowed("the conversation is closed".into());
@@ -47,51 +47,51 @@ fn only_the_back_end_closes_and_then_only_it_makes_events() {
         assert_eq!(lane.refusal(append(GROUP, ANA, "after", action)), closed);
     }
     assert_eq!(lane.refusal(append(GROUP, EVE, "join", Action::Join { code: None })), closed);
-    assert_eq!(lane.refusal(say(EVE, "a stranger learns nothing")), Refusal::NotFound);
-    known(&lane.append(say(ANA, "before")).0);
+    assert_eq!(lane.refusal(send(EVE, "a stranger learns nothing")), Refusal::NotFound);
+    known(&lane.append(send(ANA, "before")).0);
 
-    lane.made(Append { authority: Authority::App, ..say(APP, "goodbye") });
+    lane.made(Append { authority: Authority::App, ..send(APP, "goodbye") });
     lane.made(set(APP, json!({ "closed": false })));
-    lane.made(say(ANA, "after"));
+    lane.made(send(ANA, "after"));
 }
 
 #[test]
 fn slow_mode_counts_from_a_members_last_message_in_the_log_and_spares_admins() {
     let mut lane = group();
     lane.made(set(ANA, json!({ "slow_mode_s": 30 })));
-    assert_eq!(lane.append(say(BEA, "one")).0, Decision::Later);
+    assert_eq!(lane.append(send(BEA, "one")).0, Decision::Later);
     lane.log.learn_last_messages(GROUP, [(BEA, NOW_MS - 29_000)].into());
-    assert_eq!(lane.refusal(say(BEA, "one")), Refusal::SlowMode { retry_after_ms: 1_000 });
+    assert_eq!(lane.refusal(send(BEA, "one")), Refusal::SlowMode { retry_after_ms: 1_000 });
 
     lane.made(set(ANA, json!({ "slow_mode_s": 29 })));
     assert_eq!(
-        together(&mut lane, [say(BEA, "one"), say(BEA, "two")]),
+        together(&mut lane, [send(BEA, "one"), send(BEA, "two")]),
         [Decision::Commit(Due::Event(0)), Decision::Refuse(Refusal::SlowMode { retry_after_ms: 29_000 })]
     );
-    known(&lane.append(say(BEA, "one")).0);
-    lane.made(say(ANA, "one"));
-    lane.made(say(ANA, "two"));
+    known(&lane.append(send(BEA, "one")).0);
+    lane.made(send(ANA, "one"));
+    lane.made(send(ANA, "two"));
 }
 
 #[test]
 fn of_two_conditional_messages_the_first_wins_and_a_silent_one_does_not_count() {
     let mut lane = group();
-    lane.made(say(ANA, "who takes it?"));
+    lane.made(send(ANA, "who takes it?"));
     let terms = Open::new(Terms { silent: true, ..Terms::default() });
-    let note = lane.made(Append { authority: Authority::App, terms, ..say(APP, "a note") });
+    let note = lane.made(Append { authority: Authority::App, terms, ..send(APP, "a note") });
     assert_eq!((event_of(&note).message_no.get(), event_of(&note).is_silent()), (1, true));
     assert_eq!(
-        together(&mut lane, [say_if(BEA, "me", 1), say_if(ANA, "me", 1)]),
+        together(&mut lane, [send_if(BEA, "me", 1), send_if(ANA, "me", 1)]),
         [Decision::Commit(Due::Event(0)), Decision::Refuse(Refusal::ConditionFailed { message_no: MessageNo::new(2) })]
     );
-    known(&lane.append(say_if(BEA, "me", 1)).0);
+    known(&lane.append(send_if(BEA, "me", 1)).0);
 }
 
 #[test]
 fn an_event_in_the_name_of_a_non_member_is_flagged() {
     let mut lane = group();
     let flags = [ANA, APP, EVE].map(|sender| {
-        let (_, draft) = lane.append(Append { authority: Authority::App, ..say(sender, "hello") });
+        let (_, draft) = lane.append(Append { authority: Authority::App, ..send(sender, "hello") });
         draft.batch.events[0].is_by_outsider
     });
     assert_eq!(flags, [false, false, true]);

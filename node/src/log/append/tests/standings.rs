@@ -180,8 +180,8 @@ fn typing_is_told_to_the_others_and_to_nobody_across_a_block() {
     let mut lane = chatting();
     let typing = |user| Request::Typing(Typing { conversation: direct(), user, origin: None, typing: true });
     let (decisions, draft) = lane.commit(vec![typing(ANA), typing(EVE)]);
-    let Decision::Tell(told) = &decisions[0] else { panic!("{decisions:?}") };
-    assert_eq!(told.recipients, [BEA]);
+    let Decision::Typing(delivery) = &decisions[0] else { panic!("{decisions:?}") };
+    assert_eq!(delivery.recipients, [BEA]);
     assert_eq!(decisions[1], Decision::Known(Answer::Typing));
     assert!(draft.batch.is_empty());
     lane.commit(vec![block(BEA, ANA, BlockChange::Block)]);

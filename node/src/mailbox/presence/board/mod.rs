@@ -1,11 +1,11 @@
 //! Tracks who is online, who watches whom, and the last state sent to each watcher. Pure: time is an argument, and
 //! loads and pushes are effects.
 //!
-//! [`watches`] holds the subscriptions. [`sights`] checks visibility and notifies watchers.
+//! [`watches`] holds the subscriptions. [`visibility`] checks visibility and notifies watchers.
 
-mod sights;
 #[cfg(test)]
 mod tests;
+mod visibility;
 mod watches;
 
 use std::{
@@ -18,7 +18,7 @@ use tertulia_shard_map::{Epoch, Generations, SessionId, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{Presence, Refusal, WatchPresence};
 use tokio::time::Instant;
 
-use crate::store::Sight;
+use crate::store::WatchPair;
 
 /// A user stays online for so long after the last session ended.
 pub const LINGER: Duration = Duration::from_secs(5);
@@ -66,7 +66,7 @@ pub struct Load {
     pub slot: Slot,
     pub epoch: Epoch,
     pub store: StoreId,
-    pub sights: Vec<Sight>,
+    pub watch_pairs: Vec<WatchPair>,
 }
 
 struct OpenSlot {
@@ -75,12 +75,12 @@ struct OpenSlot {
     grace_until: Instant,
 }
 
-struct Here {
+struct OnlineUser {
     slot: Slot,
-    stay: Stay,
+    attachment: Attachment,
 }
 
-enum Stay {
+enum Attachment {
     Attached,
     /// The last session has ended.
     Lingering {
@@ -105,7 +105,7 @@ struct Watch<C> {
     sessions: Vec<(C, SessionId)>,
     /// Whether the watcher may see the user; not before the store has said so.
     allowed: bool,
-    told: Option<State>,
+    last_sent: Option<State>,
     /// Something changed since the last look-up began.
     stale: bool,
     loading: bool,
@@ -114,7 +114,14 @@ struct Watch<C> {
 
 impl<C> Watch<C> {
     fn new() -> Self {
-        Self { sessions: Vec::new(), allowed: false, told: None, stale: false, loading: false, waiting: Vec::new() }
+        Self {
+            sessions: Vec::new(),
+            allowed: false,
+            last_sent: None,
+            stale: false,
+            loading: false,
+            waiting: Vec::new(),
+        }
     }
 }
 
@@ -128,16 +135,16 @@ pub struct Board<C> {
     slots: HashMap<Slot, OpenSlot>,
     /// When the grace of a slot ends, in order of time.
     graces: VecDeque<(Instant, Slot)>,
-    here: HashMap<UserId, Here>,
+    here: HashMap<UserId, OnlineUser>,
     /// In order of time.
     leaving: VecDeque<(Instant, UserId)>,
     last_seen: Generations<UserId, i64>,
     watched: HashMap<UserId, Watched<C>>,
-    by_connection: HashMap<C, HashMap<SessionId, HashSet<Sight>>>,
+    by_connection: HashMap<C, HashMap<SessionId, HashSet<WatchPair>>>,
     watches: usize,
-    to_load: Vec<Sight>,
+    to_load: Vec<WatchPair>,
     /// Look-ups that failed, until the next tick.
-    to_retry: Vec<Sight>,
+    to_retry: Vec<WatchPair>,
     pending: HashMap<Ticket, Pending>,
     /// Known but for users who may be about to be attached.
     in_grace: Vec<Ticket>,
@@ -178,7 +185,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         for (user, watched) in self.watched.extract_if(|_, watched| watched.slot == slot) {
             for (watcher, watch) in watched.watchers {
                 for (connection, session) in watch.sessions {
-                    watches::forget(&mut self.by_connection, connection, session, Sight { user, watcher });
+                    watches::forget(&mut self.by_connection, connection, session, WatchPair { user, watcher });
                     self.watches -= 1;
                 }
             }
@@ -192,7 +199,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         if !self.slots.contains_key(&slot) {
             return;
         }
-        let before = self.here.insert(user, Here { slot, stay: Stay::Attached });
+        let before = self.here.insert(user, OnlineUser { slot, attachment: Attachment::Attached });
         if before.is_none() {
             effects.push(Effect::Online(user));
             self.publish(user, now, effects);
@@ -202,10 +209,10 @@ impl<C: Copy + Eq + Hash> Board<C> {
     pub fn left(&mut self, slot: Slot, user: UserId, now: Now) {
         if let Some(here) = self.here.get_mut(&user)
             && here.slot == slot
-            && matches!(here.stay, Stay::Attached)
+            && matches!(here.attachment, Attachment::Attached)
         {
             let until = now.at + LINGER;
-            here.stay = Stay::Lingering { until, seen_ms: now.unix_ms };
+            here.attachment = Attachment::Lingering { until, seen_ms: now.unix_ms };
             self.leaving.push_back((until, user));
         }
     }
@@ -221,7 +228,8 @@ impl<C: Copy + Eq + Hash> Board<C> {
         {
             self.leaving.pop_front();
             // Who came back meanwhile, and perhaps left again, is not meant.
-            if let Some(Here { stay: Stay::Lingering { until: really, seen_ms }, .. }) = self.here.get(&user)
+            if let Some(OnlineUser { attachment: Attachment::Lingering { until: really, seen_ms }, .. }) =
+                self.here.get(&user)
                 && *really == until
             {
                 self.last_seen.insert(user, *seen_ms);
@@ -234,8 +242,8 @@ impl<C: Copy + Eq + Hash> Board<C> {
         for ticket in std::mem::take(&mut self.in_grace) {
             self.answer(ticket, now, effects);
         }
-        for sight in std::mem::take(&mut self.to_retry) {
-            self.look_up(sight);
+        for watch_pair in std::mem::take(&mut self.to_retry) {
+            self.look_up(watch_pair);
         }
     }
 

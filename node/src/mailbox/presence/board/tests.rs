@@ -48,12 +48,12 @@ impl Stage {
 
     fn look_up(&mut self) {
         for load in self.board.take_loads() {
-            let found = vec![self.allowed; load.sights.len()];
+            let found = vec![self.allowed; load.watch_pairs.len()];
             self.board.loaded(load, Ok(found), self.now, &mut self.effects);
         }
     }
 
-    fn heard(&mut self) -> Vec<Effect<u8>> {
+    fn take_effects(&mut self) -> Vec<Effect<u8>> {
         self.effects.drain(..).filter(|it| !matches!(it, Effect::Online(_) | Effect::Offline(_))).collect()
     }
 }
@@ -75,23 +75,23 @@ fn a_watcher_is_told_of_comings_and_goings_and_not_of_reconnects() {
     let mut stage = Stage::settled();
     stage.watch(1, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), answer(1, false, None));
+    assert_eq!(stage.take_effects(), answer(1, false, None));
     stage.attached(ANA);
-    assert_eq!(stage.heard(), push(true, None));
+    assert_eq!(stage.take_effects(), push(true, None));
 
     stage.board.left(SLOT, ANA, stage.now);
     stage.after(LINGER / 2);
     stage.attached(ANA);
     stage.after(LINGER);
-    assert_eq!(stage.heard(), [], "a reconnect");
+    assert_eq!(stage.take_effects(), [], "a reconnect");
 
     let left_at = stage.now.unix_ms;
     stage.board.left(SLOT, ANA, stage.now);
     stage.after(LINGER);
-    assert_eq!(stage.heard(), push(false, Some(left_at)));
+    assert_eq!(stage.take_effects(), push(false, Some(left_at)));
     stage.watch(2, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), answer(2, false, Some(left_at)));
+    assert_eq!(stage.take_effects(), answer(2, false, Some(left_at)));
 }
 
 #[test]
@@ -114,15 +114,15 @@ fn who_may_not_see_sees_nobody_until_that_changes() {
     stage.attached(ANA);
     stage.watch(1, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), answer(1, false, None));
+    assert_eq!(stage.take_effects(), answer(1, false, None));
     stage.allowed = true;
-    stage.board.sight_changed(Sight { user: ANA, watcher: BEA });
+    stage.board.visibility_changed(WatchPair { user: ANA, watcher: BEA });
     stage.look_up();
-    assert_eq!(stage.heard(), push(true, None), "a first message");
+    assert_eq!(stage.take_effects(), push(true, None), "a first message");
     stage.allowed = false;
     stage.board.user_changed(ANA);
     stage.look_up();
-    assert_eq!(stage.heard(), push(false, None), "without a word of when she was last seen");
+    assert_eq!(stage.take_effects(), push(false, None), "without a word of when she was last seen");
 }
 
 #[test]
@@ -131,12 +131,12 @@ fn what_was_looked_up_before_a_block_does_not_count() {
     stage.attached(ANA);
     stage.watch(1, &[ANA]);
     let before = stage.board.take_loads().remove(0);
-    stage.board.sight_changed(Sight { user: ANA, watcher: BEA });
+    stage.board.visibility_changed(WatchPair { user: ANA, watcher: BEA });
     stage.board.loaded(before, Ok(vec![true]), stage.now, &mut stage.effects);
-    assert_eq!(stage.heard(), []);
+    assert_eq!(stage.take_effects(), []);
     stage.allowed = false;
     stage.look_up();
-    assert_eq!(stage.heard(), answer(1, false, None));
+    assert_eq!(stage.take_effects(), answer(1, false, None));
 }
 
 #[test]
@@ -144,17 +144,17 @@ fn after_a_take_over_nobody_is_said_to_be_offline_at_once() {
     let mut stage = Stage::new();
     stage.watch(1, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), []);
+    assert_eq!(stage.take_effects(), []);
     stage.after(GRACE / 2);
     stage.attached(ANA);
     stage.after(Duration::from_millis(250));
-    assert_eq!(stage.heard(), answer(1, true, None));
+    assert_eq!(stage.take_effects(), answer(1, true, None));
 
     let mut stage = Stage::new();
     stage.watch(1, &[ANA]);
     stage.look_up();
     stage.after(GRACE);
-    assert_eq!(stage.heard(), answer(1, false, None));
+    assert_eq!(stage.take_effects(), answer(1, false, None));
     assert!(stage.now.at > stage.started);
 }
 
@@ -169,15 +169,15 @@ fn when_the_grace_is_over_watchers_are_told_what_could_not_be_said_before() {
     stage.allowed = false;
     stage.watch(1, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), answer(1, false, None));
+    assert_eq!(stage.take_effects(), answer(1, false, None));
     stage.allowed = true;
-    stage.board.sight_changed(Sight { user: ANA, watcher: BEA });
+    stage.board.visibility_changed(WatchPair { user: ANA, watcher: BEA });
     stage.look_up();
-    assert_eq!(stage.heard(), [], "she may be about to come");
+    assert_eq!(stage.take_effects(), [], "she may be about to come");
     stage.after(GRACE);
-    assert_eq!(stage.heard(), push(false, Some(left_at)));
+    assert_eq!(stage.take_effects(), push(false, Some(left_at)));
     stage.after(GRACE);
-    assert_eq!(stage.heard(), []);
+    assert_eq!(stage.take_effects(), []);
 }
 
 #[test]
@@ -186,10 +186,10 @@ fn what_a_busy_router_did_not_take_is_told_again_as_it_is_by_then() {
     stage.watch(1, &[ANA]);
     stage.look_up();
     stage.attached(ANA);
-    stage.heard();
+    stage.take_effects();
     let again = |stage: &mut Stage| {
-        stage.board.tell_again(ROUTER, SESSION, ANA, &mut stage.effects);
-        stage.heard()
+        stage.board.resend(ROUTER, SESSION, ANA, &mut stage.effects);
+        stage.take_effects()
     };
     assert_eq!(again(&mut stage), push(true, None));
     stage.board.unwatch(&UnwatchPresence { slot: SLOT, session: SESSION, users: vec![ANA] }, ROUTER);
@@ -203,13 +203,13 @@ fn a_failed_look_up_is_refused_and_done_again() {
     stage.watch(1, &[ANA]);
     let load = stage.board.take_loads().remove(0);
     stage.board.loaded(load, Err(Refusal::StoreUnavailable), stage.now, &mut stage.effects);
-    assert_eq!(stage.heard(), [Effect::Refuse { ticket: 1, refusal: Refusal::StoreUnavailable }]);
+    assert_eq!(stage.take_effects(), [Effect::Refuse { ticket: 1, refusal: Refusal::StoreUnavailable }]);
     stage.watch(2, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), answer(2, true, None));
+    assert_eq!(stage.take_effects(), answer(2, true, None));
     stage.after(Duration::from_millis(250));
     stage.look_up();
-    assert_eq!(stage.heard(), []);
+    assert_eq!(stage.take_effects(), []);
 }
 
 #[test]
@@ -218,19 +218,19 @@ fn watches_are_bounded_and_end() {
     let many: Vec<UserId> = (0..PRESENCE_USERS_MAX as u128).map(|number| UserId::from_u128(100 + number)).collect();
     stage.watch(1, &many);
     stage.look_up();
-    stage.heard();
+    stage.take_effects();
     stage.watch(2, &[ANA]);
-    assert!(matches!(stage.heard()[..], [Effect::Refuse { refusal: Refusal::LimitReached(_), .. }]));
+    assert!(matches!(stage.take_effects()[..], [Effect::Refuse { refusal: Refusal::LimitReached(_), .. }]));
     stage.board.unwatch(&UnwatchPresence { slot: SLOT, session: SESSION, users: many[..1].to_vec() }, ROUTER);
     stage.watch(3, &[ANA]);
     stage.look_up();
-    assert_eq!(stage.heard(), answer(3, false, None));
+    assert_eq!(stage.take_effects(), answer(3, false, None));
     stage.board.connection_closed(ROUTER);
     stage.attached(ANA);
-    assert_eq!(stage.heard(), [], "nobody is left to be told");
+    assert_eq!(stage.take_effects(), [], "nobody is left to be told");
 
     stage.board.close(SLOT, &mut stage.effects);
-    stage.heard();
+    stage.take_effects();
     stage.watch(4, &[ANA]);
-    assert_eq!(stage.heard(), [Effect::Refuse { ticket: 4, refusal: Refusal::NotServing }]);
+    assert_eq!(stage.take_effects(), [Effect::Refuse { ticket: 4, refusal: Refusal::NotServing }]);
 }

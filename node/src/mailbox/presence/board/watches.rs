@@ -12,7 +12,7 @@ use tertulia_wire::{
 };
 
 use super::{Board, Effect, Now, Pending, Ticket, Watch, Watched};
-use crate::{mailbox::RETRY_AFTER_MS, store::Sight};
+use crate::{mailbox::RETRY_AFTER_MS, store::WatchPair};
 
 /// Watches of one node, each of one session for one user; the next is refused.
 const WATCHES_MAX: usize = 500_000;
@@ -36,17 +36,17 @@ impl<C: Copy + Eq + Hash> Board<C> {
         users.sort();
         users.dedup();
         for &user in &users {
-            let sight = Sight { user, watcher: watch.watcher };
-            let sights = self.by_connection.entry(connection).or_default().entry(watch.session).or_default();
+            let watch_pair = WatchPair { user, watcher: watch.watcher };
+            let watch_pairs = self.by_connection.entry(connection).or_default().entry(watch.session).or_default();
             let watched =
                 self.watched.entry(user).or_insert_with(|| Watched { slot: watch.slot, watchers: HashMap::new() });
             let found = watched.watchers.entry(watch.watcher).or_insert_with(Watch::new);
-            if sights.insert(sight) {
+            if watch_pairs.insert(watch_pair) {
                 found.sessions.push((connection, watch.session));
                 self.watches += 1;
             }
             found.waiting.push(ticket);
-            self.look_up(sight);
+            self.look_up(watch_pair);
         }
         self.pending.insert(ticket, Pending { unknown: users.len(), watch });
         if users.is_empty() {
@@ -59,8 +59,9 @@ impl<C: Copy + Eq + Hash> Board<C> {
             return Err(Refusal::NotServing);
         }
         let known = self.by_connection.get(&connection).and_then(|sessions| sessions.get(&watch.session));
-        let is_new =
-            |user: &&UserId| known.is_none_or(|known| !known.contains(&Sight { user: **user, watcher: watch.watcher }));
+        let is_new = |user: &&UserId| {
+            known.is_none_or(|known| !known.contains(&WatchPair { user: **user, watcher: watch.watcher }))
+        };
         let new = watch.users.iter().filter(is_new).count();
         if known.map_or(0, HashSet::len) + new > PRESENCE_USERS_MAX {
             return Err(Refusal::LimitReached(format!("a session can watch at most {PRESENCE_USERS_MAX} users")));
@@ -72,57 +73,57 @@ impl<C: Copy + Eq + Hash> Board<C> {
     }
 
     pub fn unwatch(&mut self, unwatch: &UnwatchPresence, connection: C) {
-        let Some(sights) = self.by_connection.get(&connection).and_then(|sessions| sessions.get(&unwatch.session))
+        let Some(watch_pairs) = self.by_connection.get(&connection).and_then(|sessions| sessions.get(&unwatch.session))
         else {
             return;
         };
-        let wanted = |sight: &&Sight| unwatch.users.contains(&sight.user);
-        let gone: Vec<Sight> = sights.iter().filter(wanted).copied().collect();
-        for sight in gone {
-            self.remove(sight, connection, unwatch.session);
-            forget(&mut self.by_connection, connection, unwatch.session, sight);
+        let wanted = |watch_pair: &&WatchPair| unwatch.users.contains(&watch_pair.user);
+        let gone: Vec<WatchPair> = watch_pairs.iter().filter(wanted).copied().collect();
+        for watch_pair in gone {
+            self.remove(watch_pair, connection, unwatch.session);
+            forget(&mut self.by_connection, connection, unwatch.session, watch_pair);
         }
     }
 
     pub fn connection_closed(&mut self, connection: C) {
-        for (session, sights) in self.by_connection.remove(&connection).unwrap_or_default() {
-            for sight in sights {
-                self.remove(sight, connection, session);
+        for (session, watch_pairs) in self.by_connection.remove(&connection).unwrap_or_default() {
+            for watch_pair in watch_pairs {
+                self.remove(watch_pair, connection, session);
             }
         }
     }
 
-    fn remove(&mut self, sight: Sight, connection: C, session: SessionId) {
-        let Some(watched) = self.watched.get_mut(&sight.user) else { return };
-        let Some(watch) = watched.watchers.get_mut(&sight.watcher) else { return };
+    fn remove(&mut self, watch_pair: WatchPair, connection: C, session: SessionId) {
+        let Some(watched) = self.watched.get_mut(&watch_pair.user) else { return };
+        let Some(watch) = watched.watchers.get_mut(&watch_pair.watcher) else { return };
         let before = watch.sessions.len();
         watch.sessions.retain(|it| *it != (connection, session));
         self.watches -= before - watch.sessions.len();
-        self.sweep(sight);
+        self.sweep(watch_pair);
     }
 
     /// Forgets a watch that nobody has any more, nor waits for.
-    pub(super) fn sweep(&mut self, sight: Sight) {
-        let Some(watched) = self.watched.get_mut(&sight.user) else { return };
-        if watched.watchers.get(&sight.watcher).is_some_and(|it| it.sessions.is_empty() && it.waiting.is_empty()) {
-            watched.watchers.remove(&sight.watcher);
+    pub(super) fn sweep(&mut self, watch_pair: WatchPair) {
+        let Some(watched) = self.watched.get_mut(&watch_pair.user) else { return };
+        if watched.watchers.get(&watch_pair.watcher).is_some_and(|it| it.sessions.is_empty() && it.waiting.is_empty()) {
+            watched.watchers.remove(&watch_pair.watcher);
             if watched.watchers.is_empty() {
-                self.watched.remove(&sight.user);
+                self.watched.remove(&watch_pair.user);
             }
         }
     }
 }
 
 pub(super) fn forget<C: Eq + Hash>(
-    by_connection: &mut HashMap<C, HashMap<SessionId, HashSet<Sight>>>,
+    by_connection: &mut HashMap<C, HashMap<SessionId, HashSet<WatchPair>>>,
     connection: C,
     session: SessionId,
-    sight: Sight,
+    watch_pair: WatchPair,
 ) {
     let Some(sessions) = by_connection.get_mut(&connection) else { return };
-    if let Some(sights) = sessions.get_mut(&session) {
-        sights.remove(&sight);
-        if sights.is_empty() {
+    if let Some(watch_pairs) = sessions.get_mut(&session) {
+        watch_pairs.remove(&watch_pair);
+        if watch_pairs.is_empty() {
             sessions.remove(&session);
         }
     }

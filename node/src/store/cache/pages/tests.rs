@@ -35,9 +35,9 @@ fn event(seq: u64, reactions: Vec<ReactionCount>) -> EventRecord {
 }
 
 impl Log {
-    fn sight(&self, first: u64, last: u64) -> ReaderSight {
+    fn view(&self, first: u64, last: u64) -> ReaderView {
         let log = self.reactions.len() as u64;
-        ReaderSight {
+        ReaderView {
             first_seq: Seq::new(first),
             last_seq: Seq::new(last),
             log_seq: Seq::new(log),
@@ -48,10 +48,10 @@ impl Log {
 
     fn own(&self, user: u8) -> Vec<OwnReaction> {
         let mut own = Vec::new();
-        for (place, reactions) in self.reactions.iter().enumerate() {
+        for (index, reactions) in self.reactions.iter().enumerate() {
             for (emoji, users) in EMOJIS.iter().zip(reactions) {
                 if users.contains(&user) {
-                    own.push((Seq::new(place as u64 + 1), (*emoji).to_owned()));
+                    own.push((Seq::new(index as u64 + 1), (*emoji).to_owned()));
                 }
             }
         }
@@ -82,8 +82,8 @@ impl Log {
             event(seq, counted.collect())
         };
         let events = seqs.into_iter().map(record).collect();
-        let sight = self.sight(first, last);
-        FoundHistory { page: HistoryEvents { events, has_more, last_seq: sight.last_seq }, sight }
+        let view = self.view(first, last);
+        FoundHistory { page: HistoryEvents { events, has_more, last_seq: view.last_seq }, view }
     }
 }
 
@@ -122,13 +122,13 @@ proptest! {
             let expected = log.page(user, bounds(seen), range, limit);
             let (from, to) = page.reacted();
             let own: Vec<OwnReaction> = log.own(user).into_iter().filter(|(seq, _)| (from..=to).contains(seq)).collect();
-            match page.seen(range, expected.sight, &own) {
-                Verdict::Answer(answer) => prop_assert_eq!(answer, expected.page),
-                Verdict::Unfit => {
+            match page.seen(range, expected.view, &own) {
+                PageCheck::Answer(answer) => prop_assert_eq!(answer, expected.page),
+                PageCheck::Unfit => {
                     let begins_later = matches!(range, HistoryRange::After(after) if after.get() + 1 < bounds(seen).0);
                     prop_assert!(begins_later || bounds(seen).1 < end);
                 }
-                Verdict::Stale | Verdict::MayNotRead => prop_assert!(false, "nothing has changed"),
+                PageCheck::Stale | PageCheck::MayNotRead => prop_assert!(false, "nothing has changed"),
             }
         }
     }
@@ -144,16 +144,16 @@ fn a_page_of_an_earlier_event_is_stale_for_everybody() {
     let mut log = Log { reactions: vec![Default::default(); 5] };
     let earlier = page(&log, HistoryRange::Latest, 3);
     log.reactions.push(Default::default());
-    assert!(matches!(earlier.seen(HistoryRange::Latest, log.sight(1, 6), &[]), Verdict::Stale));
-    assert!(matches!(earlier.seen(HistoryRange::Latest, log.sight(1, 5), &[]), Verdict::Stale), "who has left");
+    assert!(matches!(earlier.seen(HistoryRange::Latest, log.view(1, 6), &[]), PageCheck::Stale));
+    assert!(matches!(earlier.seen(HistoryRange::Latest, log.view(1, 5), &[]), PageCheck::Stale), "who has left");
 }
 
 #[test]
 fn a_store_that_lost_its_newest_events_does_not_bring_their_pages_back() {
     let log = Log { reactions: vec![Default::default(); 5] };
     let lost = page(&log, HistoryRange::Latest, 3);
-    let again = ReaderSight { log_id: EventId::from_u128(99), ..log.sight(1, 5) };
-    assert!(matches!(lost.seen(HistoryRange::Latest, again, &[]), Verdict::Stale));
+    let again = ReaderView { log_id: EventId::from_u128(99), ..log.view(1, 5) };
+    assert!(matches!(lost.seen(HistoryRange::Latest, again, &[]), PageCheck::Stale));
 }
 
 #[test]

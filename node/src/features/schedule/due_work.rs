@@ -3,12 +3,12 @@
 use tertulia_runtime::rpc::Responder;
 use tertulia_wire::cluster::{Answer, Refusal, ScheduleChange, ScheduledAppend};
 
-use super::courier::{self, Attempted};
+use super::dispatch::{self, Attempted};
 use crate::{
     clock,
     cluster::peers::Peers,
-    jobs::scheduler::{Claim, Duty, Owned},
-    store::{Lane, LaneId, Store, StoreError},
+    jobs::scheduler::{Claim, DueWork, Owned},
+    store::{LaneConnection, LaneId, Store, StoreError},
 };
 
 #[derive(Clone)]
@@ -17,7 +17,7 @@ pub(super) struct Schedule {
     pub store: Store,
 }
 
-impl Duty for Schedule {
+impl DueWork for Schedule {
     type Write = ScheduleChange;
     type Reply = Responder;
     type Claimed = ScheduledAppend;
@@ -30,7 +30,11 @@ impl Duty for Schedule {
         if let ScheduleChange::Set { send_at_ms, .. } = change { Some(*send_at_ms) } else { None }
     }
 
-    async fn write(lane: &mut Lane, owned: Owned, change: &ScheduleChange) -> Result<Result<(), Refusal>, StoreError> {
+    async fn write(
+        lane: &mut LaneConnection,
+        owned: Owned,
+        change: &ScheduleChange,
+    ) -> Result<Result<(), Refusal>, StoreError> {
         lane.change_schedule(owned, clock::unix_ms(), change).await
     }
 
@@ -42,15 +46,15 @@ impl Duty for Schedule {
         store.next_scheduled(slots).await
     }
 
-    async fn claim(lane: &mut Lane, claim: Claim) -> Result<Vec<ScheduledAppend>, StoreError> {
+    async fn claim(lane: &mut LaneConnection, claim: Claim) -> Result<Vec<ScheduledAppend>, StoreError> {
         lane.claim_scheduled(claim.owned, claim.now_ms, claim.again_ms).await
     }
 
     async fn work(&self, owned: Owned, claimed: Vec<ScheduledAppend>) -> Vec<Attempted> {
-        courier::send(&self.peers, &self.store, owned, claimed).await
+        dispatch::send(&self.peers, &self.store, owned, claimed).await
     }
 
-    async fn settle(lane: &mut Lane, claim: Claim, attempted: &[Attempted]) -> Result<(), StoreError> {
+    async fn settle(lane: &mut LaneConnection, claim: Claim, attempted: &[Attempted]) -> Result<(), StoreError> {
         let postponed = Vec::from_iter(attempted.iter().filter_map(|it| Some((&it.message, it.retry_at_ms?))));
         if !postponed.is_empty() {
             lane.postpone_scheduled(claim.owned, clock::unix_ms(), &postponed).await?;

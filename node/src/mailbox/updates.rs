@@ -7,7 +7,7 @@ use tertulia_wire::{
     cluster::{BlockChange, Head, ProfileRecord},
 };
 
-pub(super) enum News {
+pub(super) enum SessionUpdate {
     /// The session's attachment is answered. `large`: the large groups that the user is in, and since which event.
     Attached { slot: Slot, epoch: Epoch, user: UserId, session: SessionId, large: Vec<(ConversationId, Seq)> },
     /// The session's attachment was refused for good.

@@ -15,14 +15,14 @@ const BEHIND: &str = "SELECT f.slot FROM unnest($1::int[], $2::bigint[]) AS serv
      JOIN slot_fence f ON f.slot = served.slot AND f.epoch < served.epoch AND f.node <> 0 AND NOT f.sealed LIMIT 1";
 
 /// Keeps a connection for nothing else.
-pub struct SignOfLife {
+pub struct HealthCheck {
     store: Store,
     connection: Option<Client>,
     /// Whether the fences were compared on this connection. A store cannot go back without ending it.
     has_compared: bool,
 }
 
-impl SignOfLife {
+impl HealthCheck {
     pub fn new(store: Store) -> Self {
         Self { store, connection: None, has_compared: false }
     }

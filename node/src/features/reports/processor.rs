@@ -23,28 +23,28 @@ const PAUSE_MS: i64 = 1_000;
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub(super) struct Clerk {
+pub(super) struct ReportProcessor {
     pub store: Store,
     pub peers: Peers,
     pub webhooks: RowWebhooks,
 }
 
-impl Clerk {
+impl ReportProcessor {
     pub async fn work(&self, owned: (Slot, Epoch), claimed: Vec<Claimed>) -> Vec<Settled> {
         join_all(claimed.into_iter().map(|claimed| self.settle(owned, claimed))).await
     }
 
     async fn settle(&self, owned: (Slot, Epoch), claimed: Claimed) -> Settled {
-        let Claimed { id, case, is_pending, untold } = claimed;
-        let mut settled = Settled { id, told: Milestones::default(), end: None, progress: None, next_ms: 0 };
+        let Claimed { id, case, is_pending, unsent } = claimed;
+        let mut settled = Settled { id, sent: Milestones::default(), end: None, progress: None, next_ms: 0 };
         if !is_pending {
             // After the pending work, so that the webhook can say how it ended.
-            for (is_untold, job, is_told) in [
-                (untold.filed, filed(&case), &mut settled.told.filed),
-                (untold.ended, Some(ended(&case)), &mut settled.told.ended),
+            for (is_unsent, job, is_sent) in [
+                (unsent.filed, filed(&case), &mut settled.sent.filed),
+                (unsent.ended, Some(ended(&case)), &mut settled.sent.ended),
             ] {
-                if let Some(job) = job.filter(|_| is_untold) {
-                    *is_told = self.webhooks.offer(job).await != JobStage::ToDo;
+                if let Some(job) = job.filter(|_| is_unsent) {
+                    *is_sent = self.webhooks.offer(job).await != JobStage::ToDo;
                 }
             }
             settled.next_ms = self.webhooks.next_offer_ms(changed_at_ms(&case));

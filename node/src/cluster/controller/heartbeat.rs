@@ -13,12 +13,12 @@ use super::reach::Reach;
 
 /// Heartbeats of the other nodes. Cheap to clone; all clones are one.
 #[derive(Clone, Default)]
-pub struct Pulses {
-    inner: Arc<Mutex<Heard>>,
+pub struct Heartbeats {
+    inner: Arc<Mutex<Received>>,
 }
 
 #[derive(Default)]
-struct Heard {
+struct Received {
     at: BTreeMap<NodeId, Instant>,
     stopping: BTreeSet<NodeId>,
     reach: Reach,
@@ -27,7 +27,7 @@ struct Heard {
 
 /// The content of a node's heartbeat.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Pulse {
+pub struct Heartbeat {
     pub is_stopping: bool,
     /// Stores that it does not reach; `None` while it does not know, and of an earlier release.
     pub stores_away: Option<Vec<StoreId>>,
@@ -35,23 +35,23 @@ pub struct Pulse {
 
 /// A pause between two looks that is longer than this part of the timeout was a standstill of this process, or of the
 /// machine: nobody could be heard meanwhile, so it counts against nobody.
-const STANDSTILL_PART: u32 = 3;
+const STALL_DIVISOR: u32 = 3;
 
 /// The nodes that have started at least once.
 pub(super) fn started(map: &ShardMap) -> impl Iterator<Item = NodeId> {
     map.nodes().filter(|(_, entry)| entry.incarnation.get() > 0).map(|(id, _)| id)
 }
 
-impl Pulses {
+impl Heartbeats {
     /// A node, which may be this one, is alive.
-    pub fn heard(&self, node: NodeId, pulse: &Pulse, now: Instant) {
-        let mut heard = self.lock();
-        heard.at.insert(node, now);
-        heard.reach.heard(node, pulse.stores_away.as_deref(), now);
-        if pulse.is_stopping {
-            heard.stopping.insert(node)
+    pub fn received(&self, node: NodeId, heartbeat: &Heartbeat, now: Instant) {
+        let mut received = self.lock();
+        received.at.insert(node, now);
+        received.reach.received(node, heartbeat.stores_away.as_deref(), now);
+        if heartbeat.is_stopping {
+            received.stopping.insert(node)
         } else {
-            heard.stopping.remove(&node)
+            received.stopping.remove(&node)
         };
     }
 
@@ -59,10 +59,10 @@ impl Pulses {
     /// that is new in the map gets `timeout` from now, and one that never started is not expected. This node is always
     /// present.
     pub fn outages(&self, map: &ShardMap, own: NodeId, timeout: Duration, now: Instant) -> Outages {
-        let mut heard = self.lock();
-        let Heard { at, stopping, reach, looked } = &mut *heard;
+        let mut received = self.lock();
+        let Received { at, stopping, reach, looked } = &mut *received;
         let paused = looked.replace(now).map_or(Duration::ZERO, |last| now.saturating_duration_since(last));
-        if paused > timeout / STANDSTILL_PART {
+        if paused > timeout / STALL_DIVISOR {
             at.values_mut().for_each(|at| *at = (*at + paused).min(now));
         }
         at.retain(|node, _| map.node(*node).is_some());
@@ -78,10 +78,10 @@ impl Pulses {
 
     /// For a node that hears no heartbeats. Once it does, everybody gets the whole timeout.
     pub fn forget(&self) {
-        *self.lock() = Heard::default();
+        *self.lock() = Received::default();
     }
 
-    fn lock(&self) -> MutexGuard<'_, Heard> {
+    fn lock(&self) -> MutexGuard<'_, Received> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -109,14 +109,14 @@ mod tests {
     }
 
     struct Watch {
-        pulses: Pulses,
+        heartbeats: Heartbeats,
         map: ShardMap,
         now: Instant,
     }
 
     impl Watch {
         fn new() -> Self {
-            Self { pulses: Pulses::default(), map: map(), now: Instant::now() }
+            Self { heartbeats: Heartbeats::default(), map: map(), now: Instant::now() }
         }
 
         /// Time goes by, in which these are heard.
@@ -125,8 +125,8 @@ mod tests {
             let mut absent = BTreeSet::new();
             while self.now < until {
                 self.now += STEP;
-                alive.iter().for_each(|id| self.pulses.heard(NodeId::new(*id), &Pulse::default(), self.now));
-                absent = self.pulses.outages(&self.map, NodeId::new(1), TIMEOUT, self.now).absent;
+                alive.iter().for_each(|id| self.heartbeats.received(NodeId::new(*id), &Heartbeat::default(), self.now));
+                absent = self.heartbeats.outages(&self.map, NodeId::new(1), TIMEOUT, self.now).absent;
             }
             absent.into_iter().map(NodeId::get).collect()
         }
@@ -169,9 +169,9 @@ mod tests {
     fn who_says_that_it_stops_is_absent_at_once_until_it_says_otherwise() {
         let mut watch = Watch::new();
         watch.pass(TIMEOUT, &[2, 3]);
-        let stopping = Pulse { is_stopping: true, ..Pulse::default() };
+        let stopping = Heartbeat { is_stopping: true, ..Heartbeat::default() };
         for own_or_other in [1, 2] {
-            watch.pulses.heard(NodeId::new(own_or_other), &stopping, watch.now);
+            watch.heartbeats.received(NodeId::new(own_or_other), &stopping, watch.now);
         }
         assert_eq!(watch.pass(STEP, &[3]), [1, 2]);
         assert_eq!(watch.pass(2 * TIMEOUT, &[3]), [1, 2], "and while it is away");

@@ -3,17 +3,17 @@
 use tertulia_wire::cluster::Refusal;
 use tokio::sync::oneshot;
 
-use super::{ReportWrite, clerk::Clerk};
+use super::{ReportWrite, processor::ReportProcessor};
 use crate::{
     clock,
-    jobs::scheduler::{Claim, Duty, Owned},
-    store::{Claimed, Lane, LaneId, Settled, Store, StoreError},
+    jobs::scheduler::{Claim, DueWork, Owned},
+    store::{Claimed, LaneConnection, LaneId, Settled, Store, StoreError},
 };
 
 #[derive(Clone)]
-pub(super) struct Reports(pub Clerk);
+pub(super) struct Reports(pub ReportProcessor);
 
-impl Duty for Reports {
+impl DueWork for Reports {
     type Write = ReportWrite;
     type Reply = oneshot::Sender<Result<(), Refusal>>;
     type Claimed = Claimed;
@@ -27,7 +27,11 @@ impl Duty for Reports {
         Some(0)
     }
 
-    async fn write(lane: &mut Lane, owned: Owned, write: &ReportWrite) -> Result<Result<(), Refusal>, StoreError> {
+    async fn write(
+        lane: &mut LaneConnection,
+        owned: Owned,
+        write: &ReportWrite,
+    ) -> Result<Result<(), Refusal>, StoreError> {
         let now_ms = clock::unix_ms();
         match write {
             ReportWrite::Wake => Ok(Ok(())),
@@ -47,7 +51,7 @@ impl Duty for Reports {
         store.next_reports_due(slots).await
     }
 
-    async fn claim(lane: &mut Lane, claim: Claim) -> Result<Vec<Claimed>, StoreError> {
+    async fn claim(lane: &mut LaneConnection, claim: Claim) -> Result<Vec<Claimed>, StoreError> {
         lane.claim_reports(claim.owned, claim.now_ms, claim.again_ms).await
     }
 
@@ -55,7 +59,7 @@ impl Duty for Reports {
         self.0.work(owned, claimed).await
     }
 
-    async fn settle(lane: &mut Lane, claim: Claim, settled: &[Settled]) -> Result<(), StoreError> {
+    async fn settle(lane: &mut LaneConnection, claim: Claim, settled: &[Settled]) -> Result<(), StoreError> {
         for settled in settled {
             lane.settle_report(claim.owned, clock::unix_ms(), claim.again_ms, settled).await?;
         }

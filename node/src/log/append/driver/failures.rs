@@ -7,7 +7,7 @@ use tertulia_wire::cluster::Refusal;
 use tokio::{sync::mpsc::UnboundedReceiver, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use super::{Committer, RETRIES_COME_FOR, with_nothing, without};
+use super::{Committer, RETRY_WINDOW, with_nothing, without};
 use crate::{
     clock,
     log::append::{Committed, backlog::Command, handle::Control, settle::answer_known},
@@ -25,7 +25,7 @@ impl Committer {
     /// Something of the batch is in the store already: answers what is found, and queues the rest again.
     pub(super) async fn settle_duplicates(&mut self, commands: Vec<Command>) {
         self.lane.store().meter().had_duplicates();
-        self.retries_until = Instant::now() + RETRIES_COME_FOR;
+        self.retries_until = Instant::now() + RETRY_WINDOW;
         let (count, commands) = (commands.len(), with_nothing(commands));
         match answer_known(self.lane.store(), commands, |command, result| self.answer(command, result)).await {
             Ok(open) if open.len() < count => self.backlog.settle(without(open)),
@@ -43,7 +43,7 @@ impl Committer {
     pub(super) async fn have_log_read(&self, batch: &AppendBatch) {
         for &(slot, epoch) in &batch.slots {
             if let Some(previous) = self.log.last_entry(slot) {
-                let _ = self.outlets.committed.send(Committed { slot, epoch, previous, entries: Vec::new() }).await;
+                let _ = self.outputs.committed.send(Committed { slot, epoch, previous, entries: Vec::new() }).await;
             }
         }
     }
@@ -67,10 +67,10 @@ impl Committer {
     }
 
     /// Nothing that is remembered of the store is right. Its slots are opened again at new epochs, once the cluster knows.
-    pub(super) fn tell_of_loss(&mut self, lost: Slot) {
+    pub(super) fn report_loss(&mut self, lost: Slot) {
         tracing::error!(store = %self.lane.store_id(), slot = %lost, "the store has lost messages that were acknowledged; check whether a lagging standby was promoted or a backup restored");
         if let Some(epoch) = self.log.epoch(lost) {
-            self.outlets.losses.found(lost, epoch);
+            self.outputs.losses.found(lost, epoch);
         }
         for slot in self.log.open_slots() {
             self.close_slot(slot);
@@ -84,12 +84,12 @@ impl Committer {
             return;
         }
         // These may have been taken over on another machine of the store, too.
-        while let Ok(told) = control.try_recv() {
-            self.told(told, cursors_waiting);
+        while let Ok(message) = control.try_recv() {
+            self.on_control(message, cursors_waiting);
         }
         match self.find_loss().await {
             Ok(None) => {}
-            Ok(Some(lost)) => self.tell_of_loss(lost),
+            Ok(Some(lost)) => self.report_loss(lost),
             Err(_) => self.lane.close(),
         }
     }

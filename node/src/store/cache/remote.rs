@@ -13,9 +13,9 @@ use super::{budget::Budget, codec::VALUE_MAX_BYTES};
 use crate::metrics as names;
 
 /// How long a reader waits for Redis.
-const PATIENCE: Duration = Duration::from_millis(20);
+const READ_TIMEOUT: Duration = Duration::from_millis(20);
 /// How long a write may take, which nobody waits for.
-const WRITE_PATIENCE: Duration = Duration::from_millis(250);
+const WRITE_TIMEOUT: Duration = Duration::from_millis(250);
 /// Writes that wait; beyond, they are dropped.
 const WRITES_MAX: usize = 128;
 const WRITES_PER_PIPELINE: usize = 16;
@@ -26,7 +26,7 @@ struct Write {
 }
 
 /// What lies under a key.
-pub enum Lying {
+pub enum CachedValue {
     Value(Vec<u8>),
     Nothing,
     /// What is none of ours.
@@ -34,10 +34,10 @@ pub enum Lying {
 }
 
 /// Redis was not asked, or did not answer in time.
-pub struct Away;
+pub struct RedisUnavailable;
 
 #[derive(Clone)]
-pub struct Shelf(Arc<Inner>);
+pub struct RemoteCache(Arc<Inner>);
 
 struct Inner {
     link: RedisLink,
@@ -47,30 +47,30 @@ struct Inner {
     bytes_max: usize,
 }
 
-/// The other end of a [`Shelf`], for [`Shelf::run`].
-pub struct ShelfInputs(mpsc::Receiver<Write>);
+/// The other end of a [`RemoteCache`], for [`RemoteCache::run`].
+pub struct RemoteCacheInputs(mpsc::Receiver<Write>);
 
-impl Shelf {
-    pub fn new(client: RedisClient, ttl: Duration, bytes_max: usize) -> (Self, ShelfInputs) {
+impl RemoteCache {
+    pub fn new(client: RedisClient, ttl: Duration, bytes_max: usize) -> (Self, RemoteCacheInputs) {
         let (writes, inputs) = mpsc::channel(WRITES_MAX);
         let inner = Inner { link: RedisLink::optional(client), failures: Recurring::default(), writes, ttl, bytes_max };
-        (Self(Arc::new(inner)), ShelfInputs(inputs))
+        (Self(Arc::new(inner)), RemoteCacheInputs(inputs))
     }
 
-    pub async fn get(&self, key: &str) -> Result<Lying, Away> {
+    pub async fn get(&self, key: &str) -> Result<CachedValue, RedisUnavailable> {
         if !self.0.link.is_connected() {
-            return Err(Away);
+            return Err(RedisUnavailable);
         }
         // Never more than a value can have, whatever lies there.
         let mut command = redis::cmd("GETRANGE");
         command.arg(key).arg(0).arg(VALUE_MAX_BYTES);
-        match self.0.link.command::<Vec<u8>>(&command, PATIENCE).await {
-            Ok(value) if value.is_empty() => Ok(Lying::Nothing),
-            Ok(value) => Ok(Lying::Value(value)),
-            Err(error) if error.code() == Some("WRONGTYPE") => Ok(Lying::Foreign),
+        match self.0.link.command::<Vec<u8>>(&command, READ_TIMEOUT).await {
+            Ok(value) if value.is_empty() => Ok(CachedValue::Nothing),
+            Ok(value) => Ok(CachedValue::Value(value)),
+            Err(error) if error.code() == Some("WRONGTYPE") => Ok(CachedValue::Foreign),
             Err(error) => {
                 self.failed("read", &error);
-                Err(Away)
+                Err(RedisUnavailable)
             }
         }
     }
@@ -83,7 +83,7 @@ impl Shelf {
     }
 
     /// Writes, connects, and connects again after a failure; until `stop`.
-    pub async fn run(self, inputs: ShelfInputs, stop: CancellationToken) -> anyhow::Result<()> {
+    pub async fn run(self, inputs: RemoteCacheInputs, stop: CancellationToken) -> anyhow::Result<()> {
         let mut writes = inputs.0;
         tokio::select! {
             () = stop.cancelled() => {}
@@ -109,7 +109,7 @@ impl Shelf {
             if pipeline.is_empty() || !self.0.link.is_connected() {
                 continue;
             }
-            if let Err(error) = self.0.link.pipeline::<()>(&pipeline, WRITE_PATIENCE).await {
+            if let Err(error) = self.0.link.pipeline::<()>(&pipeline, WRITE_TIMEOUT).await {
                 self.failed("write", &error);
             }
         }
