@@ -1,4 +1,4 @@
-//! A migration that is new changes no file that the compiler knows of.
+//! Triggers a rebuild when a migration is added, which Cargo would not notice by itself.
 
 fn main() {
     println!("cargo:rerun-if-changed=../migrations");

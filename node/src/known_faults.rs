@@ -7,13 +7,13 @@ const VARIABLE: &str = "TERTULIA_KNOWN_FAULT";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KnownFault {
-    /// A message is acked as soon as it has a place, and committed then.
+    /// A message is acknowledged as soon as it has a seq, before it is committed.
     AckBeforeCommit,
-    /// The fence reads the epochs and locks nothing: who takes a slot over does not wait for the batch in flight.
+    /// The fence reads the epochs without a lock, so a new owner does not wait for the batch in flight.
     FenceByJoin,
-    /// The cursor of fan-out passes what was sent, and not only what was taken.
+    /// The fan-out cursor advances past entries that are sent but not acknowledged.
     CursorBeforeDelivery,
-    /// A refused batch leaves its places taken in memory: the next messages get later ones.
+    /// A rejected batch's seqs stay used in memory, which leaves a gap before the next messages.
     StaleSeq,
 }
 
@@ -40,7 +40,7 @@ impl KnownFault {
     }
 }
 
-/// [`KnownFault::FenceByJoin`].
+/// The faulty `check_fence` that [`KnownFault::FenceByJoin`] installs.
 pub const FENCE_BY_JOIN: &str = "CREATE OR REPLACE FUNCTION check_fence(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[]
 ) RETURNS void LANGUAGE plpgsql AS $$

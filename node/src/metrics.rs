@@ -54,7 +54,8 @@ pub const MOVE_SEALED_SECONDS: &str = "tertulia_node_move_sealed_seconds";
 pub const CACHE_REQUESTS_TOTAL: &str = "tertulia_node_cache_requests_total";
 pub const CACHE_FAILURES_TOTAL: &str = "tertulia_node_cache_failures_total";
 
-/// Those that alerts look at and that have no labels: there from the start, so that the first error is a step from 0.
+/// The unlabelled counters that alerts use. They are registered at start, so that the first error shows as an increase
+/// from 0.
 const ALERTING: [&str; 5] = [
     INBOX_GAPS_TOTAL,
     PRESENCE_FAILURES_TOTAL,
@@ -62,7 +63,7 @@ const ALERTING: [&str; 5] = [
     NOTIFICATION_OFFER_FAILURES_TOTAL,
     WEBHOOK_OFFER_FAILURES_TOTAL,
 ];
-/// Why moves are given up; operators do that too, but not by way of this node.
+/// The reasons for which a node itself aborts a move. Aborts by operators are not counted here.
 const ABORTED_FOR: [AbortReason; 4] = [
     AbortReason::TimelineChanged,
     AbortReason::Stalled,
@@ -70,7 +71,7 @@ const ABORTED_FOR: [AbortReason; 4] = [
     AbortReason::StoreUnavailable,
 ];
 
-/// As the label says it.
+/// The value of the metric label for an abort reason.
 pub const fn abort_reason(reason: AbortReason) -> &'static str {
     match reason {
         AbortReason::Operator => "operator",

@@ -31,14 +31,14 @@ use crate::{
     store::{Stamp, Store, StoreError, StoredCursors, Stores, TakenSlot, Writer},
 };
 
-/// Slots of a store that are taken over together. They serve while the next ones are taken, and however many there are, each step fits into
-/// its time.
+/// How many of a store's slots are taken over in one step. They serve while the next ones are taken, and each step fits
+/// in [`TAKE_TIMEOUT`].
 const TAKEN_AT_ONCE: usize = 128;
-/// Migrations, partitions and the fence of so many slots.
+/// The timeout of one take-over step, including migrations and the creation of partitions.
 const TAKE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout for preparing a store when no slot waits for it.
 const PREPARE_AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
-/// After a take-over that a store did not answer.
+/// The retry delay after a failed take-over.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// The parts of the node in which slots are opened.
@@ -81,7 +81,7 @@ pub async fn run(
             () = stop.cancelled() => return Ok(()),
             changed = map.changed() => changed?,
             () = sleep(RETRY_PAUSE), if !complete => {}
-            // Ends with the next map, which goes first.
+            // A new map cancels the preparation, because following it is more urgent.
             () = prepare_ahead => {}
         }
     }
@@ -93,7 +93,8 @@ impl Ownership {
         store.prepare(stamp, self.levels.layout_of_new_stores(map)).await
     }
 
-    /// The other stores of the map as well, so that a take-over there need not. What fails is tried again when it is needed.
+    /// Migrates the map's other stores in advance, so that a take-over there is fast. Failures are retried when the
+    /// store is needed.
     async fn prepare_ahead(&self, map: &ShardMap, prepared: &mut HashSet<StoreId>) {
         let stores = self.stores.all();
         for (&id, store) in stores.iter().filter(|(id, _)| map.store(**id).is_some()) {
@@ -110,7 +111,7 @@ impl Ownership {
         }
     }
 
-    /// Whether everything that the map says could be done.
+    /// Opens and closes slots to match the map. Returns false if a take-over has to be retried.
     async fn follow(
         &self,
         map: &ShardMap,
@@ -118,7 +119,7 @@ impl Ownership {
         prepared: &mut HashSet<StoreId>,
     ) -> anyhow::Result<bool> {
         let mut wanted = HashMap::new();
-        // Sealed ones take no writes, in neither store, and the move's driver has the fence.
+        // Skip sealed slots: they take no writes in either store, and the move's driver controls their fence.
         for (slot, _) in map.owned_by(self.writer.node).filter(|(_, entry)| entry.sealed_by.is_none()) {
             if let Some(owner) = map.owner(slot)
                 && owner.incarnation == self.writer.incarnation
@@ -147,7 +148,7 @@ impl Ownership {
         }
         let started = Instant::now();
         missing.values_mut().for_each(|slots| slots.sort_unstable());
-        // Each store's are opened as soon as they are taken over, whatever the others do.
+        // Take the stores concurrently, so that a slow one does not delay the others' slots.
         let mut takes: FuturesUnordered<_> = missing
             .iter()
             .map(|(&store, slots)| self.take_some(store, slots, (!prepared.contains(&store)).then_some(map)))
@@ -187,7 +188,7 @@ impl Ownership {
         Ok(complete)
     }
 
-    /// Takes the first of these slots over. With a map, the store is prepared before.
+    /// Takes over up to [`TAKEN_AT_ONCE`] of `slots`. If `map` is given, the store is migrated first.
     async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], map: Option<&ShardMap>) -> TakeOverStep<'a> {
         let (now, rest) = slots.split_at(slots.len().min(TAKEN_AT_ONCE));
         let taking = async {

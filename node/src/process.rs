@@ -68,7 +68,7 @@ pub fn part() -> Part {
     Part::new(Role::Node, run).inspecting(inspect_store)
 }
 
-/// Runs until a signal, or until a part fails without which a node is of no use.
+/// Runs the node until a shutdown signal, or until an essential task fails.
 async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let Start { name, joined, config, metrics: rendered, traces, supervisor, neighbours } = start;
     let PeerName::Node(node) = name else { anyhow::bail!("{name} is not a node") };
@@ -76,7 +76,8 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let tuning = &config.node;
     metrics::describe();
 
-    // All of the configuration first: where it is wrong, nobody has heard of this process, and nothing else is logged.
+    // Check the whole configuration first, so that an error appears before the process contacts peers or logs anything
+    // else.
     let setup = joined.map_or_else(|| Setup::configured(name, &config), Ok)?;
     let (Some(listen), Some(admin_address)) = (&setup.address, &setup.admin_address) else {
         anyhow::bail!("{name} has no address")
@@ -353,7 +354,7 @@ fn pending_settings(config: &Config) -> PendingSettings {
     let ms = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
     PendingSettings {
         push_after_ms: ms(config.push.push_after_ms),
-        // Sessions attach again well within that time.
+        // After a take-over, sessions re-attach well within `push_after_ms`.
         grace_ms: ms(config.push.push_after_ms),
         offer_every_ms: ms(config.queue.resweep_ms),
         expires_ms: ms(config.push.expires_ms),

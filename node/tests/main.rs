@@ -1,6 +1,6 @@
-//! The store alone, on a real Postgres.
+//! Tests of the store module against a real Postgres.
 //!
-//! One program for all of this crate's tests: each would link everything for itself.
+//! They form one test binary, to save linking time.
 
 mod store;
 mod store_cache;

@@ -1,5 +1,5 @@
-//! The store's promises, on a real Postgres: a deposed owner commits nothing, a taker misses nothing, a retry adds
-//! nothing.
+//! The store's guarantees, on a real Postgres: a replaced owner commits nothing, a new owner misses nothing, and a
+//! retry adds nothing.
 
 use std::{
     sync::{
@@ -41,7 +41,7 @@ pub fn writer(node: u32, incarnation: u64) -> Writer {
     Writer { node: NodeId::new(node), incarnation: Incarnation::new(incarnation) }
 }
 
-/// A node's way into the store: opened, with the slot taken at an epoch.
+/// A node's store and lane connection, with the test's slot taken at `epoch`.
 pub struct Owner {
     pub store: Store,
     pub lane: LaneConnection,
@@ -133,7 +133,7 @@ async fn other_functions_are_replaced_unless_the_store_is_of_a_later_release() {
     assert!(!are_replaced().await);
 }
 
-/// In a cluster of many slots they are in groups: to attach one, Postgres reads the bounds of all that its parent has.
+/// With many slots, partitions are grouped, because attaching one makes Postgres read the bounds of all its siblings.
 #[tokio::test]
 async fn partitions_of_many_slots_are_in_groups_and_those_that_are_there_stay() {
     let cluster = Cluster::builder().start_servers().await;
@@ -149,7 +149,7 @@ async fn partitions_of_many_slots_are_in_groups_and_those_that_are_there_stay() 
         sql.query_one(of, &[&slot]).await.expect("a partition").get(0)
     };
     assert_eq!(parent_of(i32::from(SLOT.get())).await, "event_g0");
-    // As a store of an earlier release has them.
+    // Create an ungrouped partition, as an earlier release did.
     sql.batch_execute("CREATE TABLE event_s70 (LIKE event INCLUDING ALL); ALTER TABLE event ATTACH PARTITION event_s70 FOR VALUES IN (70)")
         .await
         .expect("a partition");
@@ -164,7 +164,7 @@ async fn nodes_make_partitions_at_the_same_time_even_of_the_same_slots() {
     let take = async |node: u16| {
         let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(node.into(), 1), 2).expect("a sound DSN");
         store.prepare(many, Layout::Shared).await.expect("the store is ours");
-        // In each of four groups one slot of its own, and one that all want.
+        // In each of four groups, every node takes one slot of its own and one contested slot.
         let slots = (0..4).flat_map(|group| [group * 64 + node, group * 64 + 9]);
         let wanted: Vec<_> = slots.map(|slot| (Slot::new(slot), Epoch::new(node.into()))).collect();
         store.take_slots(&wanted).await.expect("nobody is in another's way").len()
@@ -181,7 +181,7 @@ async fn a_node_that_waited_for_its_turn_sees_the_partitions_that_were_made_mean
     let cluster = Cluster::builder().start_servers().await;
     let _owner = Owner::take(&cluster, writer(1, 1), 1).await;
     let (first, second, mut watcher) = (cluster.sql(1).await, cluster.sql(1).await, cluster.sql(1).await);
-    // From here on its session remembers that there is no such table.
+    // Make the second session cache that `event_s9` does not exist.
     second.batch_execute("SELECT create_slot(8); SELECT to_regclass('event_s9')").await.expect("partitions");
     first.batch_execute(&format!("BEGIN; {MAKE}")).await.expect("partitions");
     let commit = async {
@@ -224,7 +224,7 @@ async fn a_deposed_owner_commits_nothing_and_its_neighbour_slots_stay() {
     assert!(matches!(refused, Err(StoreError::SlotsFenced(_))), "mailboxes are fenced as appends are");
     assert_eq!(events_in(&cluster).await, 1);
 
-    // Nor does it read with authority, and its late take-over at the old epoch gets it nothing.
+    // The replaced owner cannot read either, nor take the slot back at its old epoch.
     let read = HistoryRead {
         conversation: pair().conversation_id(),
         reader: Reader::Member(ANA),
@@ -398,7 +398,7 @@ async fn the_reader_of_messages_has_a_cursor_of_its_own_and_sees_where_the_log_e
     let cluster = Cluster::builder().start_servers().await;
     let mut owner = Owner::take(&cluster, writer(1, 1), 1).await;
     let mut batch = owner.batch([1, 2, 3]);
-    // What is no message is read over.
+    // Events that are not messages must be skipped.
     batch.events[2].record.kind = EventKind::Renamed;
     batch.cursors = vec![(SLOT, Consumer::Webhook("webhook"), EventId::from_u128(0))];
     owner.lane.append(&batch).await.expect("the owner writes");
@@ -452,7 +452,7 @@ async fn a_guest_reads_through_one_connection_until_it_takes_a_slot() {
     assert_eq!(connections_used().await, 4);
 }
 
-/// Until somebody waits for a lock.
+/// Waits until some session is blocked on a lock.
 pub async fn wait_for_blocked(client: &mut tokio_postgres::Client) {
     tertulia_test_support::eventually("somebody to wait for the lock", async || {
         let blocked = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock'";

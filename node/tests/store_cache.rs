@@ -1,4 +1,4 @@
-//! What the cache answers is what the store says, whatever lies in Redis: on a real Postgres and a real Redis.
+//! Tests that cached reads match the store whatever Redis contains, on a real Postgres and a real Redis.
 
 use std::{fs, time::Duration};
 
@@ -38,7 +38,7 @@ struct Owner {
     people: LaneConnection,
     cache: Cache,
     redis: MultiplexedConnection,
-    // Its tasks go with it.
+    // Owns the cache's background task.
     supervisor: Supervisor,
     /// Events so far.
     seq: u64,
@@ -68,7 +68,7 @@ impl Owner {
         assert_eq!(store.take_slots(&[(SLOT, EPOCH)]).await.expect("the store answers").len(), 1);
 
         let client = redis::Client::open(format!("redis://{}/0", cluster.address(Member::Redis))).expect("a sound URL");
-        // However long it takes: this is not about time.
+        // No timeout, so that a slow machine cannot fail the test.
         let no_timeout = AsyncConnectionConfig::new().set_response_timeout(None);
         let redis = client.get_multiplexed_async_connection_with_config(&no_timeout).await.expect("Redis listens");
         let supervisor = Supervisor::new();
@@ -82,7 +82,7 @@ impl Owner {
         At { store: &self.store, slot: SLOT, epoch: EPOCH }
     }
 
-    /// One more event, with what it does.
+    /// Commits an event. `change` adds its side effects to the batch.
     async fn append(&mut self, kind: EventKind, target: Option<u64>, change: impl FnOnce(&mut AppendBatch, Seq)) {
         self.seq += 1;
         self.is_message.push(kind == EventKind::Message);
@@ -152,7 +152,7 @@ impl Owner {
         self.append(EventKind::Reaction, Some(message), |batch, _| batch.reactions.push(reaction)).await;
     }
 
-    /// As a folder does it.
+    /// Writes a profile the way an inbox writer does.
     async fn set_profile(&mut self, record: ProfileRecord) {
         let profile = StoredProfile { record, name_from: NameFrom::Own };
         let batch = FoldBatch { slots: vec![(SLOT, EPOCH)], profiles: vec![(SLOT, profile)], ..FoldBatch::default() };
@@ -184,7 +184,7 @@ impl Owner {
         }
     }
 
-    /// Redis has something else than what was put there.
+    /// Corrupts a random key in Redis, or replaces it with a stale value.
     async fn corrupt_redis(&mut self, rng: &mut StdRng, earlier: &mut Vec<(String, Vec<u8>)>) {
         let mut keys: Vec<String> = self.redis.keys("tertulia:*").await.expect("Redis answers");
         keys.sort();
@@ -233,7 +233,7 @@ impl Owner {
             .await
             .expect("the store answers")
             .map(tertulia_node::store::FoundHistory::readable);
-        // And with others of the slot, where it is asked for what follows, or for the newest.
+        // Also check the batched read, for the ranges that it supports.
         let after = match read.range {
             HistoryRange::After(seq) => Some(Some(seq)),
             HistoryRange::Latest => Some(None),
@@ -248,7 +248,7 @@ impl Owner {
             let found = found.into_iter().map(|it| seen(it.history)).next();
             assert_eq!(found, expected.clone().map(seen), "{read:?}");
         }
-        // Several at once: one loads.
+        // Concurrent reads share one load.
         for found in join_all((0..3).map(|_| self.cache.history(self.at(), read))).await {
             assert_eq!(found.expect("the store answers"), expected, "{read:?}");
         }
@@ -265,7 +265,7 @@ impl Owner {
         }
     }
 
-    /// Reads until the cache has what it reads.
+    /// Repeats `read` until Redis has the key `name`.
     async fn warm_up(&self, name: &str, read: impl AsyncFn()) {
         eventually("the cache to be filled", async || {
             read().await;
@@ -323,7 +323,7 @@ async fn the_cache_says_what_the_store_says_whatever_happens_and_whatever_redis_
                     1 | 2 => Reader::Mailbox(user),
                     _ => Reader::Member(user),
                 };
-                // Few ranges, so that they are asked for again.
+                // Use few distinct ranges, so that reads hit the cache.
                 let seq = Seq::new(rng.random_range(0..=owner.seq / 10 + 1) * 10);
                 let range = match rng.random_range(0..3) {
                     0 => HistoryRange::Latest,
@@ -361,7 +361,7 @@ async fn who_is_disabled_is_never_taken_for_enabled_again() {
     let enabled: Vec<u8> = owner.redis.get(&name).await.expect("Redis answers");
     owner.set_profile(profile(ANA, "Ana", true)).await;
     for _ in 0..5 {
-        // A late write, as of a node that was slow.
+        // Simulate a slow node's late write of the old profile.
         let _: () = owner.redis.set(&name, &enabled).await.expect("Redis writes");
         let found = owner.cache.profiles(owner.at(), &[ANA]).await.expect("the store answers");
         assert_eq!(found, [profile(ANA, "Ana", true)]);
@@ -437,7 +437,7 @@ async fn measure(what: &str, postgres: u32, read: impl AsyncFn()) {
     println!("{what:<40} p50 {:>5} µs   p95 {:>5} µs   Postgres {:>5} µs", at(0.5), at(0.95), cpu.as_micros());
 }
 
-/// On a processor, of Postgres's backends.
+/// The total CPU time of Postgres's backend processes.
 fn cpu_of_children(pid: u32) -> Duration {
     let children = fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).expect("Postgres runs");
     let on_cpu = children.split_whitespace().filter_map(|child| {

@@ -41,14 +41,14 @@ impl Busy {
         batch
     }
 
-    /// The sum of the reads in `member`, and the journal's rows.
+    /// The sum of `read_seq` in `member`, and the number of journal rows.
     async fn stored(&self) -> (i64, i64) {
         let both = "SELECT (SELECT sum(read_seq)::bigint FROM member), (SELECT count(*) FROM mark_journal)";
         let row = self.sql.query_one(both, &[]).await.expect("the store answers");
         (row.get(0), row.get(1))
     }
 
-    /// The ids and reads of the log's standings.
+    /// The id and `read_seq` of each standing in the log.
     async fn log(&self, after: u128, limit: u32) -> Vec<(u128, u64)> {
         let page = self.owner.store.log_page(SLOT, self.owner.epoch, EventId::from_u128(after), limit).await;
         let standings = page.expect("a page").into_iter().filter_map(|it| match it.entry {
@@ -124,7 +124,7 @@ async fn a_taker_a_seal_and_a_lane_in_doubt_apply_the_journal() {
         busy.owner = taker;
         busy.commit(vec![read(2003, BEA, 3)]).await;
         assert_eq!(busy.stored().await, (2, 1), "{layout:?}");
-        // As `publish_move` does, which needs logical replication.
+        // Imitate `publish_move`, which itself would need logical replication.
         busy.sql.batch_execute("UPDATE slot_fence SET publications = '{move}'").await.unwrap();
         let seal = format!("SELECT seal_slots(1, '{{{SLOT}}}', '{{{}}}')", Epoch::new(3));
         busy.sql.batch_execute(&seal).await.unwrap();

@@ -139,7 +139,7 @@ async fn a_one_time_key_is_given_out_once_and_then_the_fallback() {
         [("a", ClaimedKind::OneTime), ("b", ClaimedKind::OneTime)]
     );
     assert_eq!(owner.put(device(PHONE, &["a", "b", "c"])).await, Ok(1), "what was given out does not come back");
-    // Of several claims in one commit each has its own.
+    // Each of several claims in one commit gets its own result.
     let kept = owner.write_all(&[claim(&[unknown]), claim(&[PHONE]), claim(&[PHONE])]).await;
     let found: Vec<usize> = kept
         .iter()
@@ -167,7 +167,7 @@ async fn claims_at_the_same_time_and_of_a_new_owner_never_give_a_key_twice() {
     let mut owner = Owner::take(&cluster, 1, EPOCH).await;
     let names: Vec<String> = (0..ONE_TIME_KEYS_MAX).map(|number| number.to_string()).collect();
     owner.put(device(PHONE, &names.iter().map(String::as_str).collect::<Vec<_>>())).await.expect("there is room");
-    // An owner that is deposed in the middle, and knows nothing of it.
+    // Replace the owner midway, without its knowledge.
     let claiming = claim(&[PHONE]);
     let claims = [(SLOT, &claiming)];
     let mut given = Vec::new();

@@ -95,7 +95,7 @@ async fn members_and_other_senders_are_found_without_looking_at_every_conversati
     let of_all = async || [found(&owner, OUTSIDER).await, found(&owner, ANA).await, found(&owner, BEA).await];
     assert_eq!(of_all().await, [(1, 1); 3]);
 
-    // As an earlier release, or a move, leaves a slot.
+    // Remove the index, as in a slot that was moved or written by an earlier release.
     sql.batch_execute("TRUNCATE involvement, involvement_cursor").await.unwrap();
     assert_eq!(of_all().await, [(1, 3); 3], "older nodes may still write");
     owner.store.record(stamp().cluster, LEVEL, None).await.unwrap();

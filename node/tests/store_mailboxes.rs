@@ -1,4 +1,4 @@
-//! The users' side of a store, on a real Postgres: what was folded is read as it was folded, and only by the owner.
+//! Mailboxes on a real Postgres: rows are read back as written, and only by the slot's owner.
 
 use tertulia_node::store::{
     BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch,
@@ -41,7 +41,7 @@ fn batch() -> FoldBatch {
     FoldBatch { slots: vec![(SLOT, EPOCH)], ..FoldBatch::default() }
 }
 
-/// Ana's mailbox comes to this `rev`.
+/// A batch that brings Ana's mailbox to `rev`.
 pub fn one_row(rev: u64) -> FoldBatch {
     FoldBatch { rows: vec![stored(direct_row(BEA, rev, 5), rev)], ..batch() }
 }
@@ -341,7 +341,7 @@ async fn devices_and_notices_are_merged_and_only_the_owner_writes_and_reads_them
     let mute = Mute { conversation: talk, until_ms: 100 };
     let notices = vec![WrittenNotice::muted(ANA, mute), WrittenNotice::quiet(ANA, quiet)];
     lane.keep_notices(&batch(kept.to_vec(), notices)).await.expect("it is kept");
-    // Neither a mark nor the end of a device touches what was not said.
+    // Writing a handled position or deactivating a device must leave all other fields unchanged.
     let ended = device(1, DeviceState::Active).ended(DeviceState::Gone);
     let marks = vec![WrittenNotice::handled(ANA, talk, Seq::new(7))];
     lane.keep_notices(&batch(vec![ended], marks)).await.expect("it is kept");

@@ -1,4 +1,4 @@
-//! What is asked all the time is answered by an index of one slot, on a real Postgres.
+//! Checks on a real Postgres that frequent statements use an index and touch only one slot.
 
 use tertulia_node::store::{
     HOT_CONVERSATION_STATEMENTS, HOT_DUPLICATE_STATEMENTS, HOT_HISTORY_STATEMENTS, HOT_INBOX_STATEMENTS,
@@ -14,7 +14,7 @@ const ID: &str = "'00000000-0000-0000-0000-000000000001'::uuid";
 const IDS: &str = "'{00000000-0000-0000-0000-000000000001}'::uuid[]";
 /// Slot, epoch, node and incarnation.
 const CLAIM: [&str; 4] = ["5", "1", "1", "1"];
-/// Those that have rows of slots.
+/// The tables that hold slots' data.
 const TABLES: [&str; 10] =
     ["event", "conversation", "member", "reaction", "inbox", "device", "notice", "block", "profile", "key_"];
 
@@ -37,7 +37,7 @@ async fn check(sql: &Client, layout: Layout, name: &str, explain: &str) {
     }
 }
 
-/// With the plan that serves for all values, of tables that are empty when it is made.
+/// Checks the generic plans, made while the tables are empty.
 #[tokio::test]
 async fn whatever_is_asked_of_a_slot() {
     check_all(Layout::PerSlot).await;

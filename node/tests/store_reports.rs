@@ -18,7 +18,7 @@ fn id(number: u32) -> ReportId {
     ReportId::from_u128(number.into())
 }
 
-/// Its evidence has a message of each of three users.
+/// Files a report whose evidence has one message from each of three users.
 async fn file(owner: &mut Owner, number: u32, kind: ReportKind, user: UserId, subject: UserId) -> Result<(), Refusal> {
     let by = |(seq, sender)| tertulia_wire::EventRecord { sender, ..event(seq).record };
     let evidence = Evidence {

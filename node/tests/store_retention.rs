@@ -81,7 +81,7 @@ impl Talk {
         NewEvent { slot: SLOT, record, payload_hash: 9, is_by_outsider: false }
     }
 
-    /// Fan-out has passed it at once.
+    /// Commits the batch with the fan-out cursor at its end, so that retention need not wait for delivery.
     async fn commit(&mut self, mut batch: AppendBatch) {
         batch.cursors.push((SLOT, Consumer::Mailbox, id(self.seq)));
         self.owner.lane.append(&batch).await.unwrap();
@@ -244,7 +244,7 @@ async fn one_senders_events_are_emptied_and_a_late_edit_or_reaction_brings_nothi
 #[tokio::test]
 async fn a_file_is_released_with_its_message_and_in_use_while_another_names_it() {
     let mut talk = Talk::begin().await;
-    // Lengths whose byte is a letter, a backslash, and above ASCII.
+    // Key lengths whose encoded length byte is a letter, a backslash, and not ASCII.
     let keys = [1, 26, 96].map(|length| format!("attachments/{ANA}/{BEA}/{}", "a".repeat(length)));
     let with = |keys: &[String]| {
         let file = |key: &String| Attachment {
@@ -302,7 +302,7 @@ async fn shadowed_messages_and_their_edits_expire_like_others() {
 async fn a_store_that_has_reached_its_retention_stays_as_large_for_ten_times_as_long() {
     let mut talk = Talk::begin().await;
     let sql = talk.cluster.sql(1).await;
-    // An event a second, each kept for a period and its row for two.
+    // One event per second. Its content is kept for 1,000 s and its row for 2,000 s.
     let rules = RetentionRules { retry_window_ms: 2_000_000, ..rules(Some(1_000_000), None) };
     let mut sizes = Vec::new();
     for _ in 0..24 {

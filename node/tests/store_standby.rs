@@ -1,4 +1,4 @@
-//! Old messages are read from a standby, and each answer is the primary's all the same.
+//! Tests that old messages are read from a standby, and that the answers always match the primary's.
 
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use tertulia_connect::Dsn;
@@ -10,7 +10,7 @@ use tokio_postgres::config::TargetSessionAttrs;
 
 use crate::store::{ANA, BEA, Owner, SLOT, member, pair, writer};
 
-/// What has become of reads, as the metrics say it.
+/// Counts standby reads by outcome, from the metrics.
 struct Reads(PrometheusHandle);
 
 impl Reads {
@@ -67,7 +67,7 @@ async fn a_standby_answers_what_is_old_as_long_as_it_has_all_that_the_primary_ha
     owner.lane.append(&owner.batch([10])).await.expect("the owner writes");
     reads.until("behind", async || assert_eq!(seqs(&owner, HistoryRange::After(Seq::new(7))).await, [8, 9, 10])).await;
 
-    // The standby would let her read, and takes the old owner for the owner.
+    // The lagging standby still has Bea as a member and the old node as owner. Neither may affect the answer.
     let mut gone = owner.batch([11]);
     gone.members = vec![tertulia_node::store::WrittenMember { left_seq: Some(Seq::new(11)), ..member(BEA) }];
     owner.lane.append(&gone).await.expect("the owner writes");

@@ -10,7 +10,7 @@ use crate::{
     store::Writer,
 };
 
-/// What the pages show.
+/// The sources of the health endpoints' answers.
 #[derive(Clone)]
 pub struct Admin {
     pub writer: Writer,
@@ -32,8 +32,8 @@ pub async fn run(admin: Admin, console: Console, listener: TcpListener, stop: Ca
 }
 
 impl Admin {
-    /// Why this node does not serve all that it should, or will not for long. Kubernetes drains nodes by it: one that cannot be
-    /// reached by a majority must not count as one of them.
+    /// The reasons why this node is not ready. Kubernetes uses readiness to decide how many nodes it may drain, so a
+    /// node that is cut off from the majority must not be ready.
     fn findings(&self) -> Findings {
         let starting =
             |reason: &str| Findings { has_started: false, reasons: vec![reason.to_owned()], warnings: Vec::new() };

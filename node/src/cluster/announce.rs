@@ -1,4 +1,4 @@
-//! Keeps what the map says of this node true: its incarnation, its address and its zone.
+//! Keeps this node's entry in the shard map up to date: its incarnation, address and zone.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub struct Announcement {
 }
 
 impl Announcement {
-    /// Only once the map has this incarnation are the node's slots its own.
+    /// Proposes changes until the map matches. The node cannot serve its slots before the map has its incarnation.
     pub async fn run(self, raft: Raft, stop: CancellationToken) -> anyhow::Result<()> {
         let mut map = raft.map();
         loop {
@@ -27,7 +27,7 @@ impl Announcement {
             if let Some(change) = missing.clone() {
                 match raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
                     Ok(version) => tracing::info!(%version, "announced this incarnation"),
-                    // Perhaps because an earlier try was applied after all: the map, once here, tells.
+                    // An earlier attempt may have been applied after all. The next map will show that.
                     Err(error) => tracing::debug!(error = %clock::chain(&error), "could not announce this incarnation"),
                 }
             }

@@ -1,7 +1,8 @@
-//! Keeps slots from a node that has just started until it can open its home store, and the other processes have reached it.
+//! Keeps slots from a node that has just started until it can open its home store, and the other processes have reached
+//! it.
 //!
-//! A name can lead to the node's former address for half a minute. Until every process that the leader knows has connected,
-//! the node counts as absent and is not ready, so a rolling restart waits too.
+//! A DNS name can resolve to the node's former address for half a minute. Until every process that the leader knows has
+//! connected, the node counts as absent and is not ready, so a rolling restart waits too.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -27,13 +28,13 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 /// One process with a broken network must not keep a node idle for ever.
 const WAIT_MAX: Duration = Duration::from_secs(90);
 
-/// Cheap to clone; all clones are one.
+/// Tracks whether a newly started node is ready for slots. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct Arrival {
     node: NodeId,
     raft: Raft,
     stores: Stores,
-    /// The processes that have not connected yet; empty before the leader has said who they are, and `None` after the wait.
+    /// The processes that have not connected yet; empty until the leader has listed them, and `None` after the wait.
     awaited: Arc<watch::Sender<Option<Vec<String>>>>,
 }
 
@@ -58,7 +59,7 @@ impl Arrival {
         })
     }
 
-    /// Ends with the wait.
+    /// Updates the list of awaited processes, and returns when all have connected or [`WAIT_MAX`] has passed.
     pub async fn watch(self, peers: Peers, here: PeerVersions) -> anyhow::Result<()> {
         let mut began = None;
         loop {

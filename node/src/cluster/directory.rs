@@ -1,4 +1,4 @@
-//! What the connected processes have said about themselves. Routers and workers are known nowhere else.
+//! The reports of connected processes about themselves. This is the only record of routers and workers.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -16,17 +16,17 @@ use tokio::time::{Instant, sleep};
 
 use crate::clock;
 
-/// Longer than a process gives the services that it checks.
+/// How long to wait for a process's check results. Longer than the timeouts of its own checks.
 const FINDINGS_TIMEOUT: Duration = Duration::from_secs(12);
-/// Longer than a process waits for Redis.
+/// How long to wait for a process's description. Longer than its Redis timeout.
 const FACTS_TIMEOUT: Duration = Duration::from_secs(3);
 const ANSWER_POLL: Duration = Duration::from_millis(50);
 const LEFT_MAX: usize = 4_096;
-/// A lost process that is not replaced is named for this long.
+/// How long a lost process stays listed, unless it is replaced.
 const LOST_FOR: Duration = Duration::from_secs(3_600);
 const LOST_MAX: usize = 64;
 
-/// Cheap to clone; all clones are one.
+/// The connected and recently lost processes. Cheap to clone; clones share their state.
 #[derive(Clone, Default)]
 pub struct Directory {
     entries: Arc<Mutex<HashMap<ConnectionId, Entry>>>,
@@ -44,7 +44,8 @@ pub struct Lost {
 }
 
 impl Lost {
-    /// One that joins by address has a new name after each start.
+    /// Whether this is the same process. One that joins by address is renamed at each start, so addresses are compared
+    /// too.
     fn is(&self, name: PeerName, report: &ProcessReport) -> bool {
         self.name == name
             || self.has_role_of(name)
@@ -79,7 +80,7 @@ impl Directory {
         let listing = Listing { clock_ahead_ms: report.clock_ms.saturating_sub(clock::unix_ms()), report };
         let mut entries = self.entries();
         if !entries.contains_key(&connection.id()) {
-            // It has come back, or else it replaces the one that was lost first.
+            // Remove this process from the lost ones, or else the oldest lost one of its role, which it replaces.
             let (name, mut lost) = (connection.peer(), self.lost_mut());
             let same = lost.iter().position(|it| it.is(name, &listing.report));
             same.or_else(|| lost.iter().position(|it| it.has_role_of(name))).map(|index| lost.remove(index));
@@ -130,12 +131,12 @@ impl Directory {
         lost
     }
 
-    /// The processes that have closed a connection in order since the last call.
+    /// The processes that have disconnected gracefully since the last call.
     pub fn take_left(&self) -> BTreeSet<PeerName> {
         mem::take(&mut self.left.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Of a process that has restarted, the newer connection counts.
+    /// Each process's report. If it has restarted, the newer connection wins.
     pub fn listings(&self) -> BTreeMap<PeerName, Listing> {
         let entries = self.entries();
         let in_order: BTreeMap<_, _> = entries.iter().collect();
@@ -147,7 +148,7 @@ impl Directory {
         self.ask(&Notice::Check, FINDINGS_TIMEOUT, |entry| &entry.findings).await
     }
 
-    /// The same for what they know about themselves.
+    /// Asks every router and worker to describe itself. `None` for one that has not answered in time.
     pub async fn ask_for_facts(&self) -> BTreeMap<PeerName, Option<ProcessFacts>> {
         self.ask(&Notice::Describe, FACTS_TIMEOUT, |entry| &entry.facts).await
     }

@@ -33,12 +33,12 @@ use crate::{
     store::Writer,
 };
 
-/// The address at which the node last started.
+/// The file with the address at which the node last started.
 const ADDRESS_FILE: &str = "address";
-/// Why the folder must not be used again.
+/// The file that marks the folder as unusable, and gives the reason.
 const REFUSED_FILE: &str = "refused";
 const LOOK_EVERY: Duration = Duration::from_secs(3);
-/// Longer than asking the other nodes takes.
+/// How long a Raft request waits for the [`RaftGate`]. Longer than it takes to ask the other nodes.
 const ADMISSION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Checks the folder, and counts this start in it.
@@ -57,7 +57,7 @@ pub async fn claim(setup: &Setup, node: NodeId, address: &str) -> anyhow::Result
     if former.as_deref() != Some(address) {
         for former in resolve(former).await {
             if Contact::as_member(former, setup.identity()).await.is_ok_and(|it| it.node() == Some(node)) {
-                // The original's own folder must not be marked.
+                // This fails if the running node uses this very folder, which must not be marked as a copy.
                 raft::touch_file(folder, node)?;
                 return Err(refuse(setup, &format!("it is a copy: node-{node} is running at {former}")));
             }
@@ -102,7 +102,7 @@ impl RaftGate {
         *self.is_open.borrow()
     }
 
-    /// Whether it opens soon.
+    /// Waits up to [`ADMISSION_TIMEOUT`] for the gate to open, and returns whether it did.
     pub async fn opens(&self) -> bool {
         self.wanted.notify_one();
         timeout(ADMISSION_TIMEOUT, self.is_open.subscribe().wait_for(|is_open| *is_open)).await.is_ok()
@@ -139,7 +139,7 @@ impl IdentityWatch {
             let mut may_open = self.setup.secret.is_none();
             while let Some(answer) = answers.next().await {
                 let Some(members) = answer else { continue };
-                // A node needs a map to announce a start.
+                // Announcing a start needs a map. This process has none, so the recorded start was an earlier one.
                 if self.start_in(&members) > Incarnation::ZERO && self.raft.is_empty() {
                     return Some(format!("it is empty, but node-{node} has run before, and its votes are lost"));
                 }
@@ -163,7 +163,8 @@ impl IdentityWatch {
             let map = self.raft.map().borrow().clone();
             let is_announced =
                 map.as_ref().and_then(|map| map.node(node)).is_some_and(|it| it.incarnation == incarnation);
-            // Only a voter notices that the leader no longer sends to it.
+            // A voter that still has a leader cannot have been replaced. Non-voters would not notice, so they keep
+            // asking.
             if is_announced && self.raft.votes() && self.raft.is_led() {
                 continue;
             }
@@ -171,7 +172,7 @@ impl IdentityWatch {
             let others = in_map.chain(self.setup.known_nodes()).filter(|address| *address != self.address);
             let other = others.choose(&mut rand::rng());
             let Some(address) = resolve(other).await.pop_first() else { continue };
-            // A node of the cluster whose stores this one has adopted may be started by mistake.
+            // Ignore other clusters: a node of the one whose stores were adopted may be started by mistake.
             let is_of_ours = |members: &Members| map.as_ref().is_none_or(|map| members.cluster == Some(map.cluster()));
             let Some(members) = self.ask(address).await.filter(is_of_ours) else { continue };
             let Some((_, at)) = members.nodes.iter().find(|(id, _)| *id == node) else { continue };

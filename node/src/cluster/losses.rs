@@ -16,15 +16,15 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{clock, cluster::raft::Raft};
 
-/// Each lane reports one loss at a time, and one report stands for all.
+/// The capacity of the channel. It can be small, because any one report resets all slots.
 const WAITING: usize = 8;
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
 const SINCE_LEVEL: Level = Level::new(1);
-/// Where all processes speak it.
+/// How long to wait for the cluster to reach [`SINCE_LEVEL`], which it does if all processes support it.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Tells of losses. Cheap to clone.
+/// Reports lost commits. Cheap to clone.
 #[derive(Clone)]
 pub struct Losses(mpsc::Sender<(Slot, Epoch)>);
 
@@ -39,7 +39,7 @@ impl Losses {
 
     /// Reports a loss that the slot's owner found at this epoch.
     pub fn found(&self, slot: Slot, epoch: Epoch) {
-        // Where it is full, another one is being told of; where it is closed, the process ends.
+        // If the channel is full, a queued report has the same effect. It is closed only during shutdown.
         let _ = self.0.try_send((slot, epoch));
     }
 }
@@ -59,7 +59,7 @@ pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyho
             Some(found) = found.0.recv() => found,
         };
         let deadline = Instant::now() + LEVEL_TIMEOUT;
-        // By the time that it is told, the cluster may know.
+        // Stop once the slot has a newer epoch: another node may have recorded the loss already.
         let unknown_to = || raft.map().borrow().clone().filter(|map| map.slot(slot).epoch <= epoch);
         while let Some(map) = unknown_to() {
             if map.level() >= SINCE_LEVEL {

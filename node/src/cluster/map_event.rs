@@ -44,7 +44,8 @@ pub struct Handover {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HandoverCause {
     FailOver,
-    /// Only the timeline tells this from a fail-over, by the [`MapEvent::NodeStopping`] before it.
+    /// A graceful shutdown. Only the timeline can distinguish it from a fail-over, by the preceding
+    /// [`MapEvent::NodeStopping`].
     Stop,
     Drain,
     Balance,
@@ -146,7 +147,7 @@ fn is_fail_over(changes: &[OwnerChange], map: &ShardMap) -> bool {
     if keeps_some {
         return false;
     }
-    // The last step of giving slots back also leaves a node with none of a store.
+    // A rebalance can also take a node's last slot in a store, so changes that the planner wanted are no fail-over.
     let planned: BTreeSet<Slot> = plan(map).owner_changes.iter().map(|planned| planned.change.slot).collect();
     !changed.is_subset(&planned)
 }

@@ -1,7 +1,7 @@
 //! Tracks the connected processes and the levels that they support. The leader uses this to raise the cluster's level.
 //!
 //! Every node, router and worker connects to every node and announces its level, so any leader knows all of them. A
-//! disconnected process still counts for [`AWAY_COUNTS`], because it may come back at the same level.
+//! disconnected process still counts for [`DISCONNECT_GRACE`], because it may come back at the same level.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -20,7 +20,7 @@ use tokio::time::Instant;
 /// How long a process that has gone still counts: long enough for a restart by a service manager.
 const DISCONNECT_GRACE: Duration = Duration::from_secs(10);
 
-/// Cheap to clone; all clones are one.
+/// The levels of connected and recently disconnected processes. Cheap to clone; clones share their state.
 #[derive(Clone, Default)]
 pub struct PeerVersions {
     inner: Arc<Mutex<Seen>>,
@@ -29,13 +29,13 @@ pub struct PeerVersions {
 #[derive(Default)]
 struct Seen {
     here: HashMap<ConnectionId, InboundPeer>,
-    /// Since when who has no connection any more is away.
+    /// Disconnected processes, with their level and the time of the disconnect.
     away: BTreeMap<PeerName, (Level, Instant)>,
 }
 
 struct InboundPeer {
     connection: Connection,
-    /// `None` of the first release, which does not introduce itself.
+    /// `None` for a process of the first release, which does not introduce itself.
     introduction: Option<Introduction>,
 }
 
@@ -46,7 +46,7 @@ impl InboundPeer {
 }
 
 impl PeerVersions {
-    /// An operator's command is none of the cluster's processes, and may be of any release.
+    /// Records a new connection. `tertuliactl` is ignored: it is not part of the cluster, and may be of any release.
     pub fn record_connection(&self, connection: &Connection, introduction: Option<&Introduction>) {
         if connection.peer() == PeerName::Operator {
             return;
@@ -67,7 +67,7 @@ impl PeerVersions {
         self.seen().here.remove(&connection.id());
     }
 
-    /// Hangs up on those that this map has no use for; they learn why as they connect again.
+    /// Disconnects processes that are too old, revoked or removed. They get the reason when they reconnect.
     pub fn dismiss(&self, map: &ShardMap) {
         for inbound in
             self.seen().here.values().filter(|inbound| dismissal(map, &inbound.connection, inbound.level()).is_some())
@@ -93,7 +93,7 @@ impl PeerVersions {
         by_name.into_values().collect()
     }
 
-    /// The level that all processes of the cluster speak; `None` where one of its nodes is not there to say.
+    /// The highest level that all processes support. `None` if a node's level is unknown.
     pub fn supported_by_all(&self, map: &ShardMap, own: NodeId, now: Instant) -> Option<Level> {
         let mut seen = self.seen();
         seen.away.retain(|_, (_, since)| now.saturating_duration_since(*since) < DISCONNECT_GRACE);

@@ -60,7 +60,7 @@ impl Peers {
         let map = self.inner.map.borrow().clone()?;
         let address = map.node(node)?.address.clone();
         let mut clients = self.inner.clients.lock().unwrap_or_else(PoisonError::into_inner);
-        // Who left the map is not called again.
+        // Drop the clients of nodes that have left the map.
         clients.retain(|known, _| map.node(*known).is_some());
         if let Some(client) = clients.get(&node) {
             client.set_address(address);
@@ -73,7 +73,8 @@ impl Peers {
         Some(client)
     }
 
-    /// A page of what the reader may see of a conversation, from the conversation's owner. `None` where that does not answer.
+    /// A page of what the reader may see of a conversation, from the conversation's owner. `None` if that does not
+    /// answer.
     pub async fn events_after(
         &self,
         conversation: ConversationId,
@@ -84,13 +85,13 @@ impl Peers {
         self.history(HistoryRead { conversation, reader, range, limit: HISTORY_PAGE_MAX }).await
     }
 
-    /// The newest event of a conversation. `None` where its owner does not answer.
+    /// The newest event of a conversation. `None` if its owner does not answer.
     pub async fn latest_event(&self, conversation: ConversationId) -> Option<EventRecord> {
         let range = HistoryRange::Latest;
         self.history(HistoryRead { conversation, reader: Reader::App, range, limit: 1 }).await?.pop()
     }
 
-    /// The newest events that the reader may see, at most `limit`. `None` where the owner does not answer.
+    /// The newest events that the reader may see, at most `limit`. `None` if the owner does not answer.
     pub async fn latest_events(
         &self,
         conversation: ConversationId,
@@ -100,7 +101,7 @@ impl Peers {
         self.history(HistoryRead { conversation, reader, range: HistoryRange::Latest, limit }).await
     }
 
-    /// The watermarks of a member; `None` of one who is none.
+    /// A member's watermarks. `None` if the user is not a member.
     pub async fn marks(&self, conversation: ConversationId, user: UserId) -> anyhow::Result<Option<MemberRecord>> {
         let after = user.to_u128().checked_sub(1).map(UserId::from_u128);
         let read = MembersRead { conversation, reader: Reader::Member(user), after, limit: 1 };
@@ -128,7 +129,7 @@ impl Peers {
         Ok(found.into_iter().find(|it| it.user == user))
     }
 
-    /// Calls the owner of a slot once. Whatever may work a moment later, an unknown outcome included, is `NotServing`.
+    /// Calls the owner of a slot once. All retryable failures, including an unknown outcome, become `NotServing`.
     pub async fn ask_owner<R: Request>(
         &self,
         slot: impl FnOnce(&ShardMap) -> Slot,
@@ -157,8 +158,8 @@ impl Peers {
         Some(self.data(owner)?.ask(read, CallOptions::within(HISTORY_DEADLINE)).await.ok()?.events)
     }
 
-    /// Tells the owners of these large groups that this node wants to hear of their new events, and learns where the groups
-    /// are now. `None` for a group whose owner does not answer, or does not serve it.
+    /// Subscribes this node to the new events of these large groups, and returns their newest positions. `None` for a
+    /// group whose owner does not answer, or does not serve it.
     pub async fn interest(&self, conversations: Vec<ConversationId>) -> Vec<(ConversationId, Option<Head>)> {
         self.ask_owners(conversations, call::Interest).await
     }
@@ -168,7 +169,7 @@ impl Peers {
         self.ask_owners(conversations, call::Heads).await
     }
 
-    /// All owners at the same time. In no particular order.
+    /// Sends the request to all the conversations' owners concurrently. The results are unordered.
     async fn ask_owners<R: Request<Answer = Vec<Option<Head>>>>(
         &self,
         conversations: Vec<ConversationId>,
@@ -216,7 +217,7 @@ impl Peers {
         })
     }
 
-    /// Changes with the map.
+    /// A receiver of shard map updates.
     pub fn map(&self) -> watch::Receiver<Option<Arc<ShardMap>>> {
         self.inner.map.clone()
     }

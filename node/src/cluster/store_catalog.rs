@@ -1,4 +1,5 @@
-//! Opens, moves and closes stores as the shard map and the configuration say. A location in the map goes before a section.
+//! Opens, moves and closes stores as the shard map and the configuration say. A location in the map overrides the
+//! store's section in the configuration.
 
 use std::{
     collections::BTreeMap,
@@ -22,7 +23,7 @@ use crate::{
 
 type Maps = watch::Receiver<Option<Arc<ShardMap>>>;
 
-/// Cheap to clone; all clones are one.
+/// Decides which stores are open, and where. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct StoreCatalog {
     stores: Stores,
@@ -37,7 +38,7 @@ struct State {
     configured: BTreeMap<StoreId, StoreConfig>,
     /// The newest map that was followed.
     map: Option<Arc<ShardMap>>,
-    /// What each open store goes by.
+    /// The location and configuration that each open store currently uses.
     in_use: BTreeMap<StoreId, (Option<StoreLocation>, StoreConfig)>,
     /// Why a store is not open, or not at its location.
     failures: BTreeMap<StoreId, String>,
@@ -75,7 +76,7 @@ impl StoreCatalog {
         });
     }
 
-    /// Once it returns, the stores are where this map, or a newer one, has them.
+    /// Opens and moves the stores as in this map, unless a newer one was already applied.
     pub fn follow(&self, map: &Arc<ShardMap>) {
         let mut state = self.state();
         if state.map.as_ref().is_none_or(|known| known.version() < map.version()) {
@@ -84,7 +85,7 @@ impl StoreCatalog {
         }
     }
 
-    /// Opens a store for the first map, which will locate it.
+    /// Opens a store before the cluster's first map exists.
     pub fn open_for_founding(&self, id: StoreId, location: Option<&StoreLocation>) -> Result<(), Unusable> {
         self.open(&mut self.state(), id, location)
     }
@@ -94,7 +95,7 @@ impl StoreCatalog {
         self.state().failures.clone()
     }
 
-    /// The store at a location that it does not have yet. It is not among the open ones.
+    /// A temporary handle for checking a proposed location. It is not added to the open stores.
     pub fn trial(&self, id: StoreId, location: &StoreLocation) -> Result<Store, Unusable> {
         self.connect(id, &locate_store(&id.to_string(), location, &self.secrets_dir)?)
     }

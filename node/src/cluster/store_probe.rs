@@ -23,23 +23,25 @@ use crate::{
 };
 
 const PAUSE: Duration = Duration::from_millis(500);
-/// A node that has lost its last slot in a store keeps its lanes for so long: the slots may only be changing their epoch.
+/// How long a node keeps its lanes' connections after losing its last slot in a store. The slots may only be changing
+/// their epoch.
 const LANES_KEPT: Duration = Duration::from_secs(5);
-/// Up to so many nodes, each may use its whole pool in every store: Postgres has the connections, and searches need them.
+/// In a cluster of up to this many nodes, each may use its full pool even in stores where it has no slots. That speeds
+/// up searches.
 const SMALL_CLUSTER_NODES: usize = 16;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Cheap to clone; all clones are one.
+/// The latest probe result of each store. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct StoreProbe {
     answers: PerStore<Answer>,
     stores: Stores,
 }
 
-/// `None` before the first answer, or its absence.
+/// `None` until the first probe has succeeded or failed.
 type Answer = Live<Option<StoreSeen>>;
 
-/// What the probes of all stores work with.
+/// The dependencies of the probe tasks.
 #[derive(Clone)]
 struct Prober {
     map: watch::Receiver<Option<Arc<ShardMap>>>,
@@ -78,14 +80,15 @@ impl StoreProbe {
         asked.chain(unknown.filter(|store| !answers.contains_key(store)).map(silent)).collect()
     }
 
-    /// Stores that do not answer, once all have been asked.
+    /// The unreachable stores. `None` until every store has been probed once.
     pub fn away(&self, map: Option<&ShardMap>) -> Option<Vec<StoreId>> {
         let knows_all = self.answers.all().values().all(|seen| seen.get().is_some());
         let silent = || self.seen(map).into_iter().filter(|seen| seen.copies.is_none());
         knows_all.then(|| silent().map(|seen| seen.store).collect())
     }
 
-    /// Adds the map's stores that failed their last probe. A refusal is this node's own verdict, and makes it unready.
+    /// Adds the map's stores that failed their last probe. An unreachable store is a warning. One that this node
+    /// refuses to use makes the node unready.
     pub fn report(&self, map: &ShardMap, findings: &mut Findings) {
         for id in self.away(Some(map)).into_iter().flatten().filter(|id| map.store(*id).is_some()) {
             match self.stores.get(&id).and_then(|store| store.refusal()) {
@@ -109,7 +112,7 @@ impl Prober {
             };
             let copies = asked.as_ref().ok().copied();
             answer.set(Some(StoreSeen { store: store.id(), copies }));
-            // One that is yet to join may not be there yet.
+            // A store that is not in the map yet is not expected to be up.
             let takes_part = map.borrow().as_ref().is_some_and(|map| map.store(store.id()).is_some());
             let now = std::time::Instant::now();
             let before = std::mem::replace(&mut refusal, store.refusal());
@@ -140,7 +143,8 @@ impl Prober {
             }
             store
                 .set_guest(is_idle && map.borrow().as_ref().is_some_and(|map| map.nodes().len() > SMALL_CLUSTER_NODES));
-            // Its fence would refuse this owner for good. A lane notices only lost events, and only when it writes.
+            // After a lost take-over, the fence would reject this owner forever. Lanes detect only lost events, and
+            // only when they write.
             if let Some((slot, epoch)) =
                 health_check.lost_take_over(|| self.table.of_store(store.id()), ANSWER_TIMEOUT).await
             {

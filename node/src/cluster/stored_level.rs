@@ -13,7 +13,7 @@ use crate::{
 };
 
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
-/// The level of the last release that recorded none.
+/// The level assumed for stores without a record: that of the last release that wrote none.
 const UNRECORDED: Level = MERGES;
 
 type Maps = watch::Receiver<Option<Arc<ShardMap>>>;
@@ -27,7 +27,7 @@ pub fn start(stores: &Stores, maps: Maps) {
 
 struct Record {
     level: Level,
-    /// It changes when a store has lost commits, perhaps this record.
+    /// Changes when a store has lost commits, so that this record, which may be among them, is written again.
     revs_from: Rev,
     topology: TopologyCopy,
 }
@@ -48,7 +48,7 @@ async fn record(store: Store, mut maps: Maps) -> anyhow::Result<()> {
         let map = maps.borrow_and_update().clone().filter(|map| map.store(store.id()).is_some());
         let wanted = map.map(|map| Record::of(&map));
         if let Some(wanted) = wanted.filter(|wanted| recorded.as_ref().is_none_or(|it| !it.has_content_of(wanted))) {
-            // Below that level, nodes of an older release could change the topology and leave the copy behind.
+            // Store the topology only from this level on. Older nodes could change it without updating the copy.
             let topology = (wanted.level >= PROBES).then_some(&wanted.topology);
             match store.record(wanted.topology.cluster, wanted.level, topology).await {
                 Ok(true) => recorded = Some(wanted),

@@ -20,7 +20,7 @@ use crate::{
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// A voter that is away for longer than a restart takes gives its vote to another node.
+/// A voter that is absent for this long, more than a restart takes, is replaced by another node.
 const LOST_AFTER: Duration = Duration::from_secs(60);
 
 pub async fn run(raft: Raft, absent: watch::Receiver<BTreeSet<NodeId>>) -> anyhow::Result<()> {
@@ -37,7 +37,7 @@ pub async fn run(raft: Raft, absent: watch::Receiver<BTreeSet<NodeId>>) -> anyho
             absent.iter().map(|node| (*node, absent_since.remove(node).unwrap_or_else(Instant::now))).collect();
         if let Some(map) = map.filter(|map| map.level() >= TOPOLOGY) {
             for outcome in [change_members(&raft, &map, &absent_since).await, rebalance(&raft, &map).await] {
-                // The next look decides again.
+                // The next iteration retries.
                 if let Err(error) = outcome {
                     tracing::debug!(error = %clock::chain(&error), "a step of the leader failed");
                 }
@@ -80,7 +80,7 @@ async fn rebalance(raft: &Raft, map: &ShardMap) -> Result<(), ProposeError> {
     if map.next_rebalance_step().is_none() {
         return Ok(());
     }
-    // The plan may have been cancelled.
+    // Read the latest map, because the plan may have been cancelled.
     match raft.read_linearizable().await?.and_then(|map| map.next_rebalance_step()) {
         Some(step) => raft.propose(step).await.map(drop),
         None => Ok(()),

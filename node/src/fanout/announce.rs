@@ -19,13 +19,13 @@ use crate::{
     store::entry::{LogEntry, Reach},
 };
 
-/// Calls of a kind under way to one node; beyond, nothing more of it is told there until some are through.
+/// The most calls of one kind in flight to one node. Further announcements are dropped.
 const CALLS_MAX: usize = 64;
-/// Signals come in bursts, and are not repeated as typing is.
+/// The limit for signals is higher: they come in bursts and, unlike typing indicators, are not repeated.
 const LIVE_CALLS_MAX: usize = 256;
-/// An announcement grows no further once it has so many bytes.
+/// The size at which announcements are split into another call.
 const ANNOUNCE_BYTES_MAX: usize = 1024 * 1024;
-/// What an event and a user add to it beyond the body, in bytes.
+/// The estimated overhead of each event and each listed user in an announcement.
 const EVENT_BYTES: usize = 256;
 const USER_BYTES: usize = 18;
 const DEADLINE: Duration = Duration::from_secs(1);
@@ -38,7 +38,7 @@ pub struct Announcer {
     in_flight: HashMap<AnnounceCall, usize>,
 }
 
-/// A call that is under way, or over.
+/// The destination and kind of a call, by which calls in flight are counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct AnnounceCall {
     node: NodeId,
@@ -60,7 +60,7 @@ impl Announcer {
         self.interest.declare(node, conversations, Instant::now());
     }
 
-    /// The calls to make; each ends with [`finished`](Self::finished).
+    /// Returns the calls that announce these entries. Pass each result to [`finished`](Self::finished).
     pub fn announce<'a>(
         &mut self,
         entries: impl Iterator<Item = &'a LogEntry>,
@@ -121,7 +121,7 @@ impl Announcer {
         }
     }
 
-    /// Only over a connection that is up.
+    /// Prepares a call. `None` if the node is not connected or has too many calls in flight.
     fn call(&mut self, node: NodeId, what: AnnounceKind, call: Call) -> Option<BoxFuture<'static, AnnounceCall>> {
         let sent = AnnounceCall { node, what };
         let calls_max = if what == AnnounceKind::Live { LIVE_CALLS_MAX } else { CALLS_MAX };
@@ -131,7 +131,7 @@ impl Announcer {
         let client = self.peers.data(node).filter(|client| client.generation().is_some())?;
         *self.in_flight.entry(sent).or_default() += 1;
         let calling = async move {
-            // What becomes of it is nobody's concern.
+            // Announcements are best-effort, so errors are ignored.
             drop(client.call(call, CallOptions::within(DEADLINE)).await);
             sent
         };
@@ -149,7 +149,7 @@ fn by_owner(users: &[UserId], map: &ShardMap) -> BTreeMap<NodeId, Vec<UserId>> {
     by_node
 }
 
-/// In parts that fit into a frame many times over.
+/// Splits announcements into chunks well below the frame size limit.
 fn parts(list: Vec<Announcement>) -> Vec<Vec<Announcement>> {
     let mut parts = vec![Vec::new()];
     let mut bytes = 0;

@@ -19,17 +19,17 @@ pub struct Backlog(Arc<Counts>);
 
 #[derive(Default)]
 struct Counts {
-    /// How long a mailbox may hold a send that can wait.
+    /// How long a mailbox may delay the acknowledgement of a non-urgent send.
     allowed_ms: i64,
     /// Since when an acknowledgement is overdue, in Unix milliseconds; 0 if none is.
     oldest_ms: AtomicI64,
-    /// Its age then.
+    /// The age of `oldest_ms` at the last measurement.
     measured_lag_ms: AtomicI64,
     streams_behind: AtomicUsize,
 }
 
 impl Backlog {
-    /// `allowed` is how long a mailbox may hold a send that can wait. That time is no lag.
+    /// `allowed` is how long a mailbox may delay the acknowledgement of a non-urgent send. It does not count as lag.
     pub fn new(allowed: Duration) -> Self {
         Self(Arc::new(Counts { allowed_ms: allowed.as_millis() as i64, ..Counts::default() }))
     }
@@ -59,7 +59,7 @@ impl Backlog {
         Duration::from_millis(u64::try_from(self.0.measured_lag_ms.load(Ordering::Relaxed)).unwrap_or_default())
     }
 
-    /// The number of streams that are fed from the log.
+    /// The number of streams that are catching up from the stored log.
     pub fn streams_behind(&self) -> usize {
         self.0.streams_behind.load(Ordering::Relaxed)
     }

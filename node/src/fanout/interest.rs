@@ -11,7 +11,7 @@ use std::{
 use tertulia_shard_map::{ConversationId, NodeId};
 use tertulia_wire::cluster::INTEREST_MS;
 
-/// Declarations that are remembered: a large group each, and a node.
+/// The most (large group, node) pairs that are tracked.
 const DECLARATIONS_MAX: usize = 256 * 1024;
 const INTEREST_TTL: Duration = Duration::from_millis(INTEREST_MS);
 

@@ -45,27 +45,28 @@ use tail::{Effect, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, SendOutcome, T
 
 /// Longest time from a send to the commit of the inbox rows at its receiver.
 const DELIVER_DEADLINE: Duration = Duration::from_secs(10);
-/// With more sends unanswered, the next ones are urgent, so that they leave room on their connection for other calls.
+/// Above this many unanswered sends, new ones are marked urgent, so that they do not use up the connection's call
+/// limit.
 const WAITING_SENDS_MAX: usize = CALLS_IN_FLIGHT_MAX / 2;
-/// After a failed send or read.
+/// The retry delay after a failed send or read.
 const BACKOFF: Backoff = Backoff::from_millis(100, 1_600);
-/// Outcomes that are taken before the next commits are.
+/// The most finished sends and reads that are handled before checking for new commits.
 const DONE_AT_ONCE: usize = 256;
-/// Group commits that wait; beyond, the lanes wait.
+/// The capacity of the channel for committed batches. Lanes wait when it is full.
 pub const COMMITTED_CHANNEL: usize = 1024;
 const COMMITTED_AT_ONCE: usize = 256;
 const DECLARED_AT_ONCE: usize = 16;
 /// Pages of the log that are read from one store at the same time.
 const PAGES_AT_ONCE: usize = 2;
 
-/// How often the backlog is looked at.
+/// How often the backlog is measured.
 const MEASURE_EVERY: Duration = Duration::from_secs(1);
 
-/// Declarations of interest that wait; beyond, they are dropped and come again.
+/// The most queued declarations of interest. Further ones are dropped; nodes renew them periodically.
 const INTERESTS_WAITING_MAX: usize = 1024;
-/// What waits of typing; beyond, it is dropped.
+/// The most queued typing indicators. Further ones are dropped.
 pub const TYPING_CHANNEL: usize = 256;
-/// Signals and deltas that wait; beyond, their senders get `overloaded`.
+/// The most queued signals and stream deltas. Further ones are refused as `overloaded`.
 pub const LIVE_CHANNEL: usize = 1024;
 const LIVE_AT_ONCE: usize = 16;
 
@@ -74,7 +75,7 @@ enum Control {
     Close(Slot),
 }
 
-/// A node wants to hear of these large groups.
+/// A node's request for announcements of these large groups.
 struct Declared {
     node: NodeId,
     conversations: Vec<ConversationId>,
@@ -88,7 +89,7 @@ pub struct FanoutHandle {
     interest: mpsc::Sender<Declared>,
 }
 
-/// The other end of a [`FanoutHandle`], and of what the lanes tell; for [`run`].
+/// The receiving end of a [`FanoutHandle`], for [`run`].
 pub struct FanoutInputs {
     control: mpsc::UnboundedReceiver<Control>,
     interest: mpsc::Receiver<Declared>,
@@ -102,7 +103,7 @@ impl FanoutHandle {
     }
 
     pub fn open(&self, taken: TakenSlot, store: StoreId) {
-        // Fan-out that has ended takes its process down with it: nobody is left to notify.
+        // The receiver is gone only during shutdown.
         let _ = self.control.send(Control::Open { taken, store });
     }
 
@@ -112,12 +113,12 @@ impl FanoutHandle {
 
     /// Announces new events of these groups to the node, until the declaration expires.
     pub fn declare_interest(&self, node: NodeId, conversations: Vec<ConversationId>) {
-        // Where there is no room it comes again.
+        // Dropped if the queue is full. The node renews its declaration periodically.
         let _ = self.interest.try_send(Declared { node, conversations });
     }
 }
 
-/// What fan-out works with.
+/// The dependencies of the fan-out task.
 pub struct Fanout {
     pub node: NodeId,
     pub stores: Stores,
@@ -154,7 +155,7 @@ struct Driver {
     tails: HashMap<Slot, (StoreId, Tail)>,
     in_flight: FuturesUnordered<BoxFuture<'static, Done>>,
     announcer: Announcer,
-    /// Per store: whose turn it is to read the log.
+    /// Limits the concurrent log reads of each store.
     turns: HashMap<StoreId, Arc<Semaphore>>,
 }
 
@@ -216,7 +217,7 @@ pub async fn run(
             Some(typing) = typing.recv() => driver.send_typing(&typing),
             Some(live) = live.recv() => driver.deliver_live(&live),
         }
-        // Commits that do not cease keep neither waiting.
+        // Poll the lower-priority channels too, so that a steady stream of commits cannot starve them.
         for _ in 0..DECLARED_AT_ONCE {
             let Ok(Declared { node, conversations }) = interest.try_recv() else { break };
             driver.announcer.declare(node, &conversations);
@@ -228,9 +229,9 @@ pub async fn run(
             let Ok(live) = live.try_recv() else { break };
             driver.deliver_live(&live);
         }
-        // Sends start when they are polled: none of them waits for the commits to cease.
+        // Sends start only when polled, so poll them here even while commits keep arriving.
         for _ in 0..DONE_AT_ONCE {
-            // What could not be performed pauses, which can.
+            // An effect that fails produces a pause, which cannot fail, so this loop ends.
             while !effects.is_empty() {
                 driver.perform(&mut effects);
             }
@@ -249,7 +250,7 @@ impl Driver {
     fn control(&mut self, control: Control, effects: &mut Vec<Effect>) {
         match control {
             Control::Open { taken, store } => {
-                // Not the current map, which may not be here yet: whoever opened the slot has seen one.
+                // `current_map` may not be set yet. The watch has a map, because a map caused this slot to open.
                 let Some(slots) = self.fanout.map.borrow().as_ref().map(|map| map.slot_count()) else { return };
                 let tail = Tail::new(&taken, slots, effects);
                 self.tails.insert(taken.slot, (store, tail));
@@ -260,7 +261,7 @@ impl Driver {
         }
     }
 
-    /// To whoever wants to hear of large groups at once.
+    /// Announces large groups' new events to the nodes that have declared interest.
     fn announce(&mut self, groups: &[Committed]) {
         let entries = groups.iter().flat_map(|group| &group.entries);
         let sent = self.announcer.announce(entries);
@@ -313,7 +314,7 @@ impl Driver {
     }
 
     fn perform(&mut self, effects: &mut Vec<Effect>) {
-        // Not across stores: one that is away must not hold up what the others have committed.
+        // One call per node and store, so that a store that is down does not delay the others' acknowledgements.
         let mut outgoing: BTreeMap<Option<(NodeId, StoreId)>, Outgoing> = BTreeMap::new();
         let mut unreachable = Vec::new();
         for effect in effects.drain(..) {
@@ -341,7 +342,7 @@ impl Driver {
                     let turn = self.turns.entry(store.id()).or_insert_with(|| Arc::new(Semaphore::new(PAGES_AT_ONCE)));
                     let turn = turn.clone();
                     let read = async move {
-                        // Never closed: at worst the read goes out of turn.
+                        // The semaphore is never closed, so the error can be ignored.
                         let _turn = turn.acquire().await;
                         let page = store.log_page(slot, epoch, after, PAGE_ENTRIES).await;
                         Done::Read { slot, epoch, purpose, page }
@@ -375,7 +376,7 @@ impl Driver {
         }
     }
 
-    /// Whether reading the log for this mailbox slot can lead to anything now.
+    /// Whether the owner of this mailbox slot is connected. If not, reading the log for it is pointless.
     fn is_reachable(&self, to: Slot) -> bool {
         match self.current_map.as_ref().and_then(|map| map.owner(to)) {
             Some(owner) if owner.node == self.fanout.node => true,
@@ -384,7 +385,7 @@ impl Driver {
         }
     }
 
-    /// The steps of those events that come straight from their commit: until their mailboxes have acknowledged them.
+    /// Starts a trace step for each traced event. The steps last until the mailboxes acknowledge the delivery.
     fn follow(&self, owner: NodeId, deliver: &mut Deliver) -> Vec<Step> {
         let mut steps = Vec::new();
         for entry in &mut deliver.entries {
@@ -410,8 +411,8 @@ impl Driver {
         let mut steps = owner.map_or_else(Vec::new, |owner| self.follow(owner, &mut deliver));
         let answer: BoxFuture<'static, Option<Vec<StreamResult>>> = match owner {
             Some(node) if node == self.fanout.node => self.fanout.mailboxes.deliver_locally(deliver).boxed(),
-            // Only over a connection that is up: calls that wait for one do not keep their order, and what arrives out of
-            // order is sent again.
+            // Send only if connected. Calls that wait for a connection can be reordered, and would then have to be
+            // resent.
             Some(node) => match self.fanout.peers.data(node).filter(|client| client.generation().is_some()) {
                 Some(client) => {
                     async move { client.ask(deliver, CallOptions::within(DELIVER_DEADLINE)).await.ok() }.boxed()

@@ -21,14 +21,14 @@ use crate::{
     store::{TakenSlot, entry::LogEntry},
 };
 
-/// Entries on their way on one stream; one more and it falls behind.
+/// The most unacknowledged entries on one stream. Above this, the stream falls behind and catches up from the store.
 const STREAM_ENTRIES_MAX: usize = 2048;
-/// A send grows no further once it has so many bytes of bodies.
+/// A send is full once its event bodies reach this size.
 pub const SEND_BYTES_MAX: usize = 1024 * 1024;
 /// Entries in a page of the log. A shorter page is the end of the log.
 pub const PAGE_ENTRIES: u32 = 500;
 
-/// Names one send, for its outcome.
+/// Identifies a send, so that its outcome can be matched to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SendId {
     pub from: Slot,
@@ -41,7 +41,7 @@ pub struct SendId {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
     Head,
-    /// For this stream, and for whichever others can use the page.
+    /// The page is read for the stream to this slot. Other lagging streams may use it too.
     Stream(Slot),
 }
 
@@ -66,7 +66,7 @@ pub enum Effect {
         purpose: Purpose,
         after: EventId,
     },
-    /// Call [`Tail::resume`] with the number after a pause, the longer the higher it is.
+    /// Wait, then call [`Tail::resume`] with `number`. The delay grows with `number`.
     Pause {
         slot: Slot,
         purpose: Purpose,
@@ -91,12 +91,12 @@ pub struct Tail {
     slots: SlotCount,
     head: EventId,
     reading: Reading,
-    /// One beyond the head, while the log is read from there.
+    /// An entry past the head that is known to be committed, while the head catches up from the store.
     unread: Option<EventId>,
     streams: HashMap<Slot, Stream>,
-    /// The streams that wait for a page, the longest first.
+    /// The streams that wait for a page of the log, in order of arrival.
     awaiting_page: VecDeque<Slot>,
-    /// The page that is being read for the first of them.
+    /// The read in progress for the first stream of `awaiting_page`.
     ordered: Option<OrderedPage>,
     cursor: EventId,
     sends: u64,
@@ -114,7 +114,7 @@ enum Reading {
 #[derive(Clone, Copy)]
 struct OrderedPage {
     after: EventId,
-    /// As it was when the read was asked for: all of the log up to it is visible to the read.
+    /// The head when the read was requested. The read sees all entries up to it.
     head: EventId,
 }
 
@@ -126,7 +126,7 @@ struct Stream {
 }
 
 impl Stream {
-    /// Just before the first event that is not acknowledged, where there is one.
+    /// The id just before the stream's first unacknowledged entry, if there is one.
     fn acknowledged_up_to(&self) -> Option<EventId> {
         let sent = self.unacked.front().map(|sent| sent_before(sent.first));
         let behind = self.behind.as_ref().map(|behind| behind.after);
@@ -150,9 +150,9 @@ enum Ack {
 }
 
 struct Behind {
-    /// Everything up to here is acknowledged or among the unacknowledged.
+    /// All of the stream's entries up to this id are acknowledged or in flight.
     after: EventId,
-    /// Everything up to here has been looked at.
+    /// The log has been scanned for this stream's entries up to this id.
     scanned: EventId,
     state: CatchUpState,
     /// How often it has paused since it fell behind.
@@ -162,9 +162,9 @@ struct Behind {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CatchUpState {
     Paused,
-    /// For what is unacknowledged to be settled.
+    /// Waiting for the outcomes of the sends in flight.
     Waiting,
-    /// For a page: it is among [`Tail::awaiting_page`].
+    /// Queued in [`Tail::awaiting_page`] for a page of the log.
     AwaitingPage,
 }
 
@@ -195,7 +195,7 @@ impl Tail {
         self.epoch
     }
 
-    /// A group commit of this slot.
+    /// Handles newly committed entries: sends them if they follow the head, and otherwise reads the log.
     pub fn committed(&mut self, committed: Committed, effects: &mut Vec<Effect>) {
         if self.reading == Reading::No && committed.previous == self.head {
             return self.dispatch(committed.entries, effects);
@@ -243,14 +243,14 @@ impl Tail {
         }
     }
 
-    /// A pause is over.
+    /// Continues after an [`Effect::Pause`].
     pub fn resume(&mut self, purpose: Purpose, number: u32, effects: &mut Vec<Effect>) {
         match purpose {
             Purpose::Head if self.reading != Reading::No && number == self.head_pauses => {
                 effects.push(Effect::Read { slot: self.slot, purpose, after: self.head });
             }
             Purpose::Head => {}
-            // Of an earlier pause, where the number is another: this one has a timer of its own.
+            // A different number means that the timer belongs to an earlier pause, so it is ignored.
             Purpose::Stream(to) => {
                 if self.behind(to).is_some_and(|behind| behind.pauses == number) {
                     self.resume_stream(to, effects);
@@ -259,7 +259,7 @@ impl Tail {
         }
     }
 
-    /// The owner of `to` may be another now: no reason to wait longer.
+    /// Ends the pause of the stream to `to`, for example because that slot has a new owner.
     pub fn resume_stream(&mut self, to: Slot, effects: &mut Vec<Effect>) {
         if self.behind(to).is_some_and(|behind| behind.state == CatchUpState::Paused) {
             self.read_stream(to, effects);
@@ -280,7 +280,7 @@ impl Tail {
         sent.map(|sent| sent_before(sent.first)).chain(unsent.filter(|_| priority == Priority::Urgent)).min()
     }
 
-    /// The number of streams that are fed from the log.
+    /// The number of streams that are catching up from the stored log.
     pub fn streams_behind(&self) -> usize {
         self.streams.values().filter(|stream| stream.behind.is_some()).count()
     }
@@ -295,7 +295,7 @@ impl Tail {
 
     fn settle(&mut self, id: SendId, outcome: SendOutcome, effects: &mut Vec<Effect>) {
         let Some(stream) = self.streams.get_mut(&id.to) else { return };
-        // Not there: it was given up when an earlier one failed.
+        // The send is unknown if it was abandoned when an earlier one failed.
         let Some(sent) = stream.unacked.iter_mut().find(|sent| sent.number == id.number) else { return };
         match outcome {
             SendOutcome::Acknowledged => {
@@ -305,7 +305,7 @@ impl Tail {
                 }
                 if stream.unacked.is_empty() {
                     match &mut stream.behind {
-                        // All of the log up to the head was looked at.
+                        // The stream has caught up with the head.
                         Some(behind) if behind.state == CatchUpState::Waiting && behind.scanned >= self.head => {
                             self.streams.remove(&id.to);
                         }
@@ -356,7 +356,7 @@ impl Tail {
         self.head = last;
     }
 
-    /// On a stream that keeps up.
+    /// Sends new entries on a stream, unless it is behind or they would overfill it.
     fn send(&mut self, to: Slot, items: Few<Addressed>, effects: &mut Vec<Effect>) {
         let head = self.head;
         let stream = self.streams.entry(to).or_default();
@@ -461,7 +461,8 @@ impl Tail {
     }
 
     fn advance_cursor(&mut self, effects: &mut Vec<Effect>) {
-        // A stream that catches up may have read beyond the head: the others have not been sent that yet.
+        // Cap the cursor at the head: a stream that is catching up may have read entries that the others have not been
+        // sent.
         let streams = self.streams.values().filter(|_| !KnownFault::CursorBeforeDelivery.is_on());
         let cursor =
             streams.filter_map(Stream::acknowledged_up_to).min().map_or(self.head, |least| least.min(self.head));

@@ -32,7 +32,7 @@ fn entry(number: u64, receiver: u64) -> LogEntry {
     let (id, conversation) = (EventId::from_u128(u128::from(number) * 10), direct.conversation_id());
     let view = ConversationView::Direct { pair: direct, blocked: false };
     let (recipients, reach) = (both(direct), Reach::Recipients);
-    // A standing now and then: it is an entry as any other.
+    // Every fifth entry is a standing, which fan-out treats like an event.
     if number.is_multiple_of(5) {
         let standing = Standing {
             user: SENDER,
@@ -60,7 +60,7 @@ fn entry(number: u64, receiver: u64) -> LogEntry {
     LogEntry { entry: DeliverEntry::Event(DeliverEvent { record, view, origin: None, trace: None }), recipients, reach }
 }
 
-/// What happens to the next thing that is under way.
+/// One step of a test: a commit, or the outcome of a pending effect.
 #[derive(Debug, Clone, Copy)]
 enum Step {
     Commit { count: u8, receiver: u8, notified: Notified },
@@ -160,7 +160,7 @@ impl World {
                 let ids: Vec<EventId> = items.iter().map(|item| item.entry.id()).collect();
                 let outcome = match fate {
                     Fate::Good => self.receive(id, previous, &ids),
-                    // Lost on the way, or its answer was: the receiver may have it.
+                    // Either the send or its answer was lost, so the receiver may have the entries.
                     Fate::Bad => {
                         if id.number % 2 == 0 {
                             self.receive(id, previous, &ids);
@@ -185,7 +185,7 @@ impl World {
         self.take(effects);
     }
 
-    /// As a mailbox slot does: in the order of the stream, or not at all.
+    /// Accepts entries only in stream order, as a real mailbox slot does.
     fn receive(&mut self, id: SendId, previous: Option<EventId>, ids: &[EventId]) -> SendOutcome {
         let (last, seen) = self.mailboxes.entry(id.to).or_default();
         if previous.is_some() && *last != previous {
@@ -201,9 +201,9 @@ impl World {
         SendOutcome::Acknowledged
     }
 
-    /// Everything works from now on.
+    /// Runs without further faults until nothing is pending.
     fn heal(&mut self) {
-        // The next commit that is notified of reveals what was not.
+        // One more commit makes fan-out detect the commits that it missed.
         self.commit(1, 0, Notified::Yes);
         for _ in 0..100_000 {
             if self.in_flight.is_empty() {
@@ -248,7 +248,7 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
     let slow = slots().of_user(UserId::from_u128(100));
     for _ in 0..20 {
         world.commit(200, 0, Notified::Yes);
-        // Everybody but the slow one answers.
+        // Acknowledge all sends except those to the slow slot.
         while let Some(index) =
             world.in_flight.iter().position(|e| !matches!(e, Effect::Send { id, .. } if id.to == slow))
         {
@@ -265,7 +265,7 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
     assert_eq!((world.tail.streams_behind(), world.tail.oldest_unacknowledged(Priority::Urgent)), (0, None));
 }
 
-/// Every stream has failed, each from another entry of the log on.
+/// A world in which every stream has failed, each at a different position in the log.
 fn all_streams_behind(entries_of_each: u8) -> World {
     let mut world = World::new();
     for receiver in 0..60 {
@@ -312,7 +312,7 @@ fn streams_that_are_behind_together_share_a_page() {
 #[test]
 fn a_page_feeds_no_stream_that_would_skip_entries_by_it() {
     let mut world = all_streams_behind(30);
-    // Who is least behind reads first.
+    // Let the stream that is least behind read first.
     world.in_flight.make_contiguous().reverse();
     world.heal();
 }

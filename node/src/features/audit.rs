@@ -1,4 +1,5 @@
-//! Writes the [audit log](tertulia_wire::audit) while this node owns its slot, and takes the node's own acts there.
+//! Writes the [audit log](tertulia_wire::audit) while this node owns its slot, and sends this node's own entries to
+//! that slot's owner.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use crate::{
 const APPEND_WITHIN: Duration = Duration::from_secs(2);
 
 pub struct AuditWrite {
-    /// Ids, each with the JSON of its fields.
+    /// The entries to append, each as its id and JSON.
     pub acts: Vec<(u128, String)>,
     pub trim_before: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! Stores the texts of user ids that are no ULIDs, each in its user's slot. A text never changes.
+//! Stores external ids: the app's own user ids that are not ULIDs. Each is kept in its user's slot, and never changes.
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::Answer;
@@ -8,7 +8,7 @@ use crate::{
     store::{LaneConnection, LaneId, StoreError, Stores},
 };
 
-/// Users of one slot, each with the text that its id is the hash of.
+/// Users of one slot, each with the external id from which its `UserId` is derived.
 pub type ExternalIds = Vec<(UserId, String)>;
 pub type ExternalIdsHandle = BatchWriterHandle<ExternalIds>;
 

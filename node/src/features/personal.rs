@@ -28,11 +28,11 @@ use crate::{
     store::{LaneConnection, LaneId, PerStore, Store, StoreError, Stores},
 };
 
-/// Covers a write that was committed after its failure was reported.
+/// Due times are reloaded this often, in case a write that seemed to fail was committed.
 const READ_AGAIN_AFTER: Duration = Duration::from_secs(60);
-/// A store that hangs delays the jobs of the others by so much.
+/// The timeout for reading due times, and so the longest that a hanging store delays other stores' jobs.
 const READ_TIMEOUT: Duration = Duration::from_secs(4);
-/// Routers and workers are told of an erased id for so long, and of so many at most.
+/// How long erased user ids are listed for routers and workers, and how many at most.
 const ERASED_KEPT_MS: i64 = 60_000;
 const ERASED_MAX: usize = 1024;
 
@@ -42,7 +42,7 @@ pub struct PersonalHandle {
     due_times_by_store: PerStore<(Store, tokio::sync::Mutex<Option<DueTimes>>)>,
 }
 
-/// What the writers tell those who read.
+/// State that the writers share with the handle's readers.
 #[derive(Default)]
 struct Written {
     /// Counts the writes of jobs.
@@ -69,7 +69,7 @@ pub fn start(stores: &Stores, reports: &ReportsHandle, webhooks: &PersonalWebhoo
 }
 
 impl PersonalHandle {
-    /// Answered once committed.
+    /// Queues a write, and replies after the commit.
     pub fn write(&self, slot: Slot, serving: Serving, call: PersonalCall, reply: Responder) {
         self.writes.write(slot, serving, call, reply);
     }
@@ -89,7 +89,7 @@ impl PersonalHandle {
         due_times: &tokio::sync::Mutex<Option<DueTimes>>,
         served: HashSet<(Slot, Epoch)>,
     ) -> Option<Vec<Slot>> {
-        // If it is locked, another router is about to be told.
+        // If the lock is held, another router is already getting this store's due jobs.
         let mut due_times = due_times.try_lock().ok().filter(|_| !served.is_empty())?;
         let writes = self.written.jobs.load(Ordering::SeqCst);
         due_times.take_if(|it| it.served != served || it.writes != writes || it.read_at.elapsed() > READ_AGAIN_AFTER);
@@ -116,7 +116,7 @@ impl PersonalHandle {
 }
 
 impl Written {
-    /// Without the entries that are too old or too many.
+    /// Locks the list of recent erasures, after dropping expired and surplus entries.
     fn erased(&self) -> MutexGuard<'_, VecDeque<ListedErasure>> {
         let mut erased = self.erased.lock().unwrap_or_else(PoisonError::into_inner);
         let oldest_ms = clock::unix_ms() - ERASED_KEPT_MS;
@@ -159,7 +159,7 @@ impl Writer for PersonalWriter {
                 user.forget_text();
                 self.written.erased().push_back(ListedErasure { user, started_at_ms: now_ms });
             }
-            // A held message that was discarded has a webhook to send.
+            // An erasure can discard held messages, whose webhooks the reports scheduler must then send.
             PersonalCall::EraseRows { rows: ErasedRows::OfOthers(_), .. } if answer.is_ok() => {
                 let store = lane.store_id();
                 if let Err(refusal) = self.reports.wake(store, owned).await {

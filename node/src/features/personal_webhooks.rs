@@ -28,13 +28,13 @@ use crate::{
 };
 
 const EVENTS: [WebhookEvent; 3] = [WebhookEvent::UserExported, WebhookEvent::UserErased, WebhookEvent::UserMerged];
-/// Each store has one writer, which waits for the answer.
+/// A small channel suffices: each store has one sender, which waits for each reply.
 const CHANNEL: usize = 4;
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The job has usually ended by then.
+/// The delay before a webhook's first offer. Its job has usually ended by then.
 const FIRST_OFFER_AFTER_MS: i64 = 100;
 
-/// Cheap to clone.
+/// The handle of each store's scheduler for these webhooks. Cheap to clone.
 #[derive(Clone)]
 pub struct PersonalWebhooks {
     webhooks: RowWebhooks,
@@ -88,7 +88,8 @@ impl Offers {
             if started_at_ms == latest.started_at_ms && latest.ended_at_ms.is_none() {
                 continue;
             }
-            // A merge that is started again keeps its target.
+            // The latest job's progress is valid for earlier webhooks too, because a restarted merge keeps its target
+            // user.
             let job = WebhookJob::of_personal_job(latest.user, latest.kind, started_at_ms, &latest.progress.value());
             if let Some(job) = job
                 && self.0.offer(job).await != JobStage::Finished

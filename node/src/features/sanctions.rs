@@ -12,7 +12,7 @@ use crate::{
     store::{Store, StoreError},
 };
 
-/// Those count that are in force now. All senders are of this slot.
+/// Applies the sanctions that are in force now. All senders must belong to this slot.
 pub async fn apply(store: &Store, (slot, epoch): (Slot, Epoch), appends: Vec<&mut Append>) -> Result<(), StoreError> {
     let senders: Vec<_> = appends.iter().map(|it| it.sender).collect();
     let (profiles, now_ms) = (store.profiles(slot, epoch, &senders).await?, clock::unix_ms());
@@ -26,7 +26,7 @@ pub async fn apply(store: &Store, (slot, epoch): (Slot, Epoch), appends: Vec<&mu
 }
 
 fn treatment(sender: &ProfileFields, conversation: ConversationId, now_ms: i64) -> Option<Treatment> {
-    // A merged account would get past the blocks and sanctions of its heir.
+    // A merged account may not send: that would bypass the blocks and sanctions of the account that replaced it.
     if sender.merged_into.is_some() {
         return Some(Treatment::Withheld);
     }

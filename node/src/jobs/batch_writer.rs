@@ -1,6 +1,8 @@
-//! Small writes. One task per store takes what has queued, commits it in one round trip, and then answers those who wait.
+//! Batches small writes. One task per store takes what has queued, commits it in one round trip, and then answers the
+//! callers.
 //!
-//! A [`Writer`] says what a round is made of. This module has the queue, the fence and the recovery from a failed write.
+//! A [`Writer`] defines the writes of one such round. This module has the queue, the fence and the recovery from a
+//! failed write.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +26,7 @@ pub trait Writer: Send + 'static {
     const LANE: LaneId;
     /// For the names of tasks, and for logs.
     const WHAT: &str;
-    /// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. The default suits writes of 128 KiB.
+    /// The most queued writes per store. Further ones are refused as `Overloaded`. The default suits writes of 128 KiB.
     const WAITING_MAX: usize = 256;
     const AT_ONCE: usize = 64;
 
@@ -45,7 +47,7 @@ pub trait Writer: Send + 'static {
     ) -> impl Future<Output = Result<Vec<Answer>, StoreError>> + Send;
 }
 
-/// Cheap to clone.
+/// Queues writes for each store's task. Cheap to clone.
 pub struct BatchWriterHandle<T> {
     queues: PerStore<mpsc::Sender<Work<T>>>,
 }
@@ -54,7 +56,7 @@ struct Work<T> {
     slot: Slot,
     epoch: Epoch,
     write: T,
-    /// A write without one is tried until its store is back.
+    /// Without a responder, the write is retried until its store is reachable again.
     reply: Option<Responder>,
 }
 
@@ -93,7 +95,7 @@ impl<T> BatchWriterHandle<T> {
         Self { queues: PerStore::default() }
     }
 
-    /// Answered once committed. The write is valid, and of this slot.
+    /// Queues a write, and replies after the commit. The caller has checked that it is valid and belongs to `slot`.
     pub fn write(&self, slot: Slot, serving: Serving, write: T, reply: Responder) {
         let Some(queue) = self.queues.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
         if let Err(error) = queue.try_send(Work { slot, epoch: serving.epoch, write, reply: Some(reply) }) {
@@ -107,13 +109,13 @@ impl<T> BatchWriterHandle<T> {
         self.queues.get(&serving.store).is_some_and(|queue| queue.try_send(work).is_ok())
     }
 
-    /// Whether the rest of the store's queue should be left to writes that matter more.
+    /// Whether the store's queue is more than half full. Optional writes should then be skipped.
     pub fn is_busy(&self, store: StoreId) -> bool {
         self.queues.get(&store).is_none_or(|queue| queue.capacity() < queue.max_capacity() / 2)
     }
 }
 
-/// Runs until `stop`, or until this process is found deposed, which is an error: another incarnation of the node runs.
+/// Runs the writer until `stop`. Fails if a newer incarnation of this node has replaced the process.
 async fn run<W: Writer>(
     mut writer: W,
     mut lane: LaneConnection,
@@ -149,7 +151,7 @@ async fn run<W: Writer>(
     Ok(())
 }
 
-/// What is committed together.
+/// The writes of one commit.
 struct Round<T> {
     slots: BTreeMap<Slot, Epoch>,
     works: Vec<Work<T>>,
@@ -159,7 +161,7 @@ impl<T> Round<T> {
     fn of(works: impl Iterator<Item = Work<T>>) -> Self {
         let mut round = Self { slots: BTreeMap::new(), works: Vec::new() };
         for work in works {
-            // Of two epochs only the newer can be ours.
+            // If a slot has writes of two epochs, this node can own it only at the newer one.
             if *round.slots.entry(work.slot).or_insert(work.epoch) == work.epoch {
                 round.works.push(work);
             } else {

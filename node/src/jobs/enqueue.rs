@@ -9,7 +9,7 @@ use crate::clock;
 
 pub const AT_ONCE: usize = OFFER_MAX;
 
-/// What is offered, and how it is counted.
+/// Describes a kind of job: its queue, how to build it, and its metrics.
 pub struct Offered<T> {
     pub name: &'static str,
     pub queue: QueueName,
@@ -18,29 +18,29 @@ pub struct Offered<T> {
     pub failures_total: &'static str,
 }
 
-/// What became of an offer.
+/// The queue's response to a batch of offered jobs.
 pub struct OfferOutcome<T> {
     pub offered: Vec<T>,
     /// The jobs' statuses in order, or `None` if the queue did not accept them.
     pub statuses: Option<Vec<JobStatus>>,
 }
 
-/// What an offer came to.
+/// The result of offering jobs to the queue.
 pub enum Ended<T> {
-    /// Where each stands.
+    /// The queue accepted the jobs, and reports each one's status.
     Queued(Vec<(T, JobStatus)>),
-    /// All are to be offered again, not before then.
+    /// The offer failed. Retry all jobs at `again_ms` or later.
     NotTaken { offered: Vec<T>, again_ms: i64 },
 }
 
-/// After an offer that was not taken.
+/// The retry delay after a failed offer.
 const PAUSE_MS: i64 = 1_000;
 
-/// The way to a queue.
+/// The handle of the task that offers jobs to a queue.
 pub struct Enqueuer<T> {
     due: mpsc::Sender<Vec<T>>,
     is_offering: bool,
-    /// Not before then.
+    /// The earliest time for the next offer.
     from_ms: i64,
 }
 
@@ -60,7 +60,7 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
                     Some(due) = due.recv() => due,
                 };
                 let jobs: Vec<Job> = offered.iter().map(what.job).collect();
-                // What is under way at the stop is found again by the next owner.
+                // An offer can be abandoned at shutdown: the slots' next owner rebuilds their jobs.
                 let outcome = tokio::select! {
                     () = stop.cancelled() => return Ok(()),
                     outcome = producer.offer(&jobs) => outcome,
@@ -87,17 +87,17 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
         (Self { due: sender, is_offering: false, from_ms: 0 }, outcomes_rx)
     }
 
-    /// Offers what `due` finds, unless an offer is under way, or Redis was away a moment ago.
+    /// Offers the jobs that `due` returns, unless an offer is in flight or one has just failed.
     pub fn offer(&mut self, now_ms: i64, due: impl FnOnce() -> Vec<T>) {
         if self.is_offering || now_ms < self.from_ms {
             return;
         }
         let due = due();
-        // There is room for one, and none is there.
+        // The channel has room, because no offer is in flight.
         self.is_offering = !due.is_empty() && self.due.try_send(due).is_ok();
     }
 
-    /// What the last offer came to.
+    /// Handles the outcome of the offer in flight.
     pub fn ended(&mut self, outcome: OfferOutcome<T>, now_ms: i64) -> Ended<T> {
         self.is_offering = false;
         let OfferOutcome { offered, statuses } = outcome;

@@ -20,17 +20,17 @@ use crate::{
     store::{LaneConnection, LaneId, Recovery, Store, StoreError, Superseded},
 };
 
-/// How late work may be for no other reason.
+/// The scheduler's resolution: work can start this much late.
 pub const TICK: Duration = Duration::from_millis(250);
-/// Due times are on the wall clock, which can jump.
+/// The longest sleep, because due times are on the wall clock, which can jump.
 const SLEEP_MAX: Duration = Duration::from_secs(10);
-/// After an attempt whose outcome is unknown.
+/// The retry delay after an attempt with an unknown outcome.
 const AGAIN_AFTER_MS: i64 = 3_000;
 const SLOTS_READ_AT_ONCE: usize = 128;
 
 pub type Owned = (Slot, Epoch);
 
-/// When to look at work that is due at these Unix times. What comes due within a [`TICK`] goes together.
+/// When to wake for work due at these Unix times. Waits at least a [`TICK`], so that work is batched.
 pub fn wake_at(due_ms: impl IntoIterator<Item = i64>) -> Instant {
     let wait_ms = due_ms.into_iter().min().unwrap_or(i64::MAX).saturating_sub(clock::unix_ms());
     Instant::now() + Duration::from_millis(wait_ms.try_into().unwrap_or(0)).clamp(TICK, SLEEP_MAX)
@@ -50,7 +50,7 @@ pub trait DueWork: Clone + Send + Sync + 'static {
     /// The earliest time at which this write can make a row due.
     fn due_ms(write: &Self::Write) -> Option<i64>;
 
-    /// Called again after an unknown outcome.
+    /// Performs a write. Must be idempotent, because it is repeated after an unknown outcome.
     fn write(
         lane: &mut LaneConnection,
         owned: Owned,
@@ -67,7 +67,7 @@ pub trait DueWork: Clone + Send + Sync + 'static {
         claim: Claim,
     ) -> impl Future<Output = Result<Vec<Self::Claimed>, StoreError>> + Send;
 
-    /// Runs beside the writes, and must be harmless to repeat.
+    /// Processes claimed rows, concurrently with writes. Must be idempotent.
     fn work(&self, owned: Owned, claimed: Vec<Self::Claimed>) -> impl Future<Output = Vec<Self::Settled>> + Send;
 
     fn settle(
@@ -94,9 +94,9 @@ pub struct Work<D: DueWork> {
 /// When a slot needs attention next.
 #[derive(Debug, Clone, Copy)]
 enum Next {
-    /// Never later than the store has it.
+    /// At this Unix time, which is never later than the slot's first due row.
     At(i64),
-    /// When its work is back. Then the store is read.
+    /// When its running work finishes. The next due time is then read from the store.
     Working,
 }
 
@@ -122,7 +122,7 @@ impl<D: DueWork> Scheduler<D> {
         }
     }
 
-    /// May be dropped at any moment.
+    /// Runs the scheduler. Safe to cancel at any point.
     pub async fn run(mut self) -> anyhow::Result<()> {
         let (mut wake, mut slot_changes) = (Instant::now(), self.table.changes());
         loop {
@@ -159,7 +159,7 @@ impl<D: DueWork> Scheduler<D> {
     }
 
     async fn write(&mut self, owned: Owned, write: &D::Write) -> Result<Result<(), Refusal>, Superseded> {
-        // Before the write, which may be committed without an answer.
+        // Record the due time first, because the write may commit even if it returns an error.
         if let Some(due_ms) = D::due_ms(write)
             && let Next::At(ms) = self.next.entry(owned).or_insert(Next::At(0))
         {
@@ -220,7 +220,8 @@ impl<D: DueWork> Scheduler<D> {
         Ok(())
     }
 
-    /// The store is read again only after a write that worked: then no earlier one can still commit.
+    /// Stores the results of finished work. Due times are reloaded only after a successful write, which proves that no
+    /// earlier write can still commit.
     async fn settle(&mut self, claim: Claim, settled: &[D::Settled]) -> Result<(), Superseded> {
         self.next.remove(&claim.owned);
         if let Err(failure) = D::settle(&mut self.lane, claim, settled).await {
@@ -230,7 +231,7 @@ impl<D: DueWork> Scheduler<D> {
         Ok(())
     }
 
-    /// `None` where the write can be repeated at once.
+    /// Recovers from a failed write. Returns the refusal for the caller, or `None` if the write can be retried now.
     async fn recover(&mut self, failure: StoreError) -> Result<Option<Refusal>, Superseded> {
         Ok(match self.lane.recover(failure).await? {
             Recovery::Repeat => None,

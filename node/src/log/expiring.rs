@@ -1,11 +1,11 @@
-//! Tells retention which slots to look at again.
+//! Notifies the retention sweeper of slots that it must check again.
 
 use std::collections::HashSet;
 
 use tertulia_shard_map::Slot;
 use tokio::sync::watch;
 
-/// The slots in which a commit may have made something due sooner. Cheap to clone.
+/// The slots in which a commit may have brought an expiry forward. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Expiring(watch::Sender<HashSet<Slot>>);
 

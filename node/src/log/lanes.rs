@@ -46,7 +46,7 @@ impl Lanes {
         lanes.get(slot.index() % lanes.len().max(1)).cloned()
     }
 
-    /// What waits in a store's lanes, or is being committed.
+    /// The bytes that are queued or being committed in a store's lanes.
     pub fn queued_bytes(&self, store: StoreId) -> u64 {
         self.by_store.get(&store).map_or(0, |lanes| lanes.iter().map(|lane| lane.queued_bytes() as u64).sum())
     }

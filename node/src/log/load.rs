@@ -18,33 +18,33 @@ use tertulia_wire::cluster::StoreLoad;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-/// How often the counters are remembered. Rates are over one to two of these.
+/// How often the counters are sampled. Rates cover one to two such windows.
 const WINDOW: Duration = Duration::from_secs(5);
-/// Rates over less than this would be noise: so shortly after its start a node shows less than there is.
+/// The shortest period for a rate, to avoid noise. Rates therefore read low just after a node starts.
 const SHORTEST: Duration = Duration::from_secs(1);
 
-/// The counters. They begin anew after 2^32, of which a difference over ten seconds sees nothing.
+/// Running totals. They may wrap around, because only differences over about ten seconds are used.
 struct Counters {
-    /// By slot: events. Of all slots that a cluster can have, so that the map need not be known: 64 KiB.
+    /// Events per slot. Sized for the largest cluster (64 KiB), so that it does not depend on the shard map.
     events: Box<[AtomicU32]>,
     commits: Mutex<Commits>,
 }
 
-/// By store: how many, and how many microseconds they took.
+/// The number of commits and their total microseconds, per store.
 type Commits = BTreeMap<StoreId, (u32, u64)>;
 
-/// The counters as they were.
+/// A snapshot of the counters.
 struct Mark {
     at: Instant,
     events: Vec<u32>,
     commits: Commits,
 }
 
-/// Cheap to clone.
+/// Counts events and commits, and computes their rates. Cheap to clone.
 #[derive(Clone)]
 pub struct Meter {
     counters: Arc<Counters>,
-    /// What rates are counted from.
+    /// The snapshot from which rates are computed.
     since: Arc<ArcSwap<Mark>>,
 }
 
@@ -58,7 +58,7 @@ impl Default for Meter {
 }
 
 impl Meter {
-    /// A group of events, of these slots, is committed.
+    /// Counts one commit. `slots` yields the slot of each of its events.
     pub fn committed(&self, store: StoreId, slots: impl Iterator<Item = Slot>, took: Duration) {
         for slot in slots {
             if let Some(events) = self.counters.events.get(slot.index()) {
@@ -70,7 +70,7 @@ impl Meter {
         (*count, *micros) = (count.wrapping_add(1), micros.wrapping_add(took.as_micros() as u64));
     }
 
-    /// Remembers the counters from time to time, until `stop`.
+    /// Takes a snapshot of the counters every [`WINDOW`], until `stop`.
     pub async fn run(self, stop: CancellationToken) -> anyhow::Result<()> {
         let mut last = self.since.load_full();
         loop {
@@ -82,13 +82,13 @@ impl Meter {
         }
     }
 
-    /// From now on, rates are counted from the last mark. Returns a new one.
+    /// Makes `last` the baseline for rates, and returns a new snapshot.
     fn turn(&self, last: Arc<Mark>, now: Instant) -> Arc<Mark> {
         self.since.store(last);
         Arc::new(self.counters.mark(now))
     }
 
-    /// Events a second, of these slots, in their order.
+    /// The event rate of each of `slots`, in the same order.
     pub fn events_per_s(&self, slots: impl Iterator<Item = Slot>, now: Instant) -> Vec<f64> {
         let since = self.since.load();
         let seconds = since.seconds_until(now);

@@ -10,10 +10,11 @@ use tertulia_wire::{
 
 use super::fold::{EventFacts, peer_of, size_of};
 
-/// A deletion's body is shorter than one that names a member, so those need not be decoded for each session.
+/// A deletion's body is at most this long. Longer bodies list members, and need not be decoded for each session.
 pub(super) const BODY_BYTES_MAX: usize = 16;
 
-/// The row after a deletion. It needs no earlier event, so it also follows a gap, or the user's leaving.
+/// The inbox row after the conversation's deletion. It depends on no earlier event, so it applies even after a gap or
+/// after the user has left.
 pub(super) fn tombstone(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
     let is_direct = event.conversation.is_direct();
     InboxRow {
@@ -35,7 +36,8 @@ pub(super) fn tombstone(row: Option<&InboxRow>, user: UserId, event: &EventFacts
     }
 }
 
-/// Forgets the draft and all else that the user kept. Clients that know no `deleted_seq` hide the conversation by `hidden_seq`.
+/// Resets the user's own state, such as the draft. Older clients ignore `deleted_seq`, so `hidden_seq` hides the
+/// conversation for them.
 pub(super) fn fields_after(row: Option<&InboxRow>, deleted_seq: Seq) -> Open<RowFields> {
     let before = row.map(|row| row.fields.value()).unwrap_or_default();
     if before.deleted_seq == Some(deleted_seq) {
@@ -50,7 +52,8 @@ pub(super) fn fields_after(row: Option<&InboxRow>, deleted_seq: Seq) -> Open<Row
     })
 }
 
-/// The stored event names nobody, because a group can have too many members. Clients that know no `deleted` look for their user.
+/// The deletion event as pushed to `user`. The stored event lists no members, because there can be too many. Older
+/// clients ignore `deleted`, and need to find their user among those who left.
 pub(super) fn pushed_to(user: UserId, record: &EventRecord) -> EventRecord {
     let body =
         GroupBody { members: vec![GroupMember { user, role: Role::Member }], deleted: true, ..GroupBody::default() };

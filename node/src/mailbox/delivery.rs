@@ -10,17 +10,17 @@ use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
 use tertulia_wire::cluster::{Announcement, Answer, Deliver, DeliverEntry, DeliverEvent, StreamResult};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
-/// Bytes of deliveries and announcements that have arrived at a node and wait for the sessions; and those of the deliveries
-/// to each of its stores, from there to the commit of their rows. What is beyond is to be sent again.
+/// The size of each byte budget. A node has one for deliveries and announcements that wait for the sessions task, and
+/// one per store for deliveries whose rows are not committed yet. Deliveries over budget must be resent.
 const BYTES_MAX: usize = 64 * 1024 * 1024;
-/// What an entry and a recipient cost beyond the body, in bytes, in queues and when folded.
+/// The estimated memory overhead of each entry and each recipient.
 const ENTRY_BYTES: usize = 512;
 const RECIPIENT_BYTES: usize = 64;
 
 const _: () =
     assert!(tertulia_wire::limits::CLUSTER_FRAME_BYTES * 4 <= BYTES_MAX, "any delivery must fit several times");
 
-/// Bytes that deliveries may have. Cheap to clone.
+/// Limits the bytes of deliveries in progress. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Budget(Arc<Semaphore>);
 
@@ -29,7 +29,7 @@ impl Budget {
         Self(Arc::new(Semaphore::new(BYTES_MAX)))
     }
 
-    /// `None` at the limit.
+    /// Reserves bytes until the permit is dropped. `None` if the budget is exhausted.
     pub fn take(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         let bytes = u32::try_from(bytes.min(BYTES_MAX)).unwrap_or(u32::MAX);
         self.0.clone().try_acquire_many_owned(bytes).ok()
@@ -68,7 +68,7 @@ impl DeliverReply {
     pub fn send(self, results: Vec<StreamResult>) {
         match self {
             Self::Remote(responder) => responder.send(Answer::Deliver(results)),
-            // Fan-out that no longer waits sends again.
+            // If fan-out has stopped waiting, it resends the delivery.
             Self::Local(sender) => drop(sender.send(results)),
         }
     }
@@ -79,8 +79,8 @@ impl DeliverReply {
     }
 }
 
-/// Collects the results of a delivery's streams, which several inbox writers may hold, and answers when the last of them lets
-/// go. A stream that nobody marked as committed is to be sent again.
+/// Collects the results of a delivery's streams, which several inbox writers may hold, and answers when the last of
+/// them drops the ticket. A stream that nobody marked as committed is to be sent again.
 pub(super) struct Ticket {
     committed: Box<[AtomicBool]>,
     /// Taken once, on drop.

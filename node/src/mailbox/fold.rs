@@ -12,7 +12,8 @@ use tertulia_wire::{
 
 use super::deletion;
 
-/// Messages on a user's behalf that a row remembers. Older ones may count as unread while the user has read only a part.
+/// How many messages sent on a user's behalf an inbox row tracks. Older ones may count as unread until the user has
+/// caught up.
 const SENT_ON_BEHALF_MAX: usize = 32;
 
 /// What a row needs to know of an event.
@@ -29,15 +30,15 @@ pub struct EventFacts {
     pub is_on_behalf: bool,
     pub counts_as_message: bool,
     pub view: ConversationView,
-    /// The newest update of the conversation, where the event is one, or tells newcomers of it.
+    /// The seq of the conversation's current settings, if the event updates them or adds members.
     pub settings_seq: Option<Seq>,
-    /// Where newcomers begin to read, if not at this event.
+    /// The first seq that new members may read, if their history starts before this event.
     pub first_seq: Option<Seq>,
     pub ends_conversation: bool,
-    /// For an update of a direct conversation: as in [`RowFields`].
+    /// Set by an update of a direct conversation, and copied to [`RowFields`].
     pub has_key: bool,
     pub hides_presence: bool,
-    /// Set where a merge gives a user another's place.
+    /// Set if the event transfers a membership in an account merge.
     pub inheritance: Option<Box<Inheritance>>,
     /// Not used by the row; it is passed on to later steps.
     pub trace: Option<Trace>,
@@ -45,7 +46,7 @@ pub struct EventFacts {
     pub deletes: Option<Box<Target>>,
 }
 
-/// What the row of the user who is merged into takes over.
+/// The state that the remaining user's inbox row takes over in an account merge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Inheritance {
     pub succession: Succession,
@@ -111,7 +112,7 @@ impl From<&DeliverEvent> for EventFacts {
     }
 }
 
-/// The other user of a direct conversation. `None` also for a member who has it from a merge.
+/// The other user of a direct conversation. `None` for a group, or if `user` became a member by an account merge.
 pub fn peer_of(view: &ConversationView, user: UserId) -> Option<UserId> {
     match view {
         ConversationView::Direct { pair, .. } if pair.lo() == user => Some(pair.hi()),
@@ -127,7 +128,7 @@ pub fn size_of(view: &ConversationView) -> GroupSize {
     }
 }
 
-/// Whether the recipient learns of this standing: of the own one always, of another's unless there is a block between.
+/// Whether the recipient may see this standing. Another user's standing is hidden while the conversation is blocked.
 pub fn is_visible_to(recipient: UserId, standing: &DeliverStanding) -> bool {
     let blocked = matches!(standing.view, ConversationView::Direct { blocked: true, .. });
     standing.standing.user == recipient || !blocked
@@ -142,7 +143,7 @@ pub fn is_pushed(recipient: UserId, standing: &DeliverStanding) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Folded {
     Changed(InboxRow),
-    /// Seen before, or of no concern.
+    /// The event is a duplicate, or does not affect this row.
     Unchanged,
     /// Events after this seq are missing in between.
     Gap {
@@ -161,7 +162,7 @@ pub fn fold(row: Option<&InboxRow>, user: UserId, membership: Membership, event:
         _ if event.ends_conversation => Folded::Changed(deletion::tombstone(row, user, event)),
         (_, Membership::Joins) => Folded::Changed(begin(row, user, event)),
         (Some(row), _) if row.left_seq.is_some() => Folded::Unchanged,
-        // Of a large group only what concerns the user comes here.
+        // Gaps are normal in a large group, which delivers only the events that concern the user.
         (Some(row), _) if size_of(&event.view) == GroupSize::Large || event.seq == row.last_seq.next() => {
             Folded::Changed(advance(row, user, membership, event))
         }
@@ -178,7 +179,7 @@ fn has_gone_back(row: &InboxRow, event: &EventFacts) -> bool {
     event.seq <= row.last_seq && event.id > row.last_event_id
 }
 
-/// The row as of what is before the event, as far as that can be told.
+/// Rewinds the row to just before `event`, as far as that state can be reconstructed.
 fn before(row: &InboxRow, event: &EventFacts) -> InboxRow {
     let (end, messages) = (Seq::new(event.seq.get().saturating_sub(1)), event.message_no.get());
     let message_no = MessageNo::new(messages.saturating_sub(u64::from(event.counts_as_message)));
@@ -215,7 +216,7 @@ pub fn fill(
     for record in missing {
         let event = EventFacts::new(record, view.clone());
         let follows = filled.as_ref().map_or(Seq::ZERO, |row| row.last_seq).next() == event.seq;
-        // What a user sees has no hole: where one is, the user was away and came back.
+        // A gap in the user's visible history means that the user left and rejoined.
         let names_user = |body: GroupBody| body.members.iter().any(|it| it.user == user);
         let joins = record.kind == EventKind::Joined && decode_group(&record.body).is_ok_and(names_user);
         let membership = match follows && !joins && (filled.is_some() || event.conversation.is_direct()) {
@@ -229,7 +230,7 @@ pub fn fill(
     filled
 }
 
-/// The row after the event, whatever is missing before.
+/// Applies the event to the row, ignoring any gap before it.
 pub fn apply(row: Option<&InboxRow>, user: UserId, membership: Membership, event: &EventFacts) -> InboxRow {
     match (row, membership) {
         (Some(row), Membership::Stays | Membership::StaysSince(_) | Membership::Leaves) => {
@@ -240,7 +241,7 @@ pub fn apply(row: Option<&InboxRow>, user: UserId, membership: Membership, event
     }
 }
 
-/// The first event that the user sees: in a group, since the user came (back).
+/// Builds the row from the first event that the user sees. In a group, that is the user's latest joining.
 fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
     let (name, is_direct) = match &event.view {
         ConversationView::Direct { .. } => (None, true),
@@ -269,7 +270,7 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         others_read_seq: row.map_or(Seq::ZERO, |row| row.others_read_seq),
         fields: with_settings(fields, event),
     };
-    // A new member of a group has read what was before; in a direct conversation there was nothing before.
+    // Events from before joining count as read. A new direct conversation has no earlier events.
     if !is_direct || meets_again {
         read_up_to(&mut begun, event.seq, event.message_no);
     } else if event.sender == user {
@@ -303,7 +304,7 @@ fn with_settings(mut fields: Open<RowFields>, event: &EventFacts) -> Open<RowFie
 fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFacts) -> InboxRow {
     let name = match &event.view {
         ConversationView::Direct { .. } => None,
-        // Sent again, the event has the name that the group was given later, of which who left learns nothing.
+        // A redelivered event carries the group's current name, which a member who has left must not learn.
         ConversationView::Group { .. } if membership == Membership::Leaves => row.name.clone(),
         ConversationView::Group { name, .. } => Some(name.clone()),
     };
@@ -313,7 +314,7 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
         left_seq: (membership == Membership::Leaves).then_some(event.seq),
         last_seq: event.seq,
         last_event_id: event.id,
-        // Older history or a released edit does not move the conversation down the list.
+        // Imported history, or an edit that a moderator releases, must not move the conversation down the list.
         last_at_ms: if event.is_imported || event.is_on_behalf {
             event.created_at_ms.max(row.last_at_ms)
         } else {
@@ -332,7 +333,8 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
     changed
 }
 
-/// A user who writes has read all before. A message that is sent on their behalf leaves the unread count as it is.
+/// Folds the user's own event, which marks everything before it as read. A message sent on the user's behalf leaves the
+/// unread count unchanged.
 fn fold_own(row: &mut InboxRow, event: &EventFacts) {
     if !event.is_on_behalf {
         read_up_to(row, event.seq, event.message_no);
@@ -357,7 +359,7 @@ fn read_up_to(row: &mut InboxRow, seq: Seq, message_no: MessageNo) {
     row.read_message_no = row.read_message_no.max(MessageNo::new(message_no.get() + sent_on_behalf(row)));
 }
 
-/// The row after a standing; `None` where it changes nothing. Who has left learns no more of others.
+/// Applies a standing to the row; `None` if nothing changes. A user who has left gets no more of others' watermarks.
 pub fn stand(row: &InboxRow, user: UserId, standing: &Standing) -> Option<InboxRow> {
     let mut changed = row.clone();
     if standing.user == user {
@@ -369,7 +371,7 @@ pub fn stand(row: &InboxRow, user: UserId, standing: &Standing) -> Option<InboxR
     (changed != *row).then_some(changed)
 }
 
-/// The row as the user keeps it from now on; `None` where that changes nothing.
+/// Applies a change of the user's own state (pinned, archived, draft and so on); `None` if nothing changes.
 pub fn keep(row: &InboxRow, keep: &Keep) -> Option<InboxRow> {
     if row.is_deleted() {
         return None;
@@ -378,7 +380,7 @@ pub fn keep(row: &InboxRow, keep: &Keep) -> Option<InboxRow> {
     let before = fields.kept.clone().unwrap_or_default();
     let mut kept = before.clone();
     kept.apply(&change, &keep.threads_read);
-    // The conversation's owner checks this only for members.
+    // Cap the cleared position of a former member. The node that owns the conversation checks it only for current ones.
     kept.cleared_seq = kept.cleared_seq.min(row.left_seq.unwrap_or(kept.cleared_seq));
     if kept != before {
         kept.version += 1;

@@ -1,4 +1,4 @@
-//! A log, its standings and a mailbox in memory: however the entries come, the row is in the end what the log says.
+//! Tests that an inbox row converges on the log's state, in whatever order the entries arrive.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -95,7 +95,7 @@ fn a_row_follows_a_log_that_has_lost_its_end() {
         row = folded(Some(&row), stays, &event(direct(), BEA, seq));
     }
     let row = stand(&row, ANA, &standing(ANA, 5)).expect("it is news");
-    // Those from 4 on are lost. What takes their places comes later.
+    // The store has lost the events from seq 4 on. The new event at that seq has a later id.
     let later = EventFacts { id: EventId::from_u128(1_000), ..event(direct(), BEA, 4) };
     let followed = folded(Some(&row), stays, &later);
     assert_eq!((followed.last_seq, followed.last_event_id), (Seq::new(4), later.id));
@@ -181,14 +181,14 @@ fn act() -> impl Strategy<Value = Act> {
     ]
 }
 
-/// What happened, and what Ana's row must be.
+/// A conversation's history, from which Ana's expected row is derived.
 struct World {
     entries: Vec<Entry>,
-    /// The whole log, for what is missing.
+    /// The whole log, used to fill gaps.
     log: Vec<EventRecord>,
     joined: Seq,
     left: Option<Seq>,
-    /// At any time.
+    /// Whether Ana has ever left, even if she has rejoined.
     has_left: bool,
     view: ConversationView,
 }
@@ -254,7 +254,7 @@ impl World {
         self.entries.push(Entry::Event { record, membership, view: self.view.clone() });
     }
 
-    /// What the owner answers to Ana's mailbox.
+    /// The events that Ana's mailbox gets when it fetches a gap.
     fn history(&self, after: Seq) -> Vec<EventRecord> {
         let is_seen = |record: &&EventRecord| {
             record.seq > after && record.seq >= self.joined && self.left.is_none_or(|left| record.seq <= left)
@@ -317,7 +317,8 @@ proptest! {
         // In the end everything is sent again, from the last cursor.
         row = world.in_order(row);
         if world.has_left {
-            // A row that was ahead, at a time when she had left, took no standings of others from before.
+            // If the row saw Ana leave early, it ignored others' earlier watermarks, so they may be lower than
+            // expected.
             let others = |row: &Option<InboxRow>| {
                 row.as_ref().map_or((Seq::ZERO, Seq::ZERO), |row| (row.others_delivered_seq, row.others_read_seq))
             };

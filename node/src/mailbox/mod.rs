@@ -2,9 +2,9 @@
 //!
 //! Each of these tasks owns its state:
 //! - [`sessions`] receives every delivery, pushes it to the attached sessions and passes it on. It never waits.
-//! - A [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
+//! - An [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
 //!   acknowledged after its commit, on a busy node seconds later. Pushes and notifications do not wait for that.
-//! - [`interest`] tells the owners of large groups that members are attached here, and fetches missed events.
+//! - [`interest`] notifies the nodes that own large groups that members are attached here, and fetches missed events.
 //! - [`presence`] tracks who is online, and publishes it to permitted watchers and to Redis.
 //!
 //! Ephemeral pushes are dropped under load: typing is lost, and presence is sent again soon. If a router's connection
@@ -64,15 +64,15 @@ use crate::{
 
 pub use inbox_writer::{FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
 
-/// Deliveries and attachments that wait; beyond, deliveries are to be sent again and sessions are told `Overloaded`.
+/// The most queued deliveries and attachments. When full, deliveries must be resent and sessions get `Overloaded`.
 const CHANNEL: usize = 8192;
-/// What the parts of the mailboxes have to tell the sessions; beyond, they wait.
+/// The most queued updates for the sessions task. Senders wait when the queue is full.
 const QUEUED_UPDATES: usize = 1024;
-/// Who types, and for which devices messages wait; beyond, nobody is told.
+/// The most queued ephemeral notices, such as typing indicators. Further ones are dropped.
 const QUEUED_EPHEMERAL: usize = 1024;
 const RETRY_AFTER_MS: u64 = 250;
 
-/// What the mailboxes of a node work with.
+/// The dependencies of a node's mailbox tasks.
 pub struct MailboxParts {
     pub stores: Stores,
     pub peers: Peers,
@@ -183,7 +183,8 @@ impl MailboxHandle {
         self.try_deliver(deliver, DeliverReply::Remote(reply));
     }
 
-    /// `None` where nothing is promised.
+    /// Delivers to this node's mailboxes without RPC. Resolves to `None` if the delivery was dropped and must be
+    /// resent.
     pub fn deliver_locally(
         &self,
         deliver: Deliver,
@@ -203,7 +204,7 @@ impl MailboxHandle {
         }
     }
 
-    /// New events of large groups. Dropped under load: who misses one notices.
+    /// Passes on new events of large groups. They are dropped under load; clients detect the gap by seq.
     pub fn announce(&self, announcements: Vec<Announcement>) {
         if let Some(bytes) = self.arrivals.take(announcement_bytes(&announcements)) {
             let _ = self.inputs.try_send(Input::Announce { announcements, _bytes: bytes });
@@ -215,7 +216,8 @@ impl MailboxHandle {
         self.pass(Ephemeral::Typing(typing));
     }
 
-    /// A message waits for a device of a user of the slot. Dropped under load: devices ask after each `welcome`.
+    /// Notifies the user's sessions that a key message waits for `device`. Dropped under load: devices also check after
+    /// each `welcome`.
     pub fn keys_waiting(&self, slot: Slot, user: UserId, device: KeyDeviceId) {
         self.pass(Ephemeral::KeysWaiting { slot, user, device });
     }
@@ -246,14 +248,14 @@ impl MailboxHandle {
         }
     }
 
-    /// Answered once committed. The fields are within the limits of the wire.
+    /// Changes a profile, and replies after the commit. The caller has checked the protocol's size limits.
     pub fn set_profile(&self, slot: Slot, epoch: Epoch, store: StoreId, change: SetProfile, reply: Responder) {
         let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let (user, reply) = (change.user, PersonReply::Router(reply));
         inbox_writer.person(PersonJob { slot, epoch, user, what: PersonWork::SetProfile(change), reply });
     }
 
-    /// Answered once committed, with the profile.
+    /// Changes a user's sanctions, and replies with the profile after the commit.
     pub fn sanction(
         &self,
         (slot, epoch, store): (Slot, Epoch, StoreId),
@@ -265,7 +267,7 @@ impl MailboxHandle {
         inbox_writer.person(PersonJob { slot, epoch, user, what: PersonWork::Sanction(change), reply });
     }
 
-    /// As [`set_profile`](Self::set_profile).
+    /// Imports a profile, and replies after the commit.
     pub fn import_profile(
         &self,
         slot: Slot,
@@ -285,7 +287,7 @@ impl MailboxHandle {
         });
     }
 
-    /// Answered like [`set_profile`](Self::set_profile).
+    /// Erases a profile, and replies after the commit.
     pub fn erase_profile(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, reply: Responder) {
         let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let what = PersonWork::Erase { at_ms: crate::clock::unix_ms() };
@@ -357,7 +359,7 @@ impl MailboxHandle {
     }
 
     pub fn open(&self, slot: Slot, epoch: Epoch, store: StoreId) {
-        // Mailboxes that have ended take their process down with them: nobody is left to be told.
+        // The receiver is gone only during shutdown.
         let _ = self.control.send(Control::Open { slot, epoch, store });
     }
 
@@ -366,7 +368,7 @@ impl MailboxHandle {
     }
 }
 
-/// Whether the connection took all of it: what it is too busy for is dropped.
+/// Sends ephemeral pushes, dropping those that a busy connection cannot take. Returns whether all were sent.
 fn notify_ephemeral(connection: &Connection, batch: Batch) -> bool {
     let mut taken = true;
     for part in batch.finish() {

@@ -12,9 +12,9 @@ use tertulia_wire::{
 
 use super::deletion;
 
-/// A notice grows no further once it has so many bytes.
+/// The size at which pushes are split into another notice.
 const BATCH_BYTES_MAX: usize = 1024 * 1024;
-/// What an item and a session add to it beyond the body, in bytes.
+/// The estimated overhead of each item and each target session in a notice.
 const ITEM_BYTES: usize = 256;
 const SESSION_BYTES: usize = 24;
 
@@ -38,13 +38,13 @@ struct Item {
 #[derive(Default)]
 pub(super) struct Batch {
     items: Vec<Item>,
-    /// Where the item of an entry of the log is.
+    /// The index in `items` of each log entry.
     indexes: HashMap<(EventId, Form), usize>,
     targets: usize,
 }
 
 impl Pushes {
-    /// An entry of the log, with what it is part of: of several recipients, it is there once.
+    /// Adds a log entry for a session. Sessions on the same connection share one copy.
     pub fn add_entry(
         &mut self,
         connection: ConnectionId,
@@ -133,12 +133,12 @@ impl Batch {
     }
 }
 
-/// Whether the event deletes its conversation. Each member gets another form of it.
+/// Whether the event deletes its conversation. Such an event is rewritten for each recipient.
 pub(super) fn is_deletion(record: &EventRecord) -> bool {
     record.body.len() <= deletion::BODY_BYTES_MAX && record.ends_conversation()
 }
 
-/// An edit, for a member who may not read its message.
+/// An edit without its body, for a member who may not read the edited message.
 pub(super) fn emptied(record: &EventRecord) -> PushItem {
     PushItem::Event(EventRecord { body: Bytes::new(), ..record.clone() })
 }

@@ -14,12 +14,12 @@ pub(super) enum SessionUpdate {
     Refused { slot: Slot, user: UserId, session: SessionId },
     /// Committed: `user` blocks `other`, or no longer does.
     Blocked { slot: Slot, user: UserId, other: UserId, change: BlockChange, origin: Option<SessionId> },
-    /// Committed.
+    /// A profile change was committed.
     Profile { slot: Slot, record: ProfileRecord, origin: Option<SessionId> },
-    /// Committed.
+    /// A change of the user's own state of a conversation (pinned, draft and so on) was committed.
     Kept { slot: Slot, user: UserId, conversation: ConversationId, kept: Open<Kept>, origin: Option<SessionId> },
-    /// What the owners of large groups last said of them; `None` where one said nothing.
+    /// The newest positions of large groups, polled from their owners. `None` if an owner returned none.
     Heads(Vec<(ConversationId, Option<Head>)>),
-    /// The newest event of a large group of which one was missed, or none could be had.
+    /// The newest event of a large group, fetched after a missed announcement. `None` if the fetch failed.
     Newest(ConversationId, Option<Box<EventRecord>>),
 }

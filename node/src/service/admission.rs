@@ -48,7 +48,7 @@ fn members(shared: &Shared) -> Members {
     }
 }
 
-/// A router or worker whose certificate has run out cannot show it. Its token and its open connection stand in for it.
+/// Identifies a router or worker whose certificate has expired, by its join token and its still open connection.
 fn connected_holder(shared: &Shared, map: &ShardMap, request: &CertificateRequest) -> Option<Holder> {
     let name = match request.applicant {
         Applicant::Router(id) => PeerName::Router(id),
@@ -64,14 +64,14 @@ async fn certify(shared: &Shared, from: Option<Holder>, request: &CertificateReq
     let map = shared.map.borrow().clone().ok_or_else(|| not_now("the cluster is not initialised"))?;
     let from = from.or_else(|| connected_holder(shared, &map, request));
     let admitted = admit(&map, from, request, clock::unix_ms()).map_err(|refused| match refused {
-        // This node's map may be old.
+        // Without a Raft leader this node's map may be stale, so the refusal is not final.
         JoinRefusal::Never(reason) if !shared.raft.is_led() => JoinRefusal::NotNow(reason),
         refused => refused,
     })?;
-    // The cause names this machine's files, and is for `doctor`.
+    // Do not send the error to the applicant: it has local paths. `tertuliactl doctor` reports it.
     let Some(issuer) = Issuer::load(&shared.config.tls).ok().flatten() else {
         return match admitted {
-            // It may replace the only node that had the issuer.
+            // A node that brings its own issuer is admitted anyway: it may replace the only node that had one.
             Admitted::NewNode(node, None) if request.has_issuer => {
                 Ok(Answer::Admitted { id: add_node(shared, &map, node, None).await?, members: members(shared) })
             }
@@ -146,7 +146,7 @@ fn entitlement(
     if from == Some(Holder::Role(role)) {
         return Ok(None);
     }
-    // A running process goes on: its issuer may come back, or another node, to which it is still connected, may renew it.
+    // A refused renewal is not final: the issuer may come back, or another node may renew the certificate.
     let unless_running =
         |reason| if request.is_renewal { JoinRefusal::NotNow(reason) } else { JoinRefusal::Never(reason) };
     let secret = request
@@ -169,7 +169,7 @@ async fn add_node(
     token: Option<JoinTokenId>,
 ) -> Result<NodeId, JoinRefusal> {
     let NodeApplicant { address, home_store, weight, .. } = node.clone();
-    // The new node replaces one at its address, which must therefore be gone.
+    // A new node replaces any node with the same address, so that one must not be running.
     let running = shared.peer_versions.processes();
     let is_running =
         |id: NodeId| id == shared.node || running.iter().any(|it| it.name == PeerName::Node(id).to_string());
@@ -181,7 +181,7 @@ async fn add_node(
     let secret = SecretHash::of(&node.secret.0);
     let change = TopologyChange::JoinNode { address, home_store, weight, joined: JoinedNode { secret, token } };
     let proposed = shared.raft.propose_anywhere(change.into(), PROPOSE_TIMEOUT).await;
-    // A refusal may answer the repetition of a proposal that was applied.
+    // Check the map even after a refusal: a retried proposal is refused if its first attempt was applied.
     let id_in = |map: &Option<Arc<ShardMap>>| Some(map.as_ref()?.topology().node_with(secret)?.0);
     let mut maps = shared.map.clone();
     let _applied_or_not = timeout(APPLY_TIMEOUT, maps.wait_for(|map| id_in(map).is_some())).await.map(drop);

@@ -46,7 +46,7 @@ impl NodeService {
     }
 }
 
-/// A process reports only the actors that it authenticates. Nodes also pass on what the operator told them.
+/// A process reports only the actors that it authenticates. Nodes also forward the operator's entries.
 fn is_permitted(peer: PeerName, call: &AuditCall) -> bool {
     let may_report = |stamped: &Stamped| match stamped.act.actor {
         Actor::Operator(_) => matches!(peer, PeerName::Operator | PeerName::Node(_)),

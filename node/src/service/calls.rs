@@ -213,7 +213,7 @@ impl NodeService {
             }
             Call::CheckUnread(check) => self.read_at(self.of_user(check.user), check, trace, reply, unread::check),
 
-            // Families of calls.
+            // Calls that group several operations of one feature.
             Call::ReadKeys(read) => {
                 let served = checked(self.keys_slot(|map| read.slot(map)), read.validate().map_err(keys::invalid));
                 pass(served, reply, |slot, at, reply| self.read(at, trace, reply, |it| keys::find(it, slot, at, read)));
@@ -250,7 +250,7 @@ pub(super) fn pass(served: Served, reply: Responder, handle: impl FnOnce(Slot, S
     }
 }
 
-/// Only the owner refuses an invalid call: any other node sends the caller on.
+/// Applies `check` only if this node serves the slot. Otherwise the caller is redirected, even with an invalid call.
 fn checked(served: Served, check: Result<(), Refusal>) -> Served {
     served.and_then(|served| check.map(|()| served))
 }

@@ -14,9 +14,9 @@ use super::{
 };
 use crate::{clock, cluster::directory::Lost};
 
-/// Tokens and certificates are judged by each machine's own clock.
+/// The clock skew that `doctor` accepts. Each machine checks the expiry of tokens and certificates by its own clock.
 const CLOCK_SKEW_MAX_MS: u64 = 5_000;
-/// Of the processes that have found the same.
+/// The most process names that are listed for one finding.
 const NAMED_MAX: usize = 3;
 
 impl Shared {
@@ -39,7 +39,7 @@ impl Shared {
             CheckScope::Probe if self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES) => {
                 self.check_paths(Depth::Probe).await
             }
-            // A worker of an older release would take a probe for a job.
+            // Only look, without sending probes: a worker of an older release would mistake one for a real job.
             CheckScope::Probe => self.check_paths(Depth::Look).await,
             CheckScope::MoveFrom(source) => self.check_store(source, StoreUse::MoveFrom).await,
             CheckScope::Move { source, target } => {
@@ -52,7 +52,8 @@ impl Shared {
         }
     }
 
-    /// A store that the cluster has must be found there with its data. A new one must be empty, and able to receive slots.
+    /// Checks a store's new address. An existing store must have its data there. A new store must be empty, and able to
+    /// receive slots.
     pub(super) async fn check_location(&self, id: StoreId, location: &StoreLocation) -> Vec<Check> {
         let subject = format!("store {id}");
         let store = match self.catalog.trial(id, location) {
@@ -90,7 +91,7 @@ impl Shared {
         }
     }
 
-    /// The use of a store that gets slots from these.
+    /// The requirements to check for a store that receives slots from `sources`.
     fn move_from(&self, sources: impl IntoIterator<Item = StoreId>) -> StoreUse {
         let mut sources = sources.into_iter().filter_map(|id| self.stores.get(&id));
         StoreUse::MoveTo { source_has_password: sources.all(|source| source.replicates_with_password()) }

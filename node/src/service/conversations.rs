@@ -22,7 +22,7 @@ use crate::{
     store::{Store, cache::At},
 };
 
-/// Groups in one question for heads, or one declaration of interest.
+/// The most groups in one request for heads or one declaration of interest.
 const HEADS_MAX: usize = 16 * 1024;
 
 impl NodeService {
@@ -36,7 +36,7 @@ impl NodeService {
         self.write(Request::Append(append), trace, reply);
     }
 
-    /// In the order of the calls on a connection.
+    /// Queues a request in its slot's lane. This is synchronous, which preserves the order of a connection's calls.
     pub(super) fn write(&self, request: Request, trace: Option<Trace>, reply: Responder) {
         let mut step = self.shared.traces.step(request.as_str(), trace);
         match self.slot(|map| map.slot_of_conversation(request.conversation())) {
@@ -59,7 +59,8 @@ impl Shared {
     }
 }
 
-/// Nodes send only what was scheduled or held, so the sender is absent as when the back end acts.
+/// Whether the event is sent for a user who is not present: by the app's back end, or by a node for a scheduled or held
+/// message.
 fn is_on_behalf(caller: PeerName, append: &Append) -> bool {
     append.sender != APP && (append.authority == Authority::App || matches!(caller, PeerName::Node(_)))
 }
@@ -138,7 +139,8 @@ pub(super) async fn has_written(
     found.map_err(|error| shared.refusal(&error))
 }
 
-/// All slots at the same time; `None` for what is not served here.
+/// Reads the conversations' newest positions, from all slots concurrently. `None` for those that this node does not
+/// serve.
 pub(super) async fn heads(
     shared: Arc<Shared>,
     conversations: Vec<ConversationId>,

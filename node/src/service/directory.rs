@@ -72,7 +72,8 @@ fn stores_from(shared: &Shared, first: Slot) -> Result<Vec<StoreSlots>, Refusal>
     slots.into_iter().map(|(id, slots)| Ok((shared.stores.get(&id).ok_or(Refusal::StoreUnavailable)?, slots))).collect()
 }
 
-/// Leaves the first `limit` of all ids, as far as every store has looked. Returns where the next page begins.
+/// Trims the stores' results to the first `limit` ids, and to the range that every store has scanned. Returns the next
+/// page's start.
 fn cut(parts: &mut [DirectoryIds], limit: usize) -> Option<DirectoryPosition> {
     let mut all = Vec::from_iter(parts.iter().flat_map(|part| part.found.iter().copied()));
     all.sort_unstable();

@@ -1,4 +1,4 @@
-//! Handles calls that store and fetch the texts of user ids.
+//! Handles calls that store and fetch the app's own string ids of users.
 
 use std::sync::Arc;
 
@@ -42,7 +42,7 @@ pub(super) async fn texts(
     shared.store(serving)?.external_ids(slot, serving.epoch, &read.users).await.map_err(|error| shared.refusal(&error))
 }
 
-/// The node derives the ids itself, so that no caller can store a wrong text.
+/// Derives each user id from its external id here, so that no caller can store a mismatched pair.
 fn users_of(texts: Vec<String>) -> Result<ExternalIds, Refusal> {
     let with_user = |text: String| match UserId::of_text(&text) {
         Ok(user) if user.is_mapped() => Ok((user, text)),

@@ -12,9 +12,9 @@ use tokio::time::{Instant, sleep};
 
 use super::{NodeService, Shared};
 
-/// Calls that wait for a change; the next is refused as `Overloaded`.
+/// The most concurrent long polls. Further ones are refused as `Overloaded`.
 pub(super) const WAITS_MAX: usize = 4096;
-/// A waiting call looks at counters in memory, so that a commit has nobody to wake.
+/// How often a long poll checks the write counters in memory. Polling spares commits the cost of waking waiters.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl NodeService {

@@ -23,7 +23,7 @@ use crate::{
 
 type OpenStores = BTreeMap<StoreId, Arc<Store>>;
 
-/// A store that is away is none that is known to be of another cluster.
+/// The timeout for reading a store's cluster id. An unreachable store is not assumed to belong to another cluster.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 const NAME_ALL_STORES: &str = "Nothing was changed: name every store, with init --adopt --store N=DSN, \
      or for configured nodes with a section [stores.N]. A store that has lost its data must be restored first";
@@ -35,7 +35,7 @@ pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
     begin(&shared, cluster, None).await
 }
 
-/// The same, from the stores of a cluster that lost all its nodes.
+/// Makes a cluster from the stores of one that lost all its nodes.
 pub async fn adopt(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
     let (cluster, mut inherited) =
         take_over(&shared, &configured_stores(&shared)?, shared.config.cluster.slots).await?;
@@ -80,7 +80,7 @@ pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId,
     create(&shared, Change::Genesis { cluster, slots, stores, nodes: vec![node], inherited }).await
 }
 
-/// Processes may still have certificates of tokens that the former cluster has created.
+/// Skips ahead in token ids, because processes may hold certificates from the former cluster's tokens.
 fn void_unknown_tokens(topology: Topology) -> Topology {
     Topology { last_token: last_token_after_loss(topology.last_token, unix_time().as_secs()), ..topology }
 }
@@ -90,7 +90,7 @@ fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
     Ok(shared.config.stores.keys().filter_map(|id| Some((*id, shared.stores.get(id)?))).collect())
 }
 
-/// Refused where a store holds something already.
+/// Returns a new cluster id. Refused if a store already belongs to a cluster.
 async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
     for (id, store) in stores {
         if let Ok(Ok(Some(StoreRecord { cluster, .. }))) = timeout(READ_TIMEOUT, store.former()).await {
@@ -102,7 +102,7 @@ async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
     Ok(ClusterId::from_u128((u128::from(clock::unix_ms().unsigned_abs()) << 80) | (rand::random::<u128>() >> 48)))
 }
 
-/// Stamps the stores for the cluster that follows theirs. It can be repeated after an interruption.
+/// Transfers the stores to their cluster's successor. Safe to repeat after an interruption.
 async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Result<(ClusterId, Inherited), Refusal> {
     let refuse =
         |id: StoreId| move |error: StoreError| Refusal::Invalid(format!("store {id}: {}", clock::chain(&error)));
@@ -138,7 +138,7 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
         }
     }
     let mut held: BTreeMap<Slot, HeldSlot> = BTreeMap::new();
-    // Where a move has them in both stores, they are the same.
+    // If a move left an unowned slot in both stores, the copies are identical, so either will do.
     let mut unowned: BTreeMap<Slot, HeldSlot> = BTreeMap::new();
     let mut left_over: BTreeMap<StoreId, Vec<Slot>> = BTreeMap::new();
     for id in formers.keys() {
@@ -149,7 +149,7 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
         }
         for (slot, epoch) in stored.owned {
             let here = HeldSlot { slot, store: *id, epoch };
-            // A move was under way: who had the slot last is right.
+            // If a move left the slot in two stores, the copy with the higher epoch wins.
             let older = match held.insert(slot, here) {
                 Some(other) if other.epoch > epoch => held.insert(slot, other),
                 other => other,
@@ -165,7 +165,7 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
     for (slot, found) in unowned {
         held.entry(slot).or_insert(found);
     }
-    // The stores may have been put back to an earlier state.
+    // Start a new range of revs, because the stores may have been restored to an earlier state.
     let inherited = Inherited {
         slots: held.into_values().collect(),
         revs_from: losses::new_revs(),
@@ -175,8 +175,8 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
     Ok((cluster, inherited))
 }
 
-/// The number of slots whose data must be somewhere else. A slot that no store knows has never had an owner, if no store can be
-/// missing or nothing was ever stored.
+/// Counts the slots whose data is in none of these stores. A slot that no store has a record of counts as unused if all
+/// stores are present, or all are empty.
 fn missing_slots(holdings: &[Holdings], slots: SlotCount, has_all_stores: bool) -> usize {
     let may_be_new = has_all_stores || holdings.iter().all(|store| store.is_empty);
     let elsewhere =
@@ -184,7 +184,7 @@ fn missing_slots(holdings: &[Holdings], slots: SlotCount, has_all_stores: bool) 
     elsewhere.filter(|slot| !may_be_new || holdings.iter().any(|store| store.gone.contains(slot))).count()
 }
 
-/// Before any store is touched.
+/// Fails if the cluster is already initialised. Call it before changing any store.
 fn require_uninitialised(shared: &Shared) -> Result<(), Refusal> {
     match &*shared.map.borrow() {
         Some(map) => Err(Refusal::Invalid(ChangeRefused::AlreadyInitialised(map.cluster()).to_string())),
@@ -192,8 +192,8 @@ fn require_uninitialised(shared: &Shared) -> Result<(), Refusal> {
     }
 }
 
-/// Which cluster the stores were of, and which comes after it: its id is greater by `step`. Where an adoption broke off, stores may have
-/// such an id already: then it goes on under the same.
+/// Returns the stores' former cluster id and its successor's, which is greater by `step`. If an interrupted adoption
+/// has already assigned the successor's id to some stores, that id is reused.
 fn succession(
     formers: &BTreeMap<StoreId, StoreRecord>,
     slots: SlotCount,

@@ -15,7 +15,8 @@ use crate::{
     store::{Store, StoreError, Writer},
 };
 
-/// With the check before it, less than the operator's command waits.
+/// The timeout for reading the store's record. Together with the preceding check, it stays below `tertuliactl`'s
+/// timeout.
 const RECORD_TIMEOUT: Duration = Duration::from_secs(4);
 const NOBODY: Writer = Writer { node: NodeId::new(0), incarnation: Incarnation::ZERO };
 

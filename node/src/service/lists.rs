@@ -22,7 +22,8 @@ use crate::{
 };
 
 const SLOTS_AT_ONCE: usize = 4;
-/// A call that spans slots begins no read after this time, so that its router still gets the rest.
+/// A call that spans slots starts no further read after this time, so that its partial result arrives before the
+/// router's timeout.
 const BEGIN_WITHIN: Duration = Duration::from_millis(1500);
 
 impl NodeService {

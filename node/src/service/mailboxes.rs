@@ -19,7 +19,7 @@ use crate::{
     store::{InboxPage, cache::At},
 };
 
-/// How long a read waits for what is being folded.
+/// How long a read waits for pending inbox rows to be written.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a read waits for the owners of large groups.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -34,7 +34,7 @@ impl NodeService {
 }
 
 pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
-    // The store could not hold it, and refusing it there would fail all that is committed along with it.
+    // Reject invalid text now, because in the store it would fail the whole batch.
     let fits =
         |text: &Option<String>, bytes: usize| text.as_ref().is_none_or(|it| it.len() <= bytes && !it.contains('\0'));
     if !fits(&change.name, NAME_BYTES) || change.name.as_ref().is_some_and(String::is_empty) {
@@ -69,7 +69,7 @@ pub(super) async fn sync(
     let map = shared.map.borrow().clone().ok_or(Refusal::NotServing)?;
     let after = match read.after {
         Rev::ZERO => Rev::ZERO,
-        // Of a history that has ended: as one that lies in the future.
+        // A rev from before a restore is treated like one from the future, which makes the client resync.
         client_rev => map.own_rev(client_rev).unwrap_or(Rev::new(u64::MAX)),
     };
     let flushed = flush_for(&shared, slot, serving.store, FlushScope::Sync { user, epoch, after, limit }).await?;
@@ -87,7 +87,7 @@ pub(super) async fn sync(
         _ => page.rev,
     };
     let mut rows: Vec<InboxRow> = page.rows.into_iter().map(|stored| stored.row).collect();
-    // Large groups are on the last page: until then their owners are not asked, and count as they are stored.
+    // Large groups come with the last page. Earlier pages use their stored unread counts, without asking their owners.
     let large = if page.has_more { page.large } else { derive(&shared, page.large).await? };
     let unread_total = page.unread + unread(&large);
     if !page.has_more {
@@ -125,13 +125,13 @@ fn position(row: &InboxRow) -> InboxPosition {
     InboxPosition { last_at_ms: row.last_at_ms, conversation: row.conversation }
 }
 
-/// Large groups that were above the page when they were stored have only risen: the page does not show them, and their
-/// owners are not asked. They count as they are stored.
+/// Removes the large groups whose stored position is before this page. Rows only move up, so these cannot be in the
+/// page, and their owners need not be asked.
 fn take_those_above(large: &mut Vec<InboxRow>, before: Option<InboxPosition>) -> Vec<InboxRow> {
     large.extract_if(.., |row| before.is_some_and(|before| position(row) >= before)).collect()
 }
 
-/// The rows of large groups among the others, the newest first.
+/// Merges the large groups' rows into a page, newest first.
 fn merge(
     mut rows: Vec<InboxRow>,
     has_more: bool,
@@ -146,7 +146,7 @@ fn merge(
     (rows, has_more)
 }
 
-/// The rows of large groups as their owners say they are now. Never a stale one: where an owner says nothing, nor do we.
+/// Updates large groups' rows with the newest events from their owners. Fails rather than return a stale row.
 async fn derive(shared: &Shared, rows: Vec<InboxRow>) -> Result<Vec<InboxRow>, Refusal> {
     if rows.is_empty() {
         return Ok(rows);
@@ -163,7 +163,7 @@ async fn derive(shared: &Shared, rows: Vec<InboxRow>) -> Result<Vec<InboxRow>, R
 }
 
 fn derived(row: InboxRow, head: &Head) -> InboxRow {
-    // Nobody is told of others' watermarks; those are from when the group was small.
+    // Large groups have no receipts, so clear those left from when the group was small.
     let mut row = InboxRow { others_delivered_seq: Seq::ZERO, others_read_seq: Seq::ZERO, ..row };
     if head.last_seq < row.last_seq {
         return row;

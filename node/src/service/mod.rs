@@ -100,7 +100,7 @@ pub struct NodeService {
     tasks: TaskTracker,
 }
 
-/// The [`Parts`], and what only the service has.
+/// The service's dependencies ([`Parts`]) and its own state.
 struct Shared {
     parts: Parts,
     map: watch::Receiver<Option<Arc<ShardMap>>>,
@@ -118,13 +118,13 @@ impl Deref for Shared {
     }
 }
 
-/// What the service works with.
+/// The service's dependencies.
 pub struct Parts {
     pub node: NodeId,
     pub setup: Setup,
     pub config: Arc<Config>,
     pub endpoint: Endpoint,
-    /// Those that this node offers jobs to.
+    /// The queues to which this node offers jobs.
     pub queues: Vec<QueueName>,
     pub redis: RedisClient,
     pub gate: RaftGate,
@@ -177,7 +177,7 @@ impl NodeService {
         Self { shared, watchers: Arc::default(), tasks: TaskTracker::new() }
     }
 
-    /// Tells watchers of each new map, until the Raft module ends.
+    /// Sends each new shard map to the watching connections, until Raft stops.
     pub fn push_maps(&self) -> impl Future<Output = anyhow::Result<()>> + Send + 'static {
         let (mut map, watchers) = (self.shared.map.clone(), self.watchers.clone());
         let peer_versions = self.shared.peer_versions.clone();
@@ -203,7 +203,7 @@ impl NodeService {
         let map = map.as_ref().ok_or(Refusal::NotInitialised)?;
         let slot = of(map);
         match self.shared.table.get(slot) {
-            // At the map's epoch: what was opened before it is about to be closed.
+            // The epochs must match: a slot that is open at an older one is about to be closed.
             Some(serving) if map.slot(slot).epoch == serving.epoch => Ok((slot, serving)),
             _ if map.owner(slot).is_some_and(|owner| owner.node == self.shared.node) => Err(Refusal::NotServing),
             _ => Err(Refusal::NotOwner { version: map.version() }),

@@ -54,7 +54,7 @@ pub(super) fn record(device: StoredDevice) -> DeviceRecord {
 pub(super) fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
     match (change, peer) {
         (DeviceWork::Register(NewDevice { token, app_version, .. }), PeerName::Router(_)) => {
-            // The store could not hold it, and refusing it there would fail all that is committed along with it.
+            // Reject invalid text now, because in the store it would fail the whole batch.
             let fits = |text: &str, bytes: usize| text.len() <= bytes && !text.contains('\0');
             if token.is_empty() || !fits(token, DEVICE_TOKEN_BYTES) {
                 return Err(Refusal::Invalid(format!(
@@ -91,7 +91,7 @@ pub(super) fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
     }
 }
 
-/// Whether the user is still to be told, at which devices, and how much there is to read in all.
+/// Whether the notification is still needed and, if so, the user's devices and total unread count.
 pub(super) async fn notification(
     shared: Arc<Shared>,
     slot: Slot,
@@ -101,12 +101,12 @@ pub(super) async fn notification(
     let NotificationRead { user, conversation, seq, sender, mentioned, revived } = read;
     let unneeded = |why| Ok(Notification::Unneeded(why));
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    // What was read by now is in the row that is asked for.
+    // Flush first, so that the query sees the user's latest read mark.
     flush(&shared, slot, serving.store, user).await?;
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
     let facts = facts.map_err(|error| shared.refusal(&error))?;
-    // Two kinds of job are needed without being pending: one that was given up and is revived, and one that a former owner queued
-    // before it had written the row, until the message is delivered here again.
+    // Two kinds of job can be needed although the tracker does not know them: a retried dead letter, and a job that a
+    // former owner queued for a message that has not been redelivered here yet.
     let may_be_unknown = shared.notify.is_on() && (revived || facts.last_seq < seq);
     match shared.notify.wants(Item { slot, user, conversation, seq }).await {
         Some(NotificationNeed::Wanted) => {}
@@ -129,7 +129,7 @@ pub(super) async fn notification(
         return unneeded(Unneeded::NoDevice);
     }
     let devices: Vec<_> = devices.into_iter().map(StoredDevice::for_worker).collect();
-    // Before it is sent, so that a read in between is not missed.
+    // Record the notification before it is sent, so that a read in between still withdraws it.
     if devices.iter().any(|it| it.takes_withdrawals()) {
         shared.notify.shown((serving.epoch, serving.store), Item { slot, user, conversation, seq });
     }
@@ -138,7 +138,7 @@ pub(super) async fn notification(
     Ok(Notification::Wanted { devices, badge, hides_previews: facts.hides_previews })
 }
 
-/// Whether a session of the user has it, as the conversation's owner says.
+/// Asks the conversation's owner whether the user has received the message.
 async fn is_acknowledged(shared: &Shared, read: &NotificationRead) -> Result<bool, Refusal> {
     match shared.peers.marks(read.conversation, read.user).await {
         Ok(Some(member)) => Ok(member.delivered_seq.max(member.read_seq) >= read.seq),

@@ -8,7 +8,7 @@ use tertulia_wire::cluster::{Check, CheckScope, MoveProgress, NodeLoad, NodeStat
 use super::{NodeService, Shared};
 use crate::cluster::directory::Directory;
 
-/// Cheap to clone.
+/// In-process access to this node's status. Cheap to clone.
 #[derive(Clone)]
 pub struct Own {
     shared: Arc<Shared>,
@@ -39,7 +39,7 @@ impl Own {
         &self.shared.directory
     }
 
-    /// `None` where this node does not lead, and so drives none.
+    /// The progress of running moves. `None` unless this node is the Raft leader, which drives them.
     pub fn moves(&self) -> Option<Vec<MoveProgress>> {
         self.shared.moves().ok()
     }

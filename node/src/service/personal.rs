@@ -16,7 +16,7 @@ impl NodeService {
     pub(super) fn personal_call(&self, from: PeerName, trace: Option<Trace>, call: PersonalCall, reply: Responder) {
         let Some(map) = self.shared.map.borrow().clone() else { return reply.refuse(Refusal::NotInitialised) };
         if map.level() < call.level() {
-            // A router has seen the level in a newer map, and retries.
+            // A router makes this call only at the required level, so this node's map is stale. Let the router retry.
             if from != PeerName::Operator {
                 return reply.refuse(Refusal::NotServing);
             }

@@ -23,13 +23,13 @@ use crate::{
 
 const STORE_WITHIN: Duration = Duration::from_secs(8);
 const WORKER_WITHIN: Duration = Duration::from_secs(5);
-/// After a longer first attempt, a second would not end before `tertuliactl` gives up.
+/// A Redis check is retried only if it failed within this time. A later retry would exceed `tertuliactl`'s timeout.
 const REDIS_RETRY_WITHIN: Duration = Duration::from_secs(3);
 const DISK_TIMEOUT: Duration = Duration::from_secs(5);
 /// A healthy disk takes a few milliseconds.
 const SYNC_SLOW: Duration = Duration::from_millis(250);
 const DISK_FREE_MIN_BYTES: u64 = 100 * 1024 * 1024;
-/// Some jobs need a retry also on a good day.
+/// Retries are normal, so they cause a warning only once the oldest job is this old.
 const RETRIES_LONG: Duration = Duration::from_secs(10);
 const START_A_WORKER: &str = "start a worker, with the same [redis] and [webhooks] as the nodes";
 
@@ -43,7 +43,7 @@ pub(super) enum Depth {
 impl Shared {
     pub(super) async fn check_paths(&self, depth: Depth) -> Vec<Check> {
         let Some(map) = self.map.borrow().clone() else { return Vec::new() };
-        // Those that do not answer are reported anyway.
+        // Skip unreachable stores, which another check reports.
         let in_use =
             self.store_probe.seen(Some(&map)).into_iter().filter(|seen| map.held_by(seen.store).next().is_some());
         let stores: Vec<_> = in_use.filter_map(|seen| Some((self.stores.get(&seen.store)?, seen.copies?))).collect();
@@ -71,7 +71,7 @@ impl Shared {
             let prober = Prober::new(self.redis.clone(), queue);
             let waiting = prober.waiting().await?;
             Ok::<_, QueueError>(match (has_worker, depth) {
-                // The queue of notifications exists also where no device was ever registered.
+                // Only a warning: the push queue exists even if the app uses no push notifications.
                 (false, _) if queue == QueueName::Push && waiting == 0 => {
                     Some(Check::warning(&subject, "no worker runs, so no device is notified", START_A_WORKER))
                 }
@@ -99,12 +99,12 @@ impl Shared {
             let fix = "bring Redis back, or the shard that has this queue, and see that it has free memory";
             Some(Check::problem(&subject, clock::chain(&error).to_string(), fix))
         })?;
-        // People can chat without the queues.
+        // Chat works without the queues, so a read-only check only warns.
         Some(if depth == Depth::Look { Check { severity: Severity::Warning, ..check } } else { check })
     }
 }
 
-/// A check opens new connections, and has a second for each. One that is slow, as on a busy machine, is no outage.
+/// Retries a queue check once. It has one second to connect, and missing that on a busy machine is not an outage.
 async fn with_retry<T, F: Future<Output = Result<T, QueueError>>>(attempt: impl Fn() -> F) -> Result<T, QueueError> {
     let began = Instant::now();
     match attempt().await {
@@ -113,7 +113,7 @@ async fn with_retry<T, F: Future<Output = Result<T, QueueError>>>(attempt: impl 
     }
 }
 
-/// Of a queue whose workers run.
+/// Checks for failing jobs in a queue that has running workers.
 fn check_jobs(subject: &str, depth: &QueueDepth) -> Check {
     let fix = "tertuliactl queue list shows their errors";
     match *depth {

@@ -1,4 +1,4 @@
-//! Takes what processes say about themselves, and tells routers where the others are.
+//! Receives processes' reports about themselves, and gives routers the addresses of the others.
 
 use std::collections::BTreeMap;
 
@@ -93,7 +93,7 @@ impl Shared {
     }
 }
 
-/// Every process gets the map, and Raft's log keeps what was ever in it.
+/// Refuses a store location that contains a password: the map goes to every process, and stays in the Raft log.
 pub fn refuse_passwords(change: &Change) -> Result<(), Refusal> {
     let Change::Topology(change) = change else { return Ok(()) };
     match &**change {

@@ -29,10 +29,10 @@ use crate::{
     store::{StoredAttempts, StoredDevice, entry::mentions},
 };
 
-/// An explanation looks at so many of the newest conversations, and at so many events of each.
+/// An explanation covers this many of the user's newest conversations, and this many events of each.
 const CONVERSATIONS: u32 = 10;
 const EVENTS: u32 = 5;
-/// For the mailboxes, and for the owner of a conversation.
+/// The timeout for asking the mailboxes, or a conversation's owner.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A call about one user, on the slot that it was routed to.
@@ -82,7 +82,7 @@ impl UserCall {
             NotifyCall::Attempts { .. } => Ok(NotifyAnswer::Attempts(self.stored().await?.attempts)),
             NotifyCall::Explain { .. } => self.explain().await.map(NotifyAnswer::Explained),
             NotifyCall::FirstPending { user, conversation } => {
-                // Sessions get a message before it is folded, which is when its notification becomes pending.
+                // Flush first: a session can have a message before the inbox writer has made its notification pending.
                 flush(&self.shared, self.slot, self.serving.store, user).await?;
                 let first = self.shared.notify.first_pending(self.slot, user, conversation).await;
                 first.map(NotifyAnswer::FirstPending).ok_or(Refusal::NotServing)
@@ -115,7 +115,7 @@ impl UserCall {
         stored.map_err(|error| self.shared.refusal(&error))
     }
 
-    /// A disabled or banned user has none.
+    /// The devices to notify. A disabled or banned user has none.
     async fn targets(&self) -> Result<NotifyAnswer, Refusal> {
         let Self { ref shared, slot, serving, user } = *self;
         let none = ConversationId::from_u128(0);
@@ -139,12 +139,13 @@ impl UserCall {
         Ok(PushExplanation { devices: devices.into_iter().map(record).collect(), recorded: stored.attempts, inferred })
     }
 
-    /// `None` if the user is no member, or the conversation's owner does not answer.
+    /// Infers why a conversation's newest messages caused no notification. `None` if the user is not a member, or the
+    /// conversation's owner does not answer.
     async fn infer(&self, row: &InboxRow, stored: &StoredAttempts) -> Option<Vec<PushAttempt>> {
         let Self { ref shared, slot, user, .. } = *self;
         let conversation = row.conversation;
         let marks = shared.peers.marks(conversation, user).await.ok()??;
-        // The records of older messages may have made room for newer ones.
+        // Only the newest attempts are stored, so nothing can be inferred about messages before the oldest one.
         let known_since_ms = stored.attempts.get(PUSH_ATTEMPTS_KEPT - 1).map_or(0, |oldest| oldest.at_ms);
         let mut inferred = Vec::new();
         for event in shared.peers.latest_events(conversation, Reader::Mailbox(user), EVENTS).await? {

@@ -17,13 +17,14 @@ use super::{
 };
 use crate::cluster::slots::Serving;
 
-/// Reads of one store under way; the next is refused as `Overloaded`. A store that hangs takes no room from the others.
+/// The most concurrent reads per store; further ones are refused as `Overloaded`. A hanging store cannot use up the
+/// others' permits.
 const READS_MAX: usize = 1024;
 /// The limit for reads by other nodes, which may be part of clients' reads. They call no further node, so waits form no
 /// cycle.
 const NODE_READS_MAX: usize = 1024;
 
-/// Room for reads of one store.
+/// The permits for concurrent reads of one store.
 pub(super) struct Reads {
     of_routers: Arc<Semaphore>,
     of_nodes: Arc<Semaphore>,
@@ -66,7 +67,7 @@ impl NodeService {
         });
     }
 
-    /// A read of a router's under way, or a refusal at once.
+    /// Starts a read for a router, or refuses it if the store's limit is reached.
     pub(super) fn read<F>(
         &self,
         serving: Serving,
@@ -82,7 +83,7 @@ impl NodeService {
         }
     }
 
-    /// The same, for a caller that may be another node.
+    /// Like [`read`](Self::read), but reads by other nodes count against a separate limit.
     pub(super) fn read_for<F>(
         &self,
         peer: PeerName,

@@ -10,7 +10,7 @@ use super::Shared;
 use crate::{clock, cluster::losses, store::StoreError};
 
 impl Shared {
-    /// Compares this node's map with all stores, because the lost nodes may have changed things that it has not heard of.
+    /// Compares this node's map with all stores, because the lost nodes may have changed the map without its knowledge.
     pub(super) async fn plan_recovery(&self, survivors: &BTreeSet<NodeId>) -> Result<ShardMap, Refusal> {
         let map = self.map_without_majority(|node| survivors.contains(&node))?;
         let (mut evidence, mut copies) = (StoresEvidence::default(), Vec::new());
@@ -52,7 +52,7 @@ impl Shared {
         if own.cluster() != state.map.cluster() || state.map.node(self.node).is_none() {
             return Err(Refusal::Invalid("the recovered map is not for this node".to_owned()));
         }
-        // The others have elected a leader, which has brought it.
+        // The other survivors have already elected a leader, which has replicated the recovered map to this node.
         if own.version() >= state.map.version() {
             return Ok(());
         }
@@ -61,7 +61,8 @@ impl Shared {
         Ok(self.raft.recover(state).await?)
     }
 
-    /// A node without a vote goes on naming a leader that is lost.
+    /// Returns the map, unless a leader still has a majority. A non-voter keeps reporting a lost leader, so there only
+    /// a surviving one counts.
     fn map_without_majority(&self, survives: impl Fn(NodeId) -> bool) -> Result<Arc<ShardMap>, Refusal> {
         match self.raft.status().leader.filter(|leader| self.raft.is_led() && (survives(*leader) || self.raft.votes()))
         {

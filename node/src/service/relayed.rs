@@ -18,7 +18,7 @@ pub(super) struct CommandCaller {
     pub user: UserId,
     pub slot: Slot,
     pub serving: Serving,
-    /// The default for commands below level 4.
+    /// The sign-in and time of the command. Below level 4, routers do not send it, and it has its default value.
     pub origin: RelayOrigin,
 }
 

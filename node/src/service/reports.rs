@@ -27,10 +27,10 @@ use crate::{
 
 const DAY_MS: i64 = 86_400_000;
 const PAGE_MAX: u32 = 200;
-/// The slots of one query. It locks the partition of each, with its indexes.
+/// The most slots per query, because a query locks each one's partition and indexes.
 const SLOTS_LISTED_AT_ONCE: usize = 128;
 
-/// The rows of a slot that this node serves.
+/// Access to the reports in one slot that this node serves.
 struct SlotReports {
     shared: Arc<Shared>,
     slot: Slot,
@@ -53,7 +53,8 @@ impl CommandCaller {
         let target = command.target().map_err(|error| Refusal::Invalid(error.message))?;
         let reports = SlotReports { shared: self.shared.clone(), slot: self.slot, serving: self.serving };
         let (user, id) = (self.user, ReportId::derived(self.user, &[b"report ", command.temp_id.as_bytes()].concat()));
-        // Without the disclosure: a retry may come when the client can no longer make it.
+        // The disclosure of an encrypted message is not hashed, because a retrying client may no longer be able to
+        // produce it.
         let payload_hash = hash(&(target, command.reason, &command.comment));
         if reports.earlier(id, payload_hash).await?.is_none() {
             let (target, config) = (self.with_keyed_conversation(target).await?, self.shared.config.conversations);

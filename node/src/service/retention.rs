@@ -1,4 +1,4 @@
-//! Handles routers' calls about files that have lost a message.
+//! Handles routers' calls about files whose messages were deleted or have expired.
 
 use tertulia_runtime::rpc::Responder;
 use tertulia_wire::{

@@ -106,7 +106,7 @@ fn target(command: &SignOut, caller: Option<SignIn>, known: Vec<SignIn>) -> Resu
             Ok(SignOutTarget::One(known.into_iter().find(|it| it.id == id).unwrap_or(SignIn::unknown(id))))
         }
         (None, Some(SignOutScope::This), Some(own)) => Ok(SignOutTarget::One(own)),
-        // The cutoff would also refuse all of this issuer's future tokens.
+        // Without `iat`, a cutoff time would also reject all of this issuer's future tokens.
         (None, Some(_), Some(SignIn { began_at_ms: None, .. })) => {
             Err(Refusal::NotAllowed("this needs tokens with `iat`: sign out each listed session instead".to_owned()))
         }

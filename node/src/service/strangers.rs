@@ -26,7 +26,7 @@ pub(super) async fn find(
     if read.others.len() > GROUP_CHANGE_USERS_MAX {
         return Err(Refusal::Invalid(format!("expected at most {GROUP_CHANGE_USERS_MAX} users")));
     }
-    // A client may ask as soon as a push has told it of a conversation.
+    // Flush first: a client can learn of a conversation from a push before its inbox row is written.
     flush(&shared, slot, serving.store, read.user).await?;
     let candidates = shared.store(serving)?.candidates((slot, serving.epoch), read.user, &read.others).await;
     let mut candidates = candidates.map_err(|error| shared.refusal(&error))?;
@@ -36,7 +36,7 @@ pub(super) async fn find(
     }
     let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
     let mut ids: Vec<ConversationId> = candidates.iter().map(|it| it.conversation).collect();
-    // These count before they have reached the inbox.
+    // Always check the direct conversations, which may not be in the inbox yet.
     ids.extend(read.others.iter().map(|other| DirectPair::new(read.user, *other).conversation_id()));
 
     let (slots, mut failed_stores) = (by_slot(&map, ids), HashMap::new());
@@ -61,14 +61,14 @@ pub(super) async fn find(
         }
         read.others.retain(|other| !co_members.contains(other));
     }
-    // Nobody is called a stranger because a store did not answer.
+    // If a store did not answer, fail instead of reporting the remaining users as strangers.
     match failed_stores.into_values().next() {
         Some(refusal) if !read.others.is_empty() => Err(refusal),
         _ => Ok(read.others),
     }
 }
 
-/// In the order of each slot's first conversation.
+/// Groups conversations by slot, with the slots in order of first appearance.
 fn by_slot(map: &ShardMap, ids: Vec<ConversationId>) -> Vec<(Slot, Vec<ConversationId>)> {
     let mut slots: Vec<(Slot, Vec<ConversationId>)> = Vec::new();
     for id in ids {

@@ -19,7 +19,7 @@ pub(super) async fn check(
     flush(&shared, slot, serving.store, user).await?;
     let rows = store.load_inbox_rows(&[InboxKey { slot, user, conversation }]).await;
     let row = rows.map_err(|error| shared.refusal(&error))?.pop().flatten().map(|stored| stored.row);
-    // After the row, because this read checks the fence.
+    // This read checks the fence, so it comes last and thereby validates the earlier read of the inbox row.
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
     let facts = facts.map_err(|error| shared.refusal(&error))?;
     Ok(match row.filter(|row| row.last_seq >= seq) {

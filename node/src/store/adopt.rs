@@ -23,12 +23,13 @@ const RECORD_LEVEL: &str = "WITH raised AS ( \
      SELECT 1 FROM store_identity WHERE cluster_id = $1";
 const WRITERS: &str = "SELECT DISTINCT application_name FROM pg_stat_activity \
      WHERE datname = current_database() AND application_name LIKE 'tertulia node-% lane %'";
-/// Whoever had slots here writes no more: its lanes are gone, and its epochs are over. Moves are counted from 1 again.
+/// Fences off the old cluster's nodes by deleting their lanes and raising the epochs. Also deletes move records,
+/// because move ids restart at 1.
 const TAKE_OVER: &str = "WITH stamped AS (UPDATE store_identity SET cluster_id = $1, topology_version = NULL), \
          ended AS (DELETE FROM lane), marks AS (DELETE FROM slot_move), markers AS (DELETE FROM move_marker) \
      UPDATE slot_fence SET epoch = epoch + (SELECT (cluster_id <> $1)::int FROM store_identity) \
      WHERE node <> 0 RETURNING slot, epoch";
-/// Whole, and nobody's: a move has left them, or has brought them and nobody had taken them yet.
+/// Slots that have all their partitions but no owner: left behind by a move, or copied here and not yet taken.
 const UNOWNED: &str = "SELECT f.slot, f.epoch FROM slot_fence f WHERE f.node = 0 \
      AND NOT EXISTS (SELECT 1 FROM slot_leaves(ARRAY[f.slot]) AS leaf WHERE to_regclass(leaf) IS NULL)";
 const DISOWN: &str = "UPDATE slot_fence SET node = 0, incarnation = 0, sealed = false WHERE slot = ANY ($1)";
@@ -44,9 +45,9 @@ pub struct StoredSlots {
 #[derive(Debug, Default)]
 pub struct Holdings {
     pub here: BTreeSet<Slot>,
-    /// They have moved to another store.
+    /// Slots that have moved to another store.
     pub gone: BTreeSet<Slot>,
-    /// It has no conversation and no user.
+    /// Whether the store has no conversations and no users.
     pub is_empty: bool,
 }
 
@@ -55,7 +56,7 @@ fn slot_and_epoch(row: &Row) -> Result<(Slot, Epoch), StoreError> {
 }
 
 impl Store {
-    /// `None` of one that was never in a cluster.
+    /// Reads the store's record of its last cluster. `None` if it was never in one.
     pub async fn former(&self) -> Result<Option<StoreRecord>, StoreError> {
         let client = self.connect("adopt").await?;
         if !client.query_one(IS_MADE, &[]).await?.try_get::<_, bool>(0)? {
@@ -75,8 +76,8 @@ impl Store {
         }))
     }
 
-    /// Raises the level, and replaces an older topology, that [`former`](Self::former) returns. `false` if the store is not this
-    /// cluster's yet.
+    /// Stores the level and topology for [`former`](Self::former), unless newer ones are stored. Returns false if the
+    /// store does not belong to this cluster yet.
     pub async fn record(
         &self,
         cluster: ClusterId,
@@ -121,8 +122,8 @@ impl Store {
         Ok(holdings)
     }
 
-    /// Gives the store to the new cluster. Returns what is in it, with epochs above those that anybody had. To do it again changes nothing
-    /// but these.
+    /// Transfers the store to the new cluster. Returns its slots, with epochs that fence off all earlier owners. Safe
+    /// to repeat.
     pub async fn take_over(&self, from: ClusterId, stamp: Stamp) -> Result<StoredSlots, StoreError> {
         let mut client = self.connect("adopt").await?;
         self.lock_schema(&client).await?;
@@ -138,7 +139,8 @@ impl Store {
         })
     }
 
-    /// These slots are elsewhere. What a move has left of them stays: a later move here empties the tables first.
+    /// Marks slots that live in another store as unowned here. Their leftover rows stay; a later move here deletes them
+    /// first.
     pub async fn disown(&self, slots: &[Slot]) -> Result<(), StoreError> {
         let columns: Vec<i32> = slots.iter().copied().map(slot_column).collect();
         let client = self.connect("adopt").await?;

@@ -9,10 +9,11 @@ use super::{
     meter::Query,
 };
 
-/// How many lines one read looks at. Filters have no index.
+/// The most audit log lines that one read scans. Filters have no index.
 const SCANNED_MAX: i64 = 20_000;
 
-/// By primary key. The last line that is looked at comes back even if it does not match: the next read starts there.
+/// Uses the primary key. The last line that is looked at comes back even if it does not match: the next read starts
+/// there.
 macro_rules! page {
     ($beyond:literal, $order:literal) => {
         concat!(

@@ -24,7 +24,7 @@ use super::{
 const BANNED: &str = "SELECT want.ord, c.banned FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN conversation c ON c.slot = $1 AND c.id = want.id AND c.banned IS NOT NULL";
 
-/// By primary keys. The app counts as an owner of every group that is not deleted.
+/// Uses primary keys. The app counts as an owner of every group that is not deleted.
 const PAGE: &str = concat!(
     "SELECT ",
     owner!(),
@@ -43,7 +43,7 @@ impl Store {
         self.look_up(BANNED, keys, |key| key.slot, columns, read).await
     }
 
-    /// The reader's role, and a page of the bans. `None` if there is no such group, or the reader is no member.
+    /// The reader's role, and a page of the bans. `None` if there is no such group, or the reader is not a member.
     pub async fn bans(&self, at: (Slot, Epoch), read: &MembersRead) -> Result<Option<(Role, BanPage)>, StoreError> {
         let (after, fetch) = (read.after.map_or(Uuid::nil(), user_column), i64::from(read.limit) + 1);
         let rows = self.read_as((Query::Lists, PAGE), at, read.conversation, read.reader, &[&after, &fetch]).await?;

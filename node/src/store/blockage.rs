@@ -14,11 +14,11 @@ use super::{Store, StoreError};
 
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(4);
 const SHORTAGE_COUNTS: Duration = Duration::from_secs(10);
-/// A batch takes milliseconds.
+/// Finds what a lane's write has been waiting on for over 3 s. A batch normally takes milliseconds.
 const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event, 'the CPU') FROM pg_stat_activity \
      WHERE datname = current_database() AND application_name LIKE 'tertulia node-% lane %' \
          AND state = 'active' AND query_start < now() - interval '3 seconds' LIMIT 1";
-/// The locks of an ordinary write. A backup's pause is shorter than the timeout.
+/// Takes and releases the locks of an ordinary write. The timeout is longer than a backup pauses writes.
 const TRY_LOCKS: &str = "BEGIN; SET LOCAL lock_timeout = '2s'; \
      LOCK TABLE ONLY lane, ONLY conversation, ONLY event, ONLY inbox IN ROW EXCLUSIVE MODE; ROLLBACK";
 const LOCK_HOLDER: &str = "SELECT format('%s (pid %s)', coalesce(nullif(a.application_name, ''), 'a session'), l.pid) \
@@ -27,7 +27,7 @@ const LOCK_HOLDER: &str = "SELECT format('%s (pid %s)', coalesce(nullif(a.applic
          AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database()) \
          AND l.relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) LIMIT 1";
 const CLUSTER: &str = "SELECT cluster_id FROM store_identity";
-/// It changes no value, but is logged, synced and replicated like a message.
+/// A probe write that changes no value, but is logged, synced and replicated like a message.
 const WRITE: &str = "UPDATE store_identity SET only_row = true";
 
 impl Store {
@@ -68,8 +68,8 @@ impl Store {
         Ok(began.elapsed())
     }
 
-    /// Why the store has refused a write in the last seconds, if it was short of something. A full disk still takes a probe,
-    /// which needs no new page.
+    /// The resource whose shortage has failed a write in the last seconds, if any. A probe cannot detect a full disk,
+    /// because it needs no new page.
     pub fn shortage(&self) -> Option<String> {
         let last = self.last_shortage.lock().unwrap_or_else(PoisonError::into_inner);
         last.as_ref().filter(|(at, _)| at.elapsed() < SHORTAGE_COUNTS).map(|(_, cause)| (*cause).to_owned())

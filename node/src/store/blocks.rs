@@ -15,17 +15,18 @@ use super::{
     slot_column, user_column,
 };
 
-/// By primary key.
+/// Uses the primary key.
 const LOAD: &str = "SELECT want.ord, b.by_user, b.by_other \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, other_id, ord) \
      CROSS JOIN LATERAL (SELECT * FROM block x WHERE x.slot = $1 AND x.user_id = want.user_id AND x.other_id = want.other_id LIMIT 1) b";
-/// One snapshot decides that this node owns the slot and what is stored. By the primary key's (slot, user_id).
+/// A page of the users whom a user has blocked, with an ownership check in the same snapshot. Uses the primary key's
+/// (slot, user_id).
 const PAGE: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                            AND f.incarnation = $4) AS owner, b.other_id \
      FROM (VALUES (1)) one LEFT JOIN LATERAL \
          (SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user \
           AND ($6::uuid IS NULL OR x.other_id > $6) ORDER BY x.other_id LIMIT $7) b ON true";
-/// One snapshot decides that this node owns the slot and who sees whom. By primary keys.
+/// Whether each watcher may see a user's presence, with an ownership check in the same snapshot. Uses primary keys.
 const SEEN: &str = "SELECT want.ord, \
             EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), \
             NOT EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id \
@@ -54,7 +55,7 @@ pub struct StoredBlock {
     pub by_other: bool,
 }
 
-/// Whether `watcher` may see when `user` comes and goes.
+/// A user, and another user who watches their presence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WatchPair {
     pub user: UserId,
@@ -72,7 +73,7 @@ impl Store {
         Ok(found.into_iter().map(Option::unwrap_or_default).collect())
     }
 
-    /// Whom the user has blocked, in order of the ids, those above `after`.
+    /// A page of the users whom `user` has blocked, ordered by id and starting after `after`.
     pub async fn blocks_page(
         &self,
         slot: Slot,
@@ -146,7 +147,7 @@ impl Store {
     }
 }
 
-/// Whether any in an array of inbox rows' fields is as wanted.
+/// Whether any element of a column of encoded [`RowFields`] matches `is_wanted`.
 fn any_row(row: &Row, column: usize, is_wanted: fn(&RowFields) -> bool) -> Result<bool, StoreError> {
     let all: Vec<Option<&[u8]>> = row.try_get(column)?;
     Ok(all.into_iter().any(|bytes| Open::<RowFields>::from_bytes(bytes).is_ok_and(|it| is_wanted(&it.value()))))

@@ -14,7 +14,7 @@ pub(super) struct Claim {
     incarnation: i64,
 }
 
-/// The parameters of a statement about a slot, which is the first of them.
+/// The parameters of a statement whose `$1` is a slot.
 pub(super) struct Params<'a> {
     pub layout: Layout,
     pub slot: i32,

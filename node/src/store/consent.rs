@@ -17,14 +17,15 @@ use super::{
     user_column, user_from,
 };
 
-/// By primary keys.
+/// Uses primary keys.
 const WHO_ADDS: &str = concat!(
     "SELECT ",
     owner!(),
     ", want.id, (SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.id AND b.other_id = $6) IS TRUE, \
        (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) FROM unnest($5::uuid[]) AS want (id)"
 );
-/// By the leaf's (conversation_id, sender_id, temp_id). Only a message counts, also a shadowed one (129).
+/// Uses the partition's index on (conversation_id, sender_id, temp_id). Only a message counts, also a shadowed one
+/// (129).
 const HAS_WRITTEN: &str = concat!(
     "SELECT ",
     owner!(),

@@ -13,17 +13,18 @@ use super::{
     record::open, user_from,
 };
 
-/// By primary key.
+/// Uses the primary key.
 const LOAD: &str = "SELECT want.ord, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, \
             c.settings, c.deleted_seq \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id LIMIT 1) c";
-/// The ends of their logs, newest first, by the leaf's (conversation_id, seq).
+/// The newest events of each conversation, newest first. Uses the partition's index on (conversation_id, seq).
 const NEWEST: &str = "SELECT want.ord, e.seq, e.message_no, e.kind, e.sender_id \
      FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (id, events, ord) \
      CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
                          ORDER BY x.seq DESC LIMIT want.events) e";
-/// All present members of those that are not large, by primary key. A deleted direct conversation needs its last ones for blocks.
+/// The current members of conversations that are not large, by primary key. For a deleted direct conversation, its last
+/// members, because their blocks still apply.
 const MEMBERS: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, \
             m.blocks_peer, m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
@@ -31,11 +32,11 @@ const MEMBERS: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.deliv
      CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 AND y.conversation_id = c.id \
                          AND (y.left_seq IS NULL OR c.kind = 1 AND y.left_seq = c.deleted_seq) OFFSET 0) m";
 
-/// What is asked for each conversation that is not remembered: a test explains each.
+/// The statements that run on every cache miss. A test checks their query plans.
 pub const HOT_CONVERSATION_STATEMENTS: [(&str, &str); 3] =
     [("conversations", LOAD), ("newest events", NEWEST), ("members", MEMBERS)];
 
-/// The events at the end of its log that are loaded and cached with a group, and with a direct conversation.
+/// How many of the newest events are loaded and cached for a group, and for a direct conversation.
 pub const NEWEST_EVENTS: usize = 32;
 pub const NEWEST_DIRECT_EVENTS: usize = 4;
 
@@ -57,7 +58,7 @@ pub struct StoredConversation {
     /// All current members; empty for a large group.
     pub members: Vec<StoredMember>,
     pub settings: Open<ConversationSettings>,
-    /// Its latest deletion; zero if there was none.
+    /// The seq at which the conversation was last deleted; zero if it never was.
     pub deleted_seq: Seq,
 }
 

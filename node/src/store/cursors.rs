@@ -11,15 +11,15 @@ use super::{
     LOG_READ_TIMEOUT, Store, StoreError, TakenSlot, conversation_from, counter, event_column, event_from, slot_column,
 };
 
-/// By primary key.
+/// Uses the primary key.
 const CURSORS: &str = "SELECT slot, consumer, event_id FROM slot_cursor WHERE slot = ANY ($1)";
-/// Before the page: the log's end is then never farther than what the page shows.
+/// The log's last entry. Read before the page, so that the page's snapshot includes everything up to it.
 const END: &str = "SELECT last_entry FROM slot_ends(ARRAY[$1::int])";
-/// By the leaf's index on (id). Only the topic of a `left` depends on its body.
+/// Uses the partition's index on (id). Only the topic of a `left` depends on its body.
 const PAGE: &str = "SELECT x.id, x.conversation_id, x.seq, x.kind, x.temp_id, CASE WHEN x.kind = 8 THEN x.body ELSE '' END \
      FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3";
 
-/// Whose place in a slot's log is kept, in `slot_cursor`. A move takes the rows of all of them along.
+/// A reader of a slot's log, whose position is stored in `slot_cursor`. Positions move with their slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Consumer {
     Mailbox,
@@ -53,7 +53,7 @@ pub struct WebhookItem {
     pub conversation: ConversationId,
     pub seq: Seq,
     pub subject: WebhookSubject,
-    /// Present only if it comes straight from its commit.
+    /// Set only if the event came directly from its commit, not from a read of the log.
     pub trace: Option<Trace>,
 }
 
@@ -68,17 +68,17 @@ pub enum WebhookSubject {
 pub struct WebhookPage {
     /// In the order of their events.
     pub items: Vec<WebhookItem>,
-    /// The log has no other item up to here.
+    /// The page covers the log up to this entry.
     pub read_to: EventId,
     pub reach: PageReach,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PageReach {
-    /// To where the log ended when it was read.
+    /// The page reaches the end of the log.
     End,
     Part,
-    /// To an event that is too new.
+    /// The page stops before an event that is too recent.
     Before {
         created_at_ms: i64,
     },
@@ -88,7 +88,7 @@ impl Store {
     pub async fn cursors(&self, taken: &[TakenSlot]) -> Result<StoredCursors, StoreError> {
         let slots: Vec<i32> = taken.iter().map(|it| slot_column(it.slot)).collect();
         let mut cursors = StoredCursors::default();
-        // Not one of the pool's: a take-over does not wait behind reads.
+        // Use a new connection, so that a take-over does not wait behind reads in the pool.
         let client = self.connect("take").await?;
         for row in client.query(CURSORS, &[&slots]).await? {
             cursors.0.insert((row.try_get(0)?, row.try_get(1)?), event_from(row.try_get(2)?));
@@ -134,7 +134,7 @@ impl Store {
             let first: [&(dyn ToSql + Sync); 3] = [&number, &event_column(after), &i64::from(limit)];
             let rows = client.query(&statement, &[&first, more].concat()).await?;
             drop(client);
-            // After it: who is the owner at this epoch now was it when the page was read.
+            // Check ownership after the read: an unchanged epoch proves that this node was the owner during it.
             if self.owned(&[(slot, epoch)]).await?.is_empty() { Err(StoreError::NotOwner) } else { Ok((end, rows)) }
         };
         let (end, rows) =

@@ -17,7 +17,8 @@ use super::{
     slot_column, user_column, user_from,
 };
 
-/// Whether the message `e` is below its conversation's floor, or has lost its content without a deletion.
+/// SQL for whether message `e` has expired: it is below the conversation's retention floor, or was emptied without a
+/// delete event.
 macro_rules! has_expired {
     () => {
         "(e.deleted_at_ms IS NOT NULL AND NOT EXISTS (SELECT 1 FROM conversation c, event d \
@@ -27,8 +28,8 @@ macro_rules! has_expired {
 }
 pub(super) use has_expired;
 
-/// Reads one slot: the message by the leaf's (id), its replies by (conversation_id, target_seq), and its reactions by primary key.
-/// If retention has deleted the row of a thread's first message, a reply stands in for it.
+/// Reads one slot: the message by the partition's index on (id), its replies by (conversation_id, target_seq), and its
+/// reactions by primary key. If retention has deleted the row of a thread's first message, a reply stands in for it.
 const TARGETS: &str = concat!(
     "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at_ms IS NOT NULL, \
             ARRAY(SELECT r.emoji FROM reaction r WHERE r.slot = $1 AND r.conversation_id = want.conversation \
@@ -46,7 +47,7 @@ const TARGETS: &str = concat!(
                        AND y.target_seq <= (SELECT c.removed_seq FROM conversation c WHERE c.slot = $1 AND c.id = want.conversation) \
                    LIMIT 1) e ON true"
 );
-/// Reads one slot, by the leaf's (id).
+/// Reads one slot, by the partition's index on (id).
 const BODIES: &str = "SELECT want.ord, e.body FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, message, ord) \
      JOIN LATERAL (SELECT x.body FROM event x WHERE x.slot = $1 AND x.id = want.message AND x.conversation_id = want.conversation \
                    LIMIT 1) e ON true";
@@ -55,20 +56,22 @@ const MEMBERS_OF: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.de
             m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.conversation AND m.user_id = want.user_id AND m.left_seq IS NULL";
-/// Reads one slot, by the leaf's (conversation_id, seq). A position whose row retention has deleted counts as the last such one.
+/// Reads one slot, by the partition's index on (conversation_id, seq). A position whose row retention has deleted
+/// counts as the last such one.
 const POSITIONS: &str = "SELECT want.ord, e.message_no - (e.seq > want.seq AND e.kind = 1 AND NOT e.silent)::int \
      FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (conversation, seq, ord) \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation AND x.seq >= want.seq \
                    ORDER BY x.seq LIMIT 1) e ON true";
-/// By primary key; sorts all members of one group.
+/// Reads by primary key; sorts all members of one group.
 const SENIORITY: &str = "SELECT m.user_id, m.role, m.joined_seq FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL \
      ORDER BY m.role DESC, m.joined_seq, m.user_id LIMIT $3";
-/// By primary key.
+/// Uses the primary key.
 const EVERYBODY: &str =
     "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL";
-/// By primary key.
+/// Uses the primary key.
 const MEMBERS_EVER: &str = "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2";
-/// By the leaf's (conversation_id, seq). 129 is a shadowed message, and an imported one's key begins with U+0001.
+/// Uses the partition's index on (conversation_id, seq). 129 is a shadowed message, and an imported one's key begins
+/// with U+0001.
 const LAST_MESSAGES: &str = "SELECT e.sender_id, max(e.created_at_ms) \
      FROM (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $2 ORDER BY x.seq DESC LIMIT $3) e \
      WHERE e.kind IN (1, 129) AND ascii(e.temp_id) <> 1 AND e.silent IS NOT TRUE GROUP BY 1";
@@ -76,7 +79,7 @@ const LAST_MESSAGES: &str = "SELECT e.sender_id, max(e.created_at_ms) \
 /// The newest events that [`Store::load_last_messages`] reads. A member whose last message is older need not wait.
 const LAST_MESSAGES_EVENTS_MAX: i64 = 5_000;
 
-/// Members that [`Store::load_seniority`] lists at most: more than one command can remove.
+/// The most members that [`Store::load_seniority`] returns. It exceeds the number that one command can remove.
 pub const SENIORITY_MAX: i64 = 1_100;
 
 /// A message and the user whose reactions to it are wanted.
@@ -94,20 +97,20 @@ pub struct StoredTarget {
     pub kind: EventKind,
     pub sender: UserId,
     pub deleted: bool,
-    /// Whether it went by a timer or by retention.
+    /// Whether a timer or retention has removed the message's content.
     pub has_expired: bool,
     pub edited_at_ms: Option<i64>,
-    /// Whether it belongs under another message.
+    /// Whether the message is a reply in a thread.
     pub is_reply: bool,
     pub has_replies: bool,
     /// The user's reactions.
     pub own_emojis: Vec<String>,
-    /// Everybody's, up to one more than there may be.
+    /// The distinct emojis of all users' reactions, loaded up to the limit plus one.
     pub emojis: Vec<String>,
     pub timer: Option<Timer>,
 }
 
-/// A member of a group, as what makes one senior to another.
+/// The fields by which a group's members are ranked when an owner must be replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MemberSeniority {
     pub user: UserId,
@@ -198,7 +201,7 @@ impl Store {
         self.look_up(POSITIONS, keys, |key| key.slot, columns, read).await
     }
 
-    /// Present members of a group: owners first, then admins, then the others, each by the length of their standing.
+    /// Present members of a group: owners first, then admins, then the others, each in order of joining.
     pub async fn load_seniority(
         &self,
         slot: Slot,

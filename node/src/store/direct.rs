@@ -17,11 +17,11 @@ use super::{
     slot_column, user_column, user_from,
 };
 
-/// The newest groups of a user that are looked at, and as many direct conversations with the wanted users.
+/// How many of a user's newest groups are searched. The same limit applies to direct conversations.
 const CANDIDATES_MAX: i64 = 1000;
 
-/// Whether there is a block in the plain conversation of the pair of `c`, whose id is derived as in `DirectPair`. By primary key.
-/// A conversation without settings has no key, and is skipped.
+/// SQL for whether the two users of the keyed conversation `c` have a block in their plain one, whose id is derived as
+/// in `DirectPair`. Uses the primary key. A conversation without settings has no key, and is skipped.
 macro_rules! pair_blocks {
     () => {
         "(c.kind = 1 AND c.settings IS NOT NULL AND EXISTS (SELECT 1 FROM member pb WHERE pb.slot = $1 AND pb.blocks_peer \
@@ -31,7 +31,7 @@ macro_rules! pair_blocks {
 }
 pub(super) use pair_blocks;
 
-/// By the primary key's (slot, user_id).
+/// Uses the primary key's prefix (slot, user_id).
 const CANDIDATES: &str = concat!(
     "SELECT ",
     owner!(),
@@ -42,7 +42,8 @@ const CANDIDATES: &str = concat!(
              AND (x.peer_id IS NULL OR x.peer_id = ANY ($6))) i ON i.place <= $7 \
      ORDER BY i.peer_id IS NULL, i.place"
 );
-/// By primary keys. Any node may ask, while the store has the slot. A conversation without an event is only a block.
+/// Which of the given users are in these conversations with the user, by primary keys. Any node may run it while the
+/// store has the slot. Conversations without events only record a block, and do not count.
 const CO_MEMBERS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
      FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
@@ -83,7 +84,7 @@ impl Store {
         Ok(candidates)
     }
 
-    /// Those of `read.others` whom the user may approach because of these conversations of one slot.
+    /// The users in `read.others` whom the user may contact because they share one of these conversations.
     pub async fn co_members(
         &self,
         slot: Slot,

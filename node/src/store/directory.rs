@@ -29,7 +29,7 @@ const USERS: &str = concat!(
     " FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN profile p ON p.slot = $1 AND p.user_id = want.id WHERE slot_is_here($1)"
 );
-/// Reads one slot, by primary key, and the end of each log by the leaf's (conversation_id, seq).
+/// Reads one slot, by primary key, and the end of each log by the partition's index on (conversation_id, seq).
 const CONVERSATIONS: &str = "SELECT want.ord, nullif(e.seq, c.deleted_seq), e.created_at_ms, c.id, c.kind, c.direct_lo, c.direct_hi, \
             c.name, c.large, c.members, c.created_by, c.created_at_ms, c.settings \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) JOIN conversation c ON c.slot = $1 AND c.id = want.id \
@@ -42,7 +42,7 @@ pub enum Directory<'a> {
     Conversations { of_type: Option<&'a str> },
 }
 
-/// What a store has from some position on.
+/// One store's page of ids for a directory listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DirectoryIds {
     /// In order. Some may turn out not to belong in the list.
@@ -52,7 +52,7 @@ pub struct DirectoryIds {
 }
 
 impl Store {
-    /// `slots` are this store's from that of `from` on, in order.
+    /// Lists ids from position `from`. `slots` are this store's slots in order, starting with that of `from`.
     pub async fn directory_ids(
         &self,
         directory: Directory<'_>,
@@ -104,7 +104,7 @@ impl Store {
     ) -> Result<Vec<T>, StoreError> {
         let columns = |at: &[&DirectoryPosition]| vec![column_of(at, |it| Uuid::from_bytes(it.id))];
         let rows = self.look_up(sql, at, |it| it.slot, columns, read).await?;
-        // Only a move removes such a row.
+        // A listed row can only be missing if its slot has moved away.
         rows.into_iter().map(|row| row.ok_or(StoreError::NotOwner)).collect()
     }
 }

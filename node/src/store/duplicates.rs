@@ -11,7 +11,7 @@ use super::{
     user_column,
 };
 
-/// Reads one slot, by the leaf's (conversation_id, sender_id, temp_id).
+/// Reads one slot, by the partition's index on (conversation_id, sender_id, temp_id).
 const DUPLICATES: &str = concat!(
     "SELECT want.ord, ",
     record_columns!(),
@@ -21,7 +21,7 @@ const DUPLICATES: &str = concat!(
                    AND x.sender_id = want.sender AND x.temp_id = want.temp_id) e ON true"
 );
 
-/// Asked for each message for a while after a take-over: a test explains it.
+/// Runs for every message shortly after a take-over. A test checks its query plan.
 pub const HOT_DUPLICATE_STATEMENTS: [(&str, &str); 1] = [("duplicates", DUPLICATES)];
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -10,25 +10,25 @@ use tertulia_wire::{
     decode_message,
 };
 
-/// The recipients of an entry.
+/// How widely an entry is distributed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
-    /// Its recipients, by their mailboxes.
+    /// Only to its recipients' mailboxes.
     Recipients,
-    /// Besides, whoever has declared an interest in the conversation, which is a large one.
+    /// Also to the nodes that have declared interest in the large group.
     Interested,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogEntry {
     pub entry: DeliverEntry,
-    /// Each once. Shared by all entries of a conversation whose members did not change between them.
+    /// No duplicates. Shared by all entries of a conversation whose members did not change between them.
     pub recipients: Arc<[Recipient]>,
     pub reach: Reach,
 }
 
 impl LogEntry {
-    /// Its place in the slot's log.
+    /// The entry's id, which orders the slot's log.
     pub fn id(&self) -> EventId {
         match &self.entry {
             DeliverEntry::Event(event) => event.record.id,
@@ -43,7 +43,7 @@ impl LogEntry {
         }
     }
 
-    /// The users for whom this is the first or the last event.
+    /// The recipients with this membership change, such as those who join or leave.
     pub fn changing(&self, membership: Membership) -> Vec<UserId> {
         self.recipients.iter().filter(|it| it.membership == membership).map(|it| it.user).collect()
     }
@@ -52,7 +52,7 @@ impl LogEntry {
 /// Whom a message mentions.
 #[derive(Default)]
 pub struct Mentions {
-    /// Each once, members or not.
+    /// The distinct mentioned users, including non-members.
     pub users: Vec<UserId>,
     pub all: bool,
 }

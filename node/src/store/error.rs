@@ -15,7 +15,8 @@ pub enum StoreError {
     /// An event of the batch is a duplicate or its seq stale. Nothing of the batch was written.
     #[error("the batch contains a duplicate or a stale seq")]
     Duplicate,
-    /// The partitions are another move's, or another filling's, or closed, or somebody's who serves them.
+    /// A move may not copy into these partitions: they belong to another move or attempt, are closed, or are being
+    /// served.
     #[error("this move cannot copy into the partitions: {0}")]
     FillRefused(String),
     /// The reader is not the owner of the slot at this epoch.
@@ -41,7 +42,7 @@ pub enum StoreError {
 impl From<tokio_postgres::Error> for StoreError {
     fn from(error: tokio_postgres::Error) -> Self {
         let Some(db) = error.as_db_error() else { return Self::Unavailable(Some(error)) };
-        // The session has ended with it. A commit that could not be synced may still be found when the store recovers.
+        // A fatal error ends the session with an unknown outcome: the commit may still appear after recovery.
         if matches!(db.parsed_severity(), Some(Severity::Fatal | Severity::Panic)) {
             return Self::Unavailable(Some(error));
         }
@@ -52,7 +53,7 @@ impl From<tokio_postgres::Error> for StoreError {
                 db.detail().unwrap_or_default().split(',').filter_map(|s| s.parse().ok().map(Slot::new)).collect(),
             ),
             "TT004" => Self::FillRefused(db.message().to_owned()),
-            // Shutdown, crash and recovery of Postgres, and a terminated backend: the outcome is open.
+            // Shutdown, crash and recovery of Postgres, and a terminated backend: the outcome is unknown.
             code if code.starts_with("08") || code.starts_with("57P") || code == "40003" => {
                 Self::Unavailable(Some(error))
             }

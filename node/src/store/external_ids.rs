@@ -1,4 +1,4 @@
-//! Reads the texts of user ids. `lane::external_ids` writes them.
+//! Reads the app's own string ids of users. `lane::external_ids` writes them.
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use uuid::Uuid;
@@ -10,7 +10,7 @@ use super::{
     user_column,
 };
 
-/// By primary key.
+/// Uses the primary key.
 const TEXTS: &str = concat!(
     "SELECT ",
     owner!(),
@@ -18,7 +18,7 @@ const TEXTS: &str = concat!(
 );
 
 impl Store {
-    /// The texts of those users who have one.
+    /// The external ids of the users who have one.
     pub async fn external_ids(&self, slot: Slot, epoch: Epoch, users: &[UserId]) -> Result<Vec<String>, StoreError> {
         let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
         let rows = self.ask(Query::UserTexts, TEXTS, &self.claim(slot, epoch).and(&[&users])).await?;

@@ -9,22 +9,22 @@ use uuid::Uuid;
 use super::{Store, StoreError, column, event_from, slot_column, slot_from_column, writer_pattern};
 
 const TAKE: &str = "SELECT slot FROM take_slots($1, $2, $3, $4)";
-/// By primary key of slot_fence.
+/// Uses the primary key of slot_fence.
 const OWNED: &str = "SELECT f.slot FROM unnest($3::int[], $4::bigint[]) AS want (slot, epoch) \
      JOIN slot_fence f ON f.slot = want.slot AND f.epoch = want.epoch AND f.node = $1 AND f.incarnation = $2";
-/// By primary key of slot_fence.
+/// Uses the primary key of slot_fence.
 const OLD_OWNERS: &str = "SELECT DISTINCT node FROM slot_fence WHERE slot = ANY ($1)";
 const END_BACKENDS: &str = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity \
      WHERE application_name LIKE $1 AND application_name LIKE '% lane %' AND pid <> pg_backend_pid() \
        AND datname = current_database()";
-/// By the leaves' indexes on (id) and on (standing_id), and by primary key of slot_cursor.
+/// Reads by the partitions' indexes on (id) and on (standing_id), and by primary key of slot_cursor.
 const ENDS: &str = "SELECT e.slot, e.last_entry, e.mailbox_cursor FROM slot_ends($1) e";
 
 /// The log ends of the slots that are still in this store.
 const LOG_ENDS: &str = "SELECT slot, last_entry FROM slot_ends( \
      ARRAY(SELECT here FROM unnest($1::int[]) AS here WHERE to_regclass('event_s' || here) IS NOT NULL))";
 
-/// A slot that is ours in the store, with where its log ends and where fan-out has come to.
+/// A slot that this node has taken over in the store, with its log's end and its fan-out cursor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TakenSlot {
     pub slot: Slot,
@@ -41,7 +41,7 @@ impl Store {
         self.set_guest(false);
         let slots: Vec<Slot> = wanted.iter().map(|&(slot, _)| slot).collect();
         self.ensure_partitions(&slots).await?;
-        // Not one of the pool's: a take-over does not wait behind reads.
+        // Use a new connection, so that a take-over does not wait behind reads in the pool.
         let client = self.connect("take").await?;
         let taken = match self.bump(&client, wanted).await {
             Err(error) if error.is_lock_timeout() => {
@@ -50,7 +50,7 @@ impl Store {
             }
             other => other?,
         };
-        // After the commit of the bump: in later snapshots than anything an old owner wrote.
+        // Read the log ends only after the new epochs are committed, so that they include all writes of the old owners.
         ends(&client, wanted, &taken).await
     }
 
@@ -76,7 +76,7 @@ impl Store {
         rows.iter().map(end).collect()
     }
 
-    /// In autocommit, one round trip: a taker that freezes holds no lock.
+    /// Raises the slots' epochs in one autocommit statement, so that this node holds no lock if it freezes.
     async fn bump(&self, client: &Client, wanted: &[(Slot, Epoch)]) -> Result<Vec<Slot>, StoreError> {
         let (node, incarnation) = self.writer_columns();
         let slots: Vec<i32> = wanted.iter().map(|&(slot, _)| slot_column(slot)).collect();

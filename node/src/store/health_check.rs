@@ -10,15 +10,17 @@ use tokio_postgres::{Client, SimpleQueryMessage};
 use super::{Store, StoreError, column, slot_column};
 
 const STANDBYS: &str = "SHOW synchronous_standby_names";
-/// By primary key. A slot that had no owner here may not be whole: that is for the operator to restore.
+/// Finds a served slot whose stored epoch is too old, by primary key. Unowned slots are skipped: their data may be
+/// incomplete, and the operator must restore them.
 const BEHIND: &str = "SELECT f.slot FROM unnest($1::int[], $2::bigint[]) AS served (slot, epoch) \
      JOIN slot_fence f ON f.slot = served.slot AND f.epoch < served.epoch AND f.node <> 0 AND NOT f.sealed LIMIT 1";
 
-/// Keeps a connection for nothing else.
+/// Probes a store over a dedicated connection.
 pub struct HealthCheck {
     store: Store,
     connection: Option<Client>,
-    /// Whether the fences were compared on this connection. A store cannot go back without ending it.
+    /// Whether the fences were compared on this connection. Once is enough: a fail-over or restore closes the
+    /// connection.
     has_compared: bool,
 }
 
@@ -27,11 +29,12 @@ impl HealthCheck {
         Self { store, connection: None, has_compared: false }
     }
 
-    /// On how many machines a commit is before it is answered. Fails where the store does not answer within that time.
+    /// Returns how many machines have each commit before it is acknowledged. Fails if the store does not answer in
+    /// time.
     pub async fn ask(&mut self, within: Duration) -> Result<u32, StoreError> {
         let kept = self.connection.take();
         let asking = async {
-            // It may have ended since, and the store be there all the same.
+            // The old connection may have closed although the store is up, so a failure here leads to a reconnect.
             if let Some(client) = kept
                 && let Ok(copies) = copies(&client).await
             {
@@ -47,7 +50,7 @@ impl HealthCheck {
         Ok(copies)
     }
 
-    /// One of the served slots whose take-over the store has lost. It looks once for each connection, and again after a failure.
+    /// Finds a served slot whose take-over the store has lost. Checks once per connection.
     pub async fn lost_take_over(
         &mut self,
         served: impl FnOnce() -> HashSet<(Slot, Epoch)>,
@@ -73,8 +76,8 @@ async fn copies(client: &Client) -> Result<u32, StoreError> {
     Ok(1 + awaited_standbys(shown.unwrap_or_default()))
 }
 
-/// How many standbys a commit waits for, by the setting's text: `FIRST 2 (a, b)`, `ANY 1 (a, b)`, `2 (a, b)`, or a list, of which it
-/// is one.
+/// Parses `synchronous_standby_names` for the number of standbys that a commit waits for: `FIRST 2 (a, b)`, `ANY 1 (a,
+/// b)`, `2 (a, b)`, or a plain list, which means one.
 fn awaited_standbys(names: &str) -> u32 {
     let names = names.trim();
     let Some((method, _)) = names.split_once('(') else { return u32::from(!names.is_empty()) };

@@ -25,8 +25,8 @@ macro_rules! owner {
     };
 }
 
-/// Whether this node owns the slot, what of the conversation the reader may read, and its newest event.
-/// By primary keys, the end of the log by the leaf's (conversation_id, seq). `$7`: see [`reader_columns`].
+/// Whether this node owns the slot, which seqs the reader may read, and the conversation's newest event. By primary
+/// keys, the end of the log by the partition's index on (conversation_id, seq). `$7`: see [`reader_columns`].
 macro_rules! view {
     ($conversation:literal) => {
         concat!(
@@ -48,8 +48,8 @@ macro_rules! view {
     };
 }
 
-/// The reactions and the replies to an event `e`, where it is a message. By primary key, and by the leaf's (conversation_id, target_seq):
-/// `+ 0` keeps Postgres from walking the log for the last reply.
+/// The reactions and the replies to an event `e`, where it is a message. By primary key, and by the partition's index
+/// on (conversation_id, target_seq): `+ 0` keeps Postgres from walking the log for the last reply.
 macro_rules! responses {
     ($conversation:literal) => {
         concat!(
@@ -68,7 +68,7 @@ macro_rules! responses {
     };
 }
 
-/// By primary keys, and the leaf's (conversation_id, seq).
+/// Reads by primary keys, and the partition's index on (conversation_id, seq).
 macro_rules! history {
     ($events:expr, $range:literal) => {
         concat!(
@@ -93,7 +93,7 @@ pub(super) use view;
 
 const HISTORY_AFTER: &str = history!("event", "e.seq > $8 ORDER BY e.seq");
 const HISTORY_BEFORE: &str = history!("event", "e.seq < $8 ORDER BY e.seq DESC");
-/// What columns of [`view!`] there are before a record.
+/// The number of [`view!`] columns that precede an event's own.
 pub(super) const READER_VIEW_COLUMNS: usize = 6;
 
 /// The history of many conversations in one slot, because planning costs several times as much as reading one. Returns
@@ -111,20 +111,20 @@ const HISTORY_BATCH: &str = concat!(
     responses!("want.id"),
     ") found WHERE bytes <= $10 ORDER BY ord, seq"
 );
-/// What columns there are before a record.
+/// The number of columns of [`HISTORY_BATCH`] that precede an event's own.
 const BATCH_COLUMNS: usize = 4;
 
-/// What clients ask all the time, by name: a test explains each.
+/// Frequent statements, by name. A test checks their query plans.
 pub const HOT_HISTORY_STATEMENTS: [(&str, &str); 3] =
     [("history after", HISTORY_AFTER), ("history before", HISTORY_BEFORE), ("history batch", HISTORY_BATCH)];
 
-/// What the reader may see, and how far it has come.
+/// Reads only the [`ReaderView`], without events.
 const HEAD: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings FROM ",
     view!("$5")
 );
 
-/// By primary keys: of reactions the part that is a range of messages.
+/// Reads the [`ReaderView`], and the reader's own reactions to a range of messages. Uses primary keys.
 const READER_VIEW: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, own.seqs, own.emojis FROM ",
     view!("$5"),
@@ -132,17 +132,17 @@ const READER_VIEW: &str = concat!(
          WHERE r.slot = $1 AND r.conversation_id = $5 AND r.message_seq BETWEEN $8 AND $9 AND r.user_id = $6) own ON true"
 );
 
-/// What a reader may read of a conversation, and how far it has come, all in one snapshot.
+/// The seqs that a reader may read, and the conversation's current version, from one snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReaderView {
     pub first_seq: Seq,
     /// Less than `log_seq` if the reader has left.
     pub last_seq: Seq,
     pub log_seq: Seq,
-    /// The newest event. While it is, nothing of the conversation has changed, membership and reactions included: each change is
-    /// an event, or an emptying.
+    /// The newest event's id. Every change to the conversation, including members and reactions, changes either this or
+    /// `emptyings`.
     pub log_id: EventId,
-    /// How often content has gone without an event.
+    /// How often content was removed without an event, as retention and erasure do.
     pub emptyings: u64,
 }
 
@@ -154,7 +154,7 @@ pub struct FoundHistory {
 }
 
 impl FoundHistory {
-    /// The page for its reader.
+    /// The page, without the edits' content that its reader may not see.
     pub fn readable(mut self) -> HistoryEvents {
         self.page.events.iter_mut().for_each(|event| withhold(event, self.view.first_seq));
         self.page
@@ -174,7 +174,8 @@ pub type OwnReaction = (Seq, String);
 /// What a reaction adds to a page beyond its emoji, in bytes.
 const REACTION_BYTES: usize = 16;
 
-/// The user, and 0: a member now, 1: a mailbox, which also sees what was until the user left, 2: the app, which sees all.
+/// The reader's id and access mode: 0 for a current member, 1 for a mailbox, which also sees a former member's events,
+/// and 2 for the app, which sees everything.
 fn reader_columns(reader: Reader) -> (Uuid, i32) {
     match reader {
         Reader::Member(user) => (user_column(user), 0),
@@ -184,7 +185,7 @@ fn reader_columns(reader: Reader) -> (Uuid, i32) {
 }
 
 impl Store {
-    /// A page of a conversation, in ascending order of seq. `None` where the reader may not read, or nothing is there.
+    /// A page of a conversation, in ascending order of seq. `None` if the reader may not read, or nothing is there.
     pub async fn history(
         &self,
         slot: Slot,
@@ -196,7 +197,7 @@ impl Store {
         let (claim, conversation) = (self.claim(slot, epoch), conversation_column(read.conversation));
         let (user, kind) = reader_columns(read.reader);
         let params = claim.and(&[&conversation, &user, &kind, &bound, &limit]);
-        // The newest page is read where it has just changed.
+        // Only older pages go to a standby. The newest has often just changed, so a standby would lag.
         if read.range != HistoryRange::Latest {
             let of_primary = async {
                 let rows =
@@ -214,8 +215,8 @@ impl Store {
         found_history(&self.ask_for(read.reader.user(), Query::History, sql, &params).await?, read)
     }
 
-    /// What follows in each of some conversations, in their order. Those that the reader may not read are left out, and those for
-    /// which there is no room.
+    /// The events after a given seq in each of several conversations, in request order. Omits conversations that the
+    /// reader may not read, or that do not fit in the page.
     pub async fn history_batch(
         &self,
         slot: Slot,
@@ -251,7 +252,7 @@ impl Store {
             }
             let mut record = shown(row, BATCH_COLUMNS)?;
             withhold(&mut record, Seq::new(counter(first_seq)));
-            // Seqs have no holes.
+            // Seqs are contiguous, so a lower one means that more events follow.
             history.has_more = record.seq < last_seq;
             history.events.push(record);
         }
@@ -317,13 +318,13 @@ pub(super) fn found_history(rows: &[Row], read: &HistoryRead) -> Result<Option<F
     Ok(Some(FoundHistory { page: HistoryEvents { events, has_more, last_seq: view.last_seq }, view }))
 }
 
-/// The first row, which says whether this node owns the slot.
+/// Returns the first row, or `NotOwner` if its first column shows that this node does not own the slot.
 pub(super) fn owned(rows: &[Row]) -> Result<&Row, StoreError> {
     let head = rows.first().ok_or(StoreError::Unreadable("head"))?;
     if head.try_get::<_, bool>(0)? { Ok(head) } else { Err(StoreError::NotOwner) }
 }
 
-/// `None` where the reader may not read, or nothing is there.
+/// `None` if the reader may not read, or nothing is there.
 pub(super) fn view_of(row: &Row) -> Result<Option<ReaderView>, StoreError> {
     let seq = |index| row.try_get::<_, Option<i64>>(index).map(|seq| seq.map(|seq| Seq::new(counter(seq))));
     let (Some(first_seq), Some(last_seq), Some(log_seq)) = (seq(1)?, seq(2)?, seq(3)?) else { return Ok(None) };
@@ -331,7 +332,7 @@ pub(super) fn view_of(row: &Row) -> Result<Option<ReaderView>, StoreError> {
     Ok(Some(ReaderView { first_seq, last_seq, log_seq, log_id, emptyings }))
 }
 
-/// Which of two statements reads a range, and from where.
+/// Picks the statement for a range, and the seq to pass to it.
 pub(super) fn ranged(range: HistoryRange, [after, before]: [&str; 2]) -> (&str, i64) {
     match range {
         HistoryRange::After(seq) => (after, column(seq.get().min(i64::MAX as u64))),

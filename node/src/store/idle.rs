@@ -11,7 +11,7 @@ use tokio_postgres::Client;
 
 use super::{Store, StoreError, Turns};
 
-/// A node without slots in a store keeps a read connection for so long after its last use.
+/// A node without slots in a store keeps a read connection this long after its last use.
 const READER_KEPT: Duration = Duration::from_secs(2);
 
 /// A lane's connection, which its store can close between two statements.
@@ -38,7 +38,8 @@ impl LaneClients {
 }
 
 impl Store {
-    /// A guest's reads go one at a time, and so share one connection. Taking a slot over ends that.
+    /// Sets whether this node is a guest, which owns no slot in the store. A guest runs its reads one at a time, on one
+    /// connection.
     pub fn set_guest(&self, is_guest: bool) {
         self.is_guest.store(is_guest, Ordering::Relaxed);
     }

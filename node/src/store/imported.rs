@@ -25,17 +25,18 @@ macro_rules! found {
     };
 }
 
-/// By the leaf's (conversation_id, sender_id, temp_id).
+/// Uses the partition's index on (conversation_id, sender_id, temp_id).
 const BY_SENDER: &str = found!(
     "SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation AND x.sender_id = want.id \
          AND x.temp_id = want.temp_id"
 );
-/// By the leaf's (id). `OFFSET 0` keeps the planner from the indexes that begin with the conversation.
+/// Uses the partition's index on (id). `OFFSET 0` keeps the planner from the indexes that begin with the conversation.
 const BY_ID: &str = found!(
     "SELECT * FROM (SELECT * FROM event x WHERE x.slot = $1 AND x.id = want.id OFFSET 0) y \
      WHERE y.conversation_id = want.conversation"
 );
-/// Skips from sender to sender in the leaf's (conversation_id, sender_id, temp_id), and tries the key with each.
+/// Skips from sender to sender in the partition's index on (conversation_id, sender_id, temp_id), and tries the key
+/// with each.
 const BY_ANYBODY: &str = found!(
     "WITH RECURSIVE sender (id) AS ( \
          SELECT want.id UNION ALL \
@@ -46,35 +47,35 @@ const BY_ANYBODY: &str = found!(
          SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation \
              AND x.sender_id = sender.id AND x.temp_id = want.temp_id LIMIT 1) y"
 );
-/// The member by primary key, and the event by the leaf's (conversation_id, seq).
+/// The member by primary key, and the event by the partition's index on (conversation_id, seq).
 const MEMBERSHIP_CHANGED: &str = "SELECT want.ord, e.created_at_ms \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
      CROSS JOIN LATERAL (SELECT coalesce(x.left_seq, x.joined_seq) AS seq FROM member x WHERE x.slot = $1 \
          AND x.conversation_id = want.conversation AND x.user_id = want.user_id LIMIT 1) m \
      CROSS JOIN LATERAL (SELECT x.created_at_ms FROM event x WHERE x.slot = $1 \
          AND x.conversation_id = want.conversation AND x.seq = m.seq LIMIT 1) e";
-/// By the leaf's (conversation_id, target_seq).
+/// Uses the partition's index on (conversation_id, target_seq).
 const REACTION_CHANGED: &str = "SELECT want.ord, max(e.created_at_ms) \
      FROM unnest($2::uuid[], $3::bigint[], $4::uuid[], $5::bytea[]) WITH ORDINALITY AS want (conversation, seq, user_id, body, ord) \
      CROSS JOIN LATERAL (SELECT x.sender_id, x.body, x.created_at_ms FROM event x WHERE x.slot = $1 \
          AND x.conversation_id = want.conversation AND x.target_seq = want.seq OFFSET 0) e \
      WHERE e.sender_id = want.user_id AND e.body = want.body GROUP BY want.ord";
-/// By the leaf's (conversation_id, seq).
+/// Uses the partition's index on (conversation_id, seq).
 const NEWEST: &str = "SELECT want.ord, e.kind, e.temp_id FROM unnest($2::uuid[]) WITH ORDINALITY AS want (conversation, ord) \
      CROSS JOIN LATERAL (SELECT x.kind, x.temp_id FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation \
          ORDER BY x.seq DESC LIMIT 1) e";
-/// By primary key.
+/// Uses the primary key.
 const JOINED: &str = "SELECT want.ord, m.joined_seq \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
      CROSS JOIN LATERAL (SELECT x.joined_seq FROM member x WHERE x.slot = $1 AND x.conversation_id = want.conversation \
          AND x.user_id = want.user_id AND x.left_seq IS NULL LIMIT 1) m";
 
-/// An event that an import has, or names.
+/// An event that an import contains or refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SoughtEvent<'a> {
     pub conversation: ConversationId,
     pub key: &'a ImportKey,
-    /// `None`: anybody.
+    /// `None` matches any sender.
     pub sender: Option<UserId>,
 }
 
@@ -84,10 +85,10 @@ pub struct FoundEvent {
     pub seq: Seq,
     pub message_no: MessageNo,
     pub kind: EventKind,
-    /// For a message in a thread: the thread's first.
+    /// For a reply in a thread: the thread's first message.
     pub target: Option<EventId>,
     pub created_at_ms: i64,
-    /// Only for an imported event that still has the content that it came with.
+    /// Set only for an imported event whose content is unchanged.
     pub payload_hash: Option<i64>,
 }
 
@@ -100,10 +101,10 @@ pub struct SoughtReaction {
     pub body: Bytes,
 }
 
-/// One way to look for events: the statement, and the id that it takes for an event that it can find.
+/// A look-up strategy: its statement, and a function that returns the id to search by, or `None` if it does not apply.
 type Strategy = (&'static str, fn(&SoughtEvent<'_>) -> Option<Uuid>);
 
-/// The cheapest first.
+/// The look-up strategies, cheapest first.
 const STRATEGIES: [Strategy; 3] = [
     (BY_SENDER, |it| it.sender.map(user_column)),
     (BY_ID, |it| it.key.event_id().map(event_column)),
@@ -111,7 +112,8 @@ const STRATEGIES: [Strategy; 3] = [
 ];
 
 impl Store {
-    /// For each, in order, the event that was imported under the key, or else the one whose event id the key is.
+    /// For each entry of `sought`, the event that was imported under its key, or else the event whose id equals the
+    /// key.
     pub async fn find_imported(
         &self,
         slot: Slot,
@@ -148,7 +150,7 @@ impl Store {
         self.look_up(MEMBERSHIP_CHANGED, members, |_| slot, columns, |row| Ok(row.try_get(1)?)).await
     }
 
-    /// Those of the conversations whose newest event is neither a creation nor from the start lines of an export.
+    /// The conversations that have events beyond their creation and an export's entries for their initial state.
     pub async fn past_their_start(
         &self,
         slot: Slot,
@@ -162,7 +164,7 @@ impl Store {
         Ok(ids.iter().zip(found).filter(|(_, is_past)| *is_past == Some(true)).map(|(id, _)| *id).collect())
     }
 
-    /// The latest joining of those of the users who are members.
+    /// The highest `joined_seq` among those of `users` who are members.
     pub async fn last_joined(
         &self,
         slot: Slot,
@@ -177,7 +179,7 @@ impl Store {
         Ok(joined.into_iter().flatten().max())
     }
 
-    /// For each, in order, the time of the latest such event.
+    /// The time of the latest matching event for each of `reactions`, in order.
     pub async fn reactions_changed(
         &self,
         slot: Slot,

@@ -26,7 +26,7 @@ macro_rules! row_columns {
 }
 pub(super) use row_columns;
 
-/// By primary key.
+/// Uses the primary key.
 const ROWS: &str = concat!(
     "SELECT want.ord, ",
     row_columns!(),
@@ -34,7 +34,7 @@ const ROWS: &str = concat!(
      CROSS JOIN LATERAL (SELECT * FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id \
                          AND x.conversation_id = want.conversation_id LIMIT 1) i"
 );
-/// By the primary key's (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
+/// Uses the primary key's prefix (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
 const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.rows \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
      CROSS JOIN LATERAL (SELECT max(x.rev) AS rev, count(*) AS rows, \
@@ -42,7 +42,7 @@ const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.
                           array_agg(x.joined_seq) FILTER (WHERE x.large AND x.left_seq IS NULL) AS joined, \
                           array_agg(x.fields) FILTER (WHERE x.large AND x.left_seq IS NULL) AS fields \
                    FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m";
-/// By the primary key's (slot, user_id). [`StoredInboxRow::summary`] has the same rule.
+/// Uses the primary key's prefix (slot, user_id). [`StoredInboxRow::summary`] has the same rule.
 const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, \
             CASE WHEN x.left_seq IS NULL THEN greatest(x.last_message_no - x.read_message_no, 0) ELSE 0 END \
      FROM inbox x WHERE x.slot = $1 AND x.user_id = $2 AND NOT (x.large AND x.left_seq IS NULL)";
@@ -54,9 +54,9 @@ const PLANNED: &str = concat!(
          CROSS JOIN LATERAL (SELECT * FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.conversation_id = want.id LIMIT 1) i) ON true"
 );
 
-/// One snapshot decides that this node owns the slot and what there is. By the primary key's (slot, user_id). The columns
-/// before the row's: whether this node is the owner, the mailbox's rev, the messages to read of all rows but those of
-/// large groups, and whether the row is one of these.
+/// A page of a mailbox, by the primary key's (slot, user_id). Four columns from the same snapshot precede each row:
+/// whether this node owns the slot, the mailbox's rev, the unread total without large groups, and whether the row is a
+/// large group's.
 macro_rules! page {
     ($which:literal) => {
         concat!(
@@ -79,17 +79,17 @@ macro_rules! page {
     };
 }
 const SYNC: &str = page!("x.rev > $6 ORDER BY x.rev LIMIT $7");
-/// By primary key.
+/// Uses the primary key.
 const REV: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), \
     (SELECT max(x.rev) FROM inbox x WHERE x.slot = $1 AND x.user_id = $5)";
 const INBOX_FROM_TOP: &str = page!("true ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $6");
 const INBOX_BELOW: &str =
     page!("(x.last_at_ms, x.conversation_id) < ($6, $7) ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $8");
 
-/// What clients ask all the time, by name: a test explains each.
+/// Frequent statements, by name. A test checks their query plans.
 pub const HOT_INBOX_STATEMENTS: [(&str, &str); 4] =
     [("sync", SYNC), ("planned sync", PLANNED), ("inbox from the top", INBOX_FROM_TOP), ("inbox below", INBOX_BELOW)];
-/// What each load of mailboxes asks: a test explains them too.
+/// The statements that load mailboxes. A test checks their query plans.
 pub const HOT_LOAD_STATEMENTS: [(&str, &str); 2] = [("rows", ROWS), ("mailboxes", MAILBOXES)];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -135,11 +135,11 @@ pub struct SyncPlan {
     pub unread: u64,
 }
 
-/// What a mailbox's owner keeps in mind of all its rows.
+/// The totals over a mailbox's rows that its owner caches.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MailboxHead {
     pub rev: Rev,
-    /// The large groups that the user is in, and since which event.
+    /// The user's large groups, each with the first seq that the user may read.
     pub large: Vec<(ConversationId, Seq)>,
     pub rows: u64,
 }
@@ -148,7 +148,7 @@ pub struct MailboxHead {
 pub struct InboxPage {
     /// The requested rows, without the user's large groups.
     pub rows: Vec<StoredInboxRow>,
-    /// More than `rows` as asked for.
+    /// Whether more rows follow this page.
     pub has_more: bool,
     /// The rows of all the user's large groups, in no particular order.
     pub large: Vec<InboxRow>,

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::{Store, StoreError, column, counter, meter::Query, user_column, user_from};
 
-/// One snapshot decides that this node owns the slot and what is stored. By the primary key's (slot, user_id).
+/// Checks the fence, and reads users' active devices by the primary key's (slot, user_id).
 const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
             d.user_id, d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids) \
@@ -35,7 +35,7 @@ const BACKUP_ENTRIES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.
          (SELECT x.entry_id, x.body FROM key_backup x WHERE x.slot = $1 AND x.user_id = $5 AND x.entry_id > $6 \
           AND x.body <> '' ORDER BY x.entry_id LIMIT $7) b ON true ORDER BY b.entry_id";
 
-/// What clients ask, by name: a test explains each.
+/// Frequent statements, by name. A test checks their query plans.
 pub const HOT_KEY_STATEMENTS: [(&str, &str); 4] = [
     ("key devices", DEVICES),
     ("key messages", MESSAGES),
@@ -56,8 +56,8 @@ impl Store {
         rows.iter().filter_map(|row| device(row).transpose()).collect()
     }
 
-    /// What waits for the device after a position, in order, and whether there is more than `limit`. `None` where there is no
-    /// such device.
+    /// The messages queued for the device after a position, in order, and whether there is more than `limit`. `None` if
+    /// there is no such device.
     pub async fn key_messages(
         &self,
         slot: Slot,
@@ -77,7 +77,7 @@ impl Store {
         Ok(Some((messages, has_more)))
     }
 
-    /// `None` where there is none.
+    /// `None` if the user has no key backup.
     pub async fn key_backup_header(
         &self,
         slot: Slot,
@@ -111,7 +111,7 @@ impl Store {
         Ok((entries, has_more))
     }
 
-    /// At least one row, where this node is the owner.
+    /// Runs a fence-checking query. Fails unless this node owns the slot, and otherwise returns at least one row.
     async fn read_keys(
         &self,
         sql: &str,
@@ -135,12 +135,12 @@ pub(super) fn device_message_column(id: DeviceMessageId) -> Uuid {
     Uuid::from_bytes(id.to_bytes())
 }
 
-/// A client's word: far beyond any queue it is as good as at its end, and sums with it stay in range.
+/// Clamps a position supplied by a client, so that additions in SQL cannot overflow.
 pub(super) fn position_column(position: QueuePosition) -> i64 {
     i64::try_from(position.get()).unwrap_or(i64::MAX).min(i64::MAX / 2)
 }
 
-/// `None` of a row that stands for there being none.
+/// `None` for the all-NULL row that the outer join returns when there is no device.
 fn device(row: &Row) -> Result<Option<KeyDeviceRecord>, StoreError> {
     let Some(user) = row.try_get::<_, Option<Uuid>>(1)? else { return Ok(None) };
     let device = KeyDeviceId::from_bytes(row.try_get::<_, Uuid>(2)?.into_bytes());

@@ -16,7 +16,7 @@ use super::{
     user_column, user_from,
 };
 
-/// By the primary keys' (slot, user_id). `$6` is the most rows.
+/// Uses the primary keys' prefix (slot, user_id). `$6` is the most rows.
 const UNREAD: &str = concat!(
     "SELECT ",
     owner!(),
@@ -27,7 +27,7 @@ const UNREAD: &str = concat!(
 );
 const UNREAD_ROWS_MAX: i64 = 10_000;
 
-/// The message by the leaf's (id), its reactions by primary key.
+/// The message by the partition's index on (id), its reactions by primary key.
 const REACTIONS: &str = concat!(
     "SELECT head.owner, e.seq IS NOT NULL, who.user_id, who.emojis FROM ",
     view!("$5"),
@@ -43,7 +43,7 @@ const REACTIONS: &str = concat!(
      ORDER BY who.user_id"
 );
 
-/// By primary keys.
+/// Uses primary keys.
 const SHOW_PRESENCE: &str = concat!(
     "SELECT ",
     owner!(),
@@ -52,7 +52,7 @@ const SHOW_PRESENCE: &str = concat!(
            AND (want.id = $6 OR (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) IS NOT FALSE))"
 );
 
-/// What clients ask, by name: a test explains each.
+/// Frequent statements, by name. A test checks their query plans.
 pub const HOT_LIST_STATEMENTS: [(&str, &str); 4] =
     [("previews", PREVIEWS), ("unread", UNREAD), ("reactions", REACTIONS), ("show presence", SHOW_PRESENCE)];
 

@@ -28,8 +28,9 @@ use super::{
 };
 use crate::store::entry::{LogEntry, Mentions, Reach, mentions, staying};
 
-/// One snapshot of events, members and the journal, so that none hides an entry of another: by the leaves' (id) and (standing_id); the
-/// rest by primary key. Only a merge or a deletion makes a user leave a direct conversation, which then counts as blocked.
+/// A page of the log. Events, members and the journal are read in one snapshot, so that no entry is missed. Uses the
+/// indexes on (id) and (standing_id), and primary keys. A direct conversation that a user has left, by an account merge
+/// or a deletion, counts as blocked.
 const LOG: &str = concat!(
     "SELECT e.standing, e.user_id, e.delivered_seq, e.read_seq, e.read_message_no, e.blocks_peer, \
             c.kind, c.direct_lo, c.direct_hi, c.name, c.large, \
@@ -66,7 +67,7 @@ const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left
 const MENTIONED: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq, first_seq_of(m) \
      FROM unnest($2::uuid[], $3::uuid[]) AS want (id, user_id) \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = want.user_id";
-/// Members who wrote in groups lately, by the leaf's (conversation_id, seq) and by primary key.
+/// Members who wrote in groups lately, by the partition's index on (conversation_id, seq) and by primary key.
 const SENDERS: &str = "SELECT DISTINCT want.id, e.sender_id FROM unnest($2::uuid[]) AS want (id) \
      CROSS JOIN LATERAL (SELECT x.sender_id, x.kind FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
                          ORDER BY x.seq DESC LIMIT $3) e \
@@ -76,7 +77,7 @@ const SENDERS: &str = "SELECT DISTINCT want.id, e.sender_id FROM unnest($2::uuid
 /// A user, when they joined, the first event that they get, and when they left.
 type MemberSpan = (UserId, Seq, Seq, Option<Seq>);
 
-/// A row of the log, its recipients still open.
+/// A log entry whose recipients are not yet resolved.
 struct Found {
     entry: DeliverEntry,
     conversation: ConversationId,
@@ -84,7 +85,7 @@ struct Found {
     change: Option<GroupBody>,
     /// For an event of a large group: whether its sender is a member rather than the app.
     sender_is_member: bool,
-    /// By a message of a large group, members or not.
+    /// The users that a large group's message mentions, including non-members.
     mentioned: Mentions,
     /// The conversation's latest deletion; zero if there was none.
     deleted_seq: Seq,
@@ -102,7 +103,7 @@ impl Store {
     ) -> Result<Vec<LogEntry>, StoreError> {
         let reading = async {
             let page = self.read_log(slot, after, limit).await?;
-            // After it: who is the owner at this epoch now was it when the page was read.
+            // Check ownership after the read: an unchanged epoch proves that this node was the owner during it.
             if self.owned(&[(slot, epoch)]).await?.is_empty() { Err(StoreError::NotOwner) } else { Ok(page) }
         };
         tokio::time::timeout(LOG_READ_TIMEOUT, reading).await.map_err(|_| StoreError::Unavailable(None))?
@@ -192,7 +193,7 @@ impl Found {
         let to_all = self.concerns_all_members();
         let has_lost_members = members.iter().any(|(.., left)| left.is_some());
         let (recipients, reach): (Arc<[Recipient]>, Reach) = match &self.entry {
-            // A deletion goes to all who ever were members, and what was before it to nobody.
+            // A conversation's deletion goes to all current and former members. Earlier events go to nobody.
             DeliverEntry::Event(event) if event.record.seq <= self.deleted_seq => {
                 let users = if to_all { members } else { &[] };
                 (
@@ -228,7 +229,8 @@ impl Found {
                     then.collect()
                 } else {
                     let sender = Recipient { user: event.record.sender, membership: Membership::Stays };
-                    // All members are loaded where the group became large on this page, and most events mention nobody.
+                    // The member list can be long if the group became large in this page, so stop once all mentioned
+                    // users are found.
                     let mentioned = then.filter(|it| it.user != sender.user && self.mentioned.users.contains(&it.user));
                     let mentioned = mentioned.take(self.mentioned.users.len());
                     self.sender_is_member.then_some(sender).into_iter().chain(mentioned).collect()
@@ -260,7 +262,7 @@ fn changing(record: &EventRecord, change: Option<&GroupBody>) -> Vec<Recipient> 
         EventKind::Created | EventKind::Joined => {
             change.members.iter().map(|it| it.user).map(as_membership(Membership::Joins)).collect()
         }
-        // One who is named with a role has become the owner, and stays.
+        // A `Left` event also lists the new owner, if there is one, who stays.
         EventKind::Left => {
             let gone = change.members.iter().filter(|it| it.role == Role::Member);
             gone.map(|it| it.user).map(as_membership(Membership::Leaves)).collect()

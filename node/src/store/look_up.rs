@@ -14,7 +14,7 @@ use super::{Layout, Store, StoreError, slot_column};
 
 pub(super) type Column = Box<dyn ToSql + Sync + Send>;
 
-/// One column of these keys.
+/// Collects one field of each key into an array parameter.
 pub(super) fn column_of<K, C>(keys: &[&K], of: impl Fn(&K) -> C) -> Column
 where
     Vec<C>: ToSql + Sync + Send + 'static,
@@ -22,7 +22,7 @@ where
     Box::new(keys.iter().map(|key| of(key)).collect::<Vec<C>>())
 }
 
-/// The places of the keys in the list, slot by slot.
+/// Groups the indexes of `keys` by slot.
 pub(super) fn indexes_by_slot<K>(keys: &[K], slot: impl Fn(&K) -> Slot) -> BTreeMap<Slot, Vec<usize>> {
     let mut indexes: BTreeMap<Slot, Vec<usize>> = BTreeMap::new();
     for (index, key) in keys.iter().enumerate() {
@@ -31,15 +31,15 @@ pub(super) fn indexes_by_slot<K>(keys: &[K], slot: impl Fn(&K) -> Slot) -> BTree
     indexes
 }
 
-/// Which of the wanted an ordinality (from 1) in a row means.
+/// The element of `wanted` that a row's 1-based `WITH ORDINALITY` column refers to.
 pub(super) fn wanted_at<T: Copy>(wanted: &[T], ordinality: i64) -> Result<T, StoreError> {
     let index = usize::try_from(ordinality - 1).ok().and_then(|at| wanted.get(at));
     index.copied().ok_or(StoreError::Unreadable("ordinality"))
 }
 
 impl Store {
-    /// For each key, in order, what the statement finds. It takes the slot, then these columns, and answers rows that
-    /// begin with the ordinality of a key.
+    /// Returns the result for each key, in order. `sql` takes the slot and then `columns`, and each of its rows starts
+    /// with a key's ordinality.
     pub(super) async fn look_up<K, T: Clone>(
         &self,
         sql: &str,
@@ -58,7 +58,7 @@ impl Store {
         Ok(found)
     }
 
-    /// As [`look_up`](Self::look_up), for any number of rows per key. Each row comes with the place of its key.
+    /// As [`look_up`](Self::look_up), for any number of rows per key. Each row comes with the index of its key.
     pub(super) async fn rows_of_keys<K>(
         &self,
         client: &Object,
@@ -97,10 +97,11 @@ impl Store {
 }
 
 impl Layout {
-    /// The form of a look-up whose first parameter has a slot for each key, if it has one in this layout.
+    /// Rewrites a single-slot look-up to take one slot per key, if the layout allows it.
     ///
-    /// Only a statement that reads its tables in a `CROSS JOIN LATERAL` after the keys has that form. Its subquery must end with
-    /// `LIMIT`, `OFFSET` or an aggregate: a plain join that was planned for a small table might scan all of it for each key.
+    /// Only a statement that reads its tables in a `CROSS JOIN LATERAL` after the keys can be rewritten. Its subquery
+    /// must end with `LIMIT`, `OFFSET` or an aggregate: a plain join that was planned for a small table might scan all
+    /// of it for each key.
     pub fn across_slots(self, sql: &str) -> Option<String> {
         const KEYS_END: &str = "ord) CROSS JOIN LATERAL";
         (self == Self::Shared && sql.contains(KEYS_END) && !sql.contains(" event ")).then(|| {

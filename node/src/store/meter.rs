@@ -15,12 +15,12 @@ use tokio_postgres::Row;
 use super::{REPLY_TIMEOUT, Store, StoreError, claim::Params};
 use crate::metrics as names;
 
-/// What clients wait for, as the metrics name it.
+/// The kinds of client queries, used as a metric label.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Query {
     History,
     HistoryBatch,
-    /// Whether a page that is cached still holds.
+    /// The check that a cached page is still valid.
     Sight,
     Conversation,
     Members,
@@ -86,7 +86,7 @@ pub struct StoreMeter {
     fenced: Counter,
     duplicates: Counter,
     unreachable: Counter,
-    /// In the order of [`Query`]; those that were asked.
+    /// Indexed by [`Query`], and registered on first use.
     queries: [OnceLock<QueryMeter>; Query::COUNT],
 }
 
@@ -108,10 +108,10 @@ impl StoreMeter {
         }
     }
 
-    /// A group of events was committed, or refused.
+    /// Records the duration and size of a commit, successful or not.
     pub fn appended(&self, events: usize, took: Duration) {
         self.commit_seconds.record(took.as_secs_f64());
-        // Some commits say only how far others have come.
+        // Skip commits that write only cursors or watermarks.
         if events > 0 {
             self.commit_events.record(events as f64);
         }
@@ -123,12 +123,12 @@ impl StoreMeter {
         self.fold_rows.record(rows as f64);
     }
 
-    /// The fence has stopped a group of events.
+    /// Counts a batch that the fence rejected.
     pub fn fenced(&self) {
         self.fenced.increment(1);
     }
 
-    /// A group of events held a retry.
+    /// Counts a batch that failed on a duplicate.
     pub fn had_duplicates(&self) {
         self.duplicates.increment(1);
     }
@@ -138,12 +138,12 @@ impl StoreMeter {
         self.unreachable.increment(1);
     }
 
-    /// Not by the primary.
+    /// Records a query that a standby answered.
     pub(super) fn answered(&self, query: Query, took: Duration) {
         self.asked(query, &Ok(()), took);
     }
 
-    /// A failure has no time: with a store that is down, many are over at once.
+    /// Records a query. Failures are counted but not timed, because fast failures would skew the latency.
     fn asked<T>(&self, query: Query, answer: &Result<T, StoreError>, took: Duration) {
         let meter = self.queries[query as usize].get_or_init(|| QueryMeter {
             seconds: histogram!(names::QUERY_SECONDS, "store" => self.store.clone(), "query" => query.as_str()),
@@ -167,7 +167,7 @@ pub struct PoolUse {
 }
 
 impl Store {
-    /// Whose connections are shared.
+    /// The current use of both connection pools.
     pub fn pools(&self) -> [PoolUse; 2] {
         let in_line = self.turns.waiting();
         [("reads", &self.pool, in_line), ("loads", &self.loads, 0)].map(|(pool, connections, in_line)| {
@@ -182,7 +182,7 @@ impl Store {
         self.ask_for(None, query, sql, params).await
     }
 
-    /// The same for a user, who waits behind others where too much is asked at once.
+    /// Like [`ask`](Self::ask), but queued fairly per user when all connections are busy.
     pub(super) async fn ask_for(
         &self,
         user: Option<UserId>,
@@ -198,7 +198,7 @@ impl Store {
             match answered {
                 Ok(found) => Ok(found?),
                 Err(_) => {
-                    // It still waits for the answer: nobody else is to have it.
+                    // The query is still running, so remove the connection from the pool.
                     drop(Object::take(client));
                     Err(StoreError::Unavailable(None))
                 }

@@ -128,20 +128,20 @@ pub use unwritten_marks::{MarksAhead, UnwrittenMarks};
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(10);
 /// No answer for this long: the connection is given up, and the outcome of its statement is unknown.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(15);
-/// The store's host has not taken what was sent: the connection is given up. Left to TCP, one that was cut off for some seconds
-/// would try again only after as many again.
+/// A connection is closed if sent data stays unacknowledged this long. TCP's own backoff would roughly double the
+/// length of a network outage.
 const UNACKED_TIMEOUT: Duration = Duration::from_secs(3);
-/// A page of the log is read within this time, or given up.
+/// The timeout for reading a page of the log.
 const LOG_READ_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// A host that is gone is noticed after three of these.
+/// The TCP keepalive interval. A dead host is detected after three intervals.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 /// Connections for what lanes, inbox writers and fan-out read.
 const LOADS_POOL_SIZE: usize = 4;
 /// How long a read waits for a free connection of the pool.
 const POOL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What a role or a database may say otherwise: a crash of Postgres, or of its machine, would undo what was acknowledged.
+/// Overrides a role's or database's weaker `synchronous_commit`, with which a crash could lose acknowledged messages.
 const DURABLE: &str = "SELECT set_config('synchronous_commit', 'on', false) \
      WHERE current_setting('synchronous_commit') NOT IN ('on', 'remote_apply')";
 
@@ -152,7 +152,7 @@ pub struct Writer {
     pub incarnation: Incarnation,
 }
 
-/// What a store is stamped with.
+/// The cluster identity that is recorded in a store, so that no other cluster uses it.
 #[derive(Debug, Clone, Copy)]
 pub struct Stamp {
     pub cluster: ClusterId,
@@ -165,20 +165,20 @@ pub struct Store {
     id: StoreId,
     writer: Writer,
     dsn: Dsn,
-    /// As another Postgres is told it, where that is not what the node's own connections go by.
+    /// The DSN by which a move's target connects to this store, if it differs from `dsn`.
     replication_dsn: Live<Option<String>>,
-    /// For what clients ask, who take turns.
+    /// Connections for clients' reads, shared fairly through `turns`.
     pool: Pool,
     turns: Turns,
-    /// Searches have half of those turns at most.
+    /// Limits searches to half of the pool.
     search_turns: Turns,
-    /// The only turn while this node is a [guest](Self::set_guest).
+    /// Limits reads to one at a time while this node is a [guest](Self::set_guest).
     guest_turn: Turns,
     is_guest: Arc<AtomicBool>,
     search_step: Arc<search_step::SearchStep>,
-    /// For what an owner must know before it writes: never waits behind clients.
+    /// Connections for the loads that precede writes, so that those never wait behind clients' reads.
     loads: Pool,
-    /// `None` where the store has one machine, or others are not to be read from.
+    /// `None` if the store has one host, or reads from standbys are off.
     standbys: Option<Arc<Standbys>>,
     meter: Arc<StoreMeter>,
     feed_ends: Arc<FeedEnds>,
@@ -202,7 +202,7 @@ impl Store {
             .keepalives_interval(KEEPALIVE)
             .keepalives_retries(2)
             .target_session_attrs(TargetSessionAttrs::ReadWrite);
-        // A cancelled wait for a standby is told as a warning.
+        // Warnings must reach the client: Postgres reports a cancelled wait for a standby only as a warning.
         dsn.own_options(&format!(
             "-c statement_timeout={} -c jit=off -c client_min_messages=warning",
             STATEMENT_TIMEOUT.as_millis()
@@ -304,7 +304,7 @@ impl Store {
         &self.unwritten_marks
     }
 
-    /// Looks which of the store's hosts is the primary, and whether a standby answers, for as long as it is polled.
+    /// Keeps track of which host is the primary, and whether a standby is available. Runs until dropped.
     pub async fn follow_hosts(&self) {
         let mut dsn = self.dsn.clone();
         dsn.application_name(format!("{} follow", writer_name(self.writer)));
@@ -316,7 +316,7 @@ impl Store {
         tokio::join!(dsn.follow_primary(), standbys);
     }
 
-    /// A connection of its own, which Postgres shows as the writer's, `for_what`.
+    /// Opens a connection outside the pools. `for_what` becomes part of its `application_name`.
     async fn connect(&self, for_what: &str) -> Result<Client, StoreError> {
         let mut dsn = self.dsn.clone();
         dsn.application_name(format!("{} {for_what}", writer_name(self.writer)));
@@ -333,7 +333,7 @@ impl Store {
         Ok(self.pool.get().await?)
     }
 
-    /// For as long as it is kept, there is a connection for a read of this user's.
+    /// Waits for the user's turn. Holding it reserves one connection of the read pool.
     async fn turn(&self, user: Option<UserId>) -> Result<Turn, StoreError> {
         let turn = timeout(POOL_TIMEOUT, self.turns_now().take(user)).await.ok().flatten();
         turn.ok_or(StoreError::Pool(PoolError::Timeout(TimeoutType::Wait)))
@@ -358,7 +358,7 @@ fn overridden(dsn: &Dsn) -> impl Iterator<Item = &'static str> + use<> {
     given.into_iter().filter_map(|(parameter, is_given)| is_given.then_some(parameter))
 }
 
-/// How pools connect.
+/// Opens connections for the pools.
 struct ToStore(Dsn);
 
 impl Connect for ToStore {
@@ -384,7 +384,7 @@ fn make_pool(dsn: &Dsn, size: usize) -> Pool {
         .expect("a runtime is given, which is all that can be missing")
 }
 
-/// What Postgres shows as `application_name`: whose backend it is, for an operator and for a taker that must end it.
+/// The `application_name` of this process's connections. Operators use it, and so does a new owner to terminate them.
 fn writer_name(writer: Writer) -> String {
     format!("tertulia node-{} i{}", writer.node, writer.incarnation)
 }

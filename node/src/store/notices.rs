@@ -15,10 +15,10 @@ use super::{
 };
 use crate::{clock, time_zones};
 
-/// What a user wants for all conversations is kept under this one, which is nobody's.
+/// The pseudo conversation id under which a user's global preferences are stored.
 pub(super) const ALL: ConversationId = ConversationId::from_u128(0);
 
-/// One snapshot decides that this node owns the slot and what is stored. By the primary key's (slot, user_id).
+/// Checks the fence, and reads a user's active devices by the primary key's (slot, user_id).
 const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
             d.device_id, d.platform, d.token, d.app_version, d.registered_at_ms, d.sign_in, \
@@ -46,11 +46,11 @@ const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1
             (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), a.time_zone, a.previews IS FALSE, \
             (SELECT i.last_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6) \
      FROM (VALUES (1)) one LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8";
-/// Who of a slot has a device: all of the leaf, once per take-over.
+/// A slot's users who have an active device. Scans all of the slot's devices, once per take-over.
 const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 AND d.state = 1";
-/// Those users' conversations with unread events after their last notification. A large group's row reflects the newest
-/// event that concerns the user. Paged in primary key order, because times change between pages. Runs once per
-/// take-over.
+/// For users with a device, the conversations with unread events after their last notification. A large group's row
+/// reflects the newest event that concerns the user. Paged in primary key order, because times change between pages.
+/// Runs once per take-over.
 const UNNOTIFIED: &str = "SELECT i.user_id, i.conversation_id, greatest(coalesce(n.handled_seq, 0), i.read_seq), \
             i.large, i.last_seq, i.last_event_id, i.last_at_ms \
      FROM (SELECT x.user_id, min(x.active_since_ms) AS since FROM device x WHERE x.slot = $1 AND x.state = 1 \
@@ -62,14 +62,14 @@ const UNNOTIFIED: &str = "SELECT i.user_id, i.conversation_id, greatest(coalesce
        AND (i.user_id, i.conversation_id) > ($3, $4) \
      ORDER BY i.user_id, i.conversation_id LIMIT $5";
 
-/// What workers ask with every notification, by name: a test explains each.
+/// The statements that run for every notification. A test checks their query plans.
 pub const HOT_NOTICE_STATEMENTS: [(&str, &str); 2] = [("devices", DEVICES), ("facts", FACTS)];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeviceState {
     Active,
     Removed,
-    /// The push service does not know it any more.
+    /// The push service has reported the device's token as invalid.
     Gone,
 }
 
@@ -97,7 +97,7 @@ pub struct StoredDevice {
     pub options: Open<DeviceOptions>,
 }
 
-/// Without the token.
+/// Omits the push token, which is a secret.
 impl std::fmt::Debug for StoredDevice {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("StoredDevice").field("device", &self.device).field("state", &self.state).finish_non_exhaustive()
@@ -127,7 +127,8 @@ impl StoredDevice {
     }
 }
 
-/// What of a notice is written. The mark only grows; what is `None` stays as it is.
+/// An update of a user's notification state for a conversation. `handled` never decreases, and `None` leaves a field
+/// unchanged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WrittenNotice {
     pub user: UserId,
@@ -138,7 +139,7 @@ pub struct WrittenNotice {
     /// Written whenever `quiet` is.
     pub time_zone: Option<String>,
     pub previews: Option<bool>,
-    /// The newest message that was sent to a device which takes withdrawals.
+    /// The newest message sent to a device that supports withdrawing notifications.
     pub shown: Option<Seq>,
 }
 
@@ -196,13 +197,13 @@ pub struct NoticeFacts {
     pub hides_previews: bool,
 }
 
-/// A user with a device has something to read in a conversation after this.
+/// A conversation in which a user with a device may need notifications for events after `after`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Unnotified {
     pub user: UserId,
     pub conversation: ConversationId,
     pub after: Seq,
-    /// The newest event that the row knows.
+    /// The newest event in the user's inbox row.
     pub last: Seq,
     /// Set in a large group, where only the row's newest event concerns the user.
     pub only: Option<UnnotifiedEvent>,
@@ -216,7 +217,7 @@ pub struct UnnotifiedEvent {
 }
 
 impl Store {
-    /// A user's active devices. Those of a sign-in end with the commit of its sign-out, before their rows change.
+    /// A user's active devices. Signed-out ones are omitted even if their rows are not updated yet.
     pub async fn devices(&self, slot: Slot, epoch: Epoch, user: UserId) -> Result<Vec<StoredDevice>, StoreError> {
         let (mut devices, sign_outs) = self.devices_and_sign_outs(slot, epoch, user).await?;
         devices.retain(|device| !device.is_signed_out(&sign_outs));
@@ -335,7 +336,7 @@ pub(super) fn device_column(device: DeviceId) -> Uuid {
     Uuid::from_bytes(device.to_bytes())
 }
 
-/// What the fields of an inbox row say, which counts before the notice.
+/// The mute stored in an inbox row, which takes precedence over the one in the `notice` table.
 fn kept_mute(row: &Row, column: usize) -> Result<Option<i64>, StoreError> {
     Ok(open(row, column)?.get().and_then(RowFields::muted_until_ms))
 }
@@ -351,7 +352,7 @@ pub(super) fn user(row: &Row, index: usize) -> Result<UserId, StoreError> {
     Ok(UserId::from_bytes(row.try_get::<_, Uuid>(index)?.into_bytes()))
 }
 
-/// `None` of a row that stands for there being none.
+/// `None` for the all-NULL row that the outer join returns when there is no device.
 fn device(row: &Row, user: UserId) -> Result<Option<StoredDevice>, StoreError> {
     let Some(id) = row.try_get::<_, Option<Uuid>>(1)? else { return Ok(None) };
     let platform = match row.try_get::<_, i16>(2)? {
@@ -373,7 +374,7 @@ fn device(row: &Row, user: UserId) -> Result<Option<StoredDevice>, StoreError> {
     }))
 }
 
-/// With the offset that the zone has now, if there is one.
+/// Reads quiet hours. If a time zone is set, its current offset replaces the stored one.
 fn quiet(row: &Row, first: usize, zone: Option<&str>) -> Result<QuietHours, StoreError> {
     let minute = |index| -> Result<i16, StoreError> { Ok(row.try_get::<_, Option<i16>>(first + index)?.unwrap_or(0)) };
     let positive = |minute: i16| u16::try_from(minute).unwrap_or(0);

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Store;
 
-/// One value for each open store. Cheap to clone; all clones are one.
+/// One value for each open store. Cheap to clone; clones share their state.
 pub struct PerStore<T>(Arc<ArcSwap<BTreeMap<StoreId, Arc<T>>>>);
 
 impl<T> Clone for PerStore<T> {
@@ -38,12 +38,12 @@ impl<T> PerStore<T> {
         self.0.load().get(store).cloned()
     }
 
-    /// Those that are open now.
+    /// The values of the currently open stores.
     pub fn all(&self) -> Arc<BTreeMap<StoreId, Arc<T>>> {
         self.0.load_full()
     }
 
-    /// Only under the registry's lock.
+    /// The caller must hold the registry's lock.
     fn set(&self, store: StoreId, value: Option<T>) {
         let mut values = BTreeMap::clone(&self.0.load());
         match value {
@@ -54,7 +54,7 @@ impl<T> PerStore<T> {
     }
 }
 
-/// Cheap to clone; all clones are one.
+/// The node's open stores. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct Stores {
     open: PerStore<Store>,
@@ -62,13 +62,13 @@ pub struct Stores {
     supervisor: Supervisor,
 }
 
-/// Starts a part for a store that has opened, or forgets it for one that has closed.
+/// A callback that starts a component's tasks when a store opens, and drops its handle when the store closes.
 type Part = Box<dyn Fn(StoreId, Option<(&Store, &Supervisor)>) + Send>;
 
 #[derive(Default)]
 struct Registry {
     parts: Vec<Part>,
-    /// Each ends the tasks of a store.
+    /// Cancelling a store's token stops its tasks.
     ends: BTreeMap<StoreId, CancellationToken>,
 }
 
@@ -76,7 +76,7 @@ impl Stores {
     pub fn new(supervisor: &Supervisor) -> Self {
         let stores = Self { open: PerStore::default(), registry: Arc::default(), supervisor: supervisor.clone() };
         let (stopping, stop) = (stores.clone(), supervisor.token());
-        // The parts hold senders, and some tasks end only once those are gone.
+        // Drop the callbacks at shutdown: they hold channel senders, and some tasks end only when their channel closes.
         supervisor.spawn(TaskSpec::fatal("open stores"), async move {
             stop.cancelled().await;
             stopping.registry().parts.clear();
@@ -85,7 +85,7 @@ impl Stores {
         stores
     }
 
-    /// A store is here only once all its parts are.
+    /// A store becomes visible only after all components have started their tasks for it.
     pub fn get(&self, store: &StoreId) -> Option<Arc<Store>> {
         self.open.get(store)
     }
@@ -116,7 +116,7 @@ impl Stores {
         self.open.set(id, Some(store));
     }
 
-    /// For a store in which the node serves no slot.
+    /// Closes a store and stops its tasks. The node must serve no slot in it.
     pub fn close(&self, store: StoreId) {
         let mut registry = self.registry();
         self.open.set(store, None);

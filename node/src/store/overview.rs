@@ -24,7 +24,7 @@ use super::{
     user_column, user_from,
 };
 
-/// By primary keys; the end of the log by the leaf's (conversation_id, seq).
+/// Reads by primary keys; the end of the log by the partition's index on (conversation_id, seq).
 const CONVERSATION: &str = concat!(
     "SELECT ",
     owner!(),
@@ -39,7 +39,7 @@ const CONVERSATION: &str = concat!(
      LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 AND ($7 = 2 OR m.user_id IS NOT NULL)"
 );
 
-/// By primary keys.
+/// Uses primary keys.
 const MEMBERS: &str = concat!(
     "SELECT head.owner, head.may, head.hidden, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq \
      FROM (SELECT ",
@@ -56,7 +56,7 @@ const MEMBERS: &str = concat!(
                         AND x.left_seq IS NULL ORDER BY x.user_id LIMIT $9) m ON head.may"
 );
 
-/// By primary key, the end of each log by the leaf's (conversation_id, seq).
+/// Reads by primary key, the end of each log by the partition's index on (conversation_id, seq).
 const HEADS: &str = concat!(
     "SELECT want.ord, c.name, e.seq, e.id, e.created_at_ms, e.message_no, c.settings \
      FROM unnest($5::uuid[]) WITH ORDINALITY AS want (id, ord) \
@@ -66,7 +66,7 @@ const HEADS: &str = concat!(
     owner!()
 );
 
-/// Those of the messages `$6` that have not expired, by the leaf's (conversation_id, seq).
+/// Those of the messages `$6` that have not expired, by the partition's index on (conversation_id, seq).
 const UNEXPIRED: &str = concat!(
     "SELECT ",
     owner!(),
@@ -76,7 +76,8 @@ const UNEXPIRED: &str = concat!(
 );
 
 impl Store {
-    /// The conversation as the reader sees it. `None` where the reader may not, it is deleted, or nothing was ever written in it.
+    /// The conversation as the reader sees it. `None` if the reader may not, it is deleted, or nothing was ever written
+    /// in it.
     pub async fn conversation(
         &self,
         slot: Slot,
@@ -175,7 +176,7 @@ impl Store {
         Ok(heads)
     }
 
-    /// Expiry is no event, so stored settings keep such a pin until their next update.
+    /// Removes the pins of expired messages. Expiry causes no event, so the stored settings still have them.
     async fn without_expired_pins(
         &self,
         (slot, epoch): (Slot, Epoch),

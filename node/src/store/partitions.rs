@@ -12,11 +12,11 @@ use super::{
     slot_column,
 };
 
-/// As `slot_parent` has it.
+/// The slots per partition group. Must match the SQL function `slot_parent`.
 const SLOTS_OF_GROUP: i32 = 64;
-/// Each on a connection of its own.
+/// How many groups are created concurrently, each on its own connection.
 const GROUPS_AT_ONCE: usize = 4;
-/// With the number of a group, the advisory lock of whoever makes a slot of it: "slot" in ASCII.
+/// The first key of the advisory lock on a partition group ("slot" in ASCII). The second is the group's number.
 const GROUP_LOCK: i32 = 0x736c_6f74;
 
 /// A slot that an earlier version created may lack some partitions. By primary key of slot_fence.

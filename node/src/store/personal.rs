@@ -1,4 +1,4 @@
-//! Reads for exports, erasures and merges: their jobs, and what a slot has of one user. `lane::personal` writes.
+//! Reads for exports, erasures and merges: their jobs, and one user's data in a slot. `lane::personal` writes.
 
 use tertulia_shard_map::{ConversationId, Epoch, ReportId, Seq, Slot, UserId};
 use tertulia_wire::{
@@ -20,9 +20,9 @@ use super::{
     slot_column, user_column, user_from,
 };
 
-/// Conversations that one call looks at.
+/// The most conversations that one call scans.
 const CONVERSATIONS_AT_ONCE: usize = 1000;
-/// Events that one call looks at, and the most that it returns. So many of the largest fit into a frame.
+/// The most events that one call scans, and the most that it returns. The latter fit in a frame even at maximum size.
 const STRETCH: u64 = 4096;
 const EVENTS_AT_ONCE: usize = 64;
 
@@ -34,7 +34,7 @@ const JOBS: &str = concat!(
          FROM personal_job j WHERE j.slot = $1 AND j.kind = $5 AND j.user_id BETWEEN $6 AND $7 \
          ORDER BY j.user_id LIMIT $8) j ON true ORDER BY j.user_id"
 );
-/// By primary keys. The order by `temp_id` selects the index on (conversation_id, sender_id, temp_id).
+/// Uses primary keys. The order by `temp_id` selects the index on (conversation_id, sender_id, temp_id).
 macro_rules! conversations {
     ($candidates:literal) => {
         concat!(
@@ -60,7 +60,7 @@ const OWN_CONVERSATIONS: &str = conversations!(
      WHERE v.slot = $1 AND v.user_id = $5 AND v.conversation_id >= $6 ORDER BY v.conversation_id"
 );
 const INDEX: &str = concat!("SELECT ", owner!(), ", index_involvements($1, $5)");
-/// By the leaf's (conversation_id, seq).
+/// Uses the partition's index on (conversation_id, seq).
 const EVENTS: &str = concat!(
     "SELECT ",
     owner!(),
@@ -71,14 +71,14 @@ const EVENTS: &str = concat!(
          AND e.seq > $7 AND e.seq <= $8 AND coalesce(e.sender_id = $5, e.kind IN (5, 10)) \
          ORDER BY e.seq LIMIT $9) e ON true ORDER BY e.seq"
 );
-/// By primary key.
+/// Uses the primary key.
 const REPORTS: &str = concat!(
     "SELECT ",
     owner!(),
     ", r.* FROM (VALUES (1)) one LEFT JOIN (SELECT * FROM report x WHERE x.slot = $1 AND x.id > $6 AND x.user_id = $5 \
          AND x.kind <> 'removal' ORDER BY x.id LIMIT 16) r ON true ORDER BY r.id"
 );
-/// By primary key.
+/// Uses the primary key.
 const PARTIES: &str = concat!(
     "SELECT ",
     owner!(),
@@ -102,7 +102,7 @@ impl Store {
         rows.iter().map(|row| Ok(Party { user: user_from(row.try_get(1)?), blocks_peer: row.try_get(2)? })).collect()
     }
 
-    /// Without the moderators' notes, and without what others wrote.
+    /// A page of the user's own reports, without moderators' notes or other users' text.
     pub async fn own_reports(
         &self,
         (slot, epoch): (Slot, Epoch),
@@ -150,7 +150,8 @@ impl Store {
         rows.map_err(|_| StoreError::Unavailable(None))??.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
 
-    /// Until the slot is indexed, it looks at all conversations, and indexes as many.
+    /// A page of the slot's conversations in which the user has data. Until the slot's index is complete, each call
+    /// scans a page of all conversations and indexes them.
     pub async fn involvements(
         &self,
         (slot, epoch): (Slot, Epoch),
@@ -197,7 +198,7 @@ impl Store {
             Some(_) => rows.iter().map(|row| record(row, 3)).collect::<Result<Vec<_>, _>>()?,
             None => Vec::new(),
         };
-        // They are gone, although the sweeper may not have emptied them yet.
+        // Events up to the retention floor have expired, even if the sweeper has not emptied them yet.
         for event in events.iter_mut().filter(|event| event.seq.get() <= floor_seq) {
             match event.kind {
                 EventKind::Created | EventKind::Renamed | EventKind::Updated => {

@@ -13,7 +13,8 @@ use super::Layout;
 
 /// The most plans per connection, at about 60 KB each in Postgres.
 const KEPT_MAX: usize = 1024;
-/// A full cache keeps its plans and takes no others. It is cleared after about so many misses, so that it follows the load.
+/// A full cache keeps its plans and takes no others. It is cleared after about this many misses, so that it follows the
+/// load.
 const MISSES_UNTIL_CLEARED: u32 = 8 * KEPT_MAX as u32;
 /// Planner settings for connections that run these statements. One plan serves small and large tables, so it must
 /// always use an index, in index order.
@@ -26,7 +27,7 @@ pub const PLANNING: [(&str, &str); 5] = [
 ];
 
 impl Layout {
-    /// The statement for this slot, which stays its first parameter.
+    /// Prepares and caches the statement for this slot. The slot must still be passed as `$1`.
     pub(super) async fn planned(self, client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
         let (sql, cache) = (self.of_slot(sql, slot), &client.statement_cache);
         let statement = client.prepare_typed_cached(&sql, &[Type::INT4]).await?;
@@ -39,7 +40,7 @@ impl Layout {
         Ok(statement)
     }
 
-    /// For what is asked once in a while, and is not worth a plan that is kept.
+    /// Prepares a rarely used statement without caching its plan.
     pub(super) async fn planned_for_once(self, client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
         client.prepare_typed(&self.of_slot(sql, slot), &[Type::INT4]).await
     }

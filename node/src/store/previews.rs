@@ -1,4 +1,4 @@
-//! Reads the last message of conversations, and counts what is left of their unread messages (ADR 43).
+//! Reads the last message of conversations, and counts their unread messages that still exist (ADR 43).
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::{
@@ -29,10 +29,11 @@ macro_rules! unread {
     };
 }
 
-/// One row for each conversation, in order. By primary keys, and the leaf's (conversation_id, seq). `$11`: more than the count.
+/// One row for each conversation, in order. By primary keys, and the partition's index on (conversation_id, seq). `$11`
+/// selects full previews rather than only counts.
 ///
-/// A body may mention the reader if it has the bytes of the id, or of `mentions_all`. Text can have those too, so the first 32 KiB
-/// of such bodies are returned for decoding.
+/// A body may mention the reader if it has the bytes of the id, or of `mentions_all`. Text can have those too, so the
+/// first 32 KiB of such bodies are returned for decoding.
 pub(super) const PREVIEWS: &str = concat!(
     "SELECT head.owner, \
        (SELECT count(*) ",
@@ -69,7 +70,7 @@ pub enum PreviewDetail {
 }
 
 impl Store {
-    /// A preview for each span. It is empty where the user is no member.
+    /// A preview for each span. It is empty where the user is not a member.
     pub async fn previews(
         &self,
         (slot, epoch): (Slot, Epoch),

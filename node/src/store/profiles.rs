@@ -14,17 +14,17 @@ macro_rules! profile_columns {
 }
 pub(super) use profile_columns;
 
-/// One snapshot decides that this node owns the slot and what is stored. By primary key.
+/// Checks the fence, and reads profiles by primary key.
 const PROFILES: &str = concat!(
     "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                     AND f.incarnation = $4) AS owner, ",
     profile_columns!(),
     " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = ANY ($5)"
 );
-/// By primary key.
+/// Uses the primary key.
 const OWNS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                    AND f.incarnation = $4)";
-/// By primary key.
+/// Uses the primary key.
 const LOAD: &str = concat!(
     "SELECT want.ord, p.own_name, ",
     profile_columns!(),
@@ -32,7 +32,7 @@ const LOAD: &str = concat!(
      CROSS JOIN LATERAL (SELECT * FROM profile x WHERE x.slot = $1 AND x.user_id = want.user_id LIMIT 1) p"
 );
 
-/// A profile, with whose word its name is.
+/// A profile, and the source of its display name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredProfile {
     pub record: ProfileRecord,
@@ -41,9 +41,9 @@ pub struct StoredProfile {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NameFrom {
-    /// Follows what the user's tokens say.
+    /// The name is updated from the user's tokens.
     Token,
-    /// Set by the user or the app: the token's no longer counts.
+    /// The user or the app has set the name, so tokens no longer change it.
     Own,
 }
 

@@ -25,7 +25,7 @@ const SHOWN: &str = "SELECT n.user_id, n.conversation_id, i.read_seq, n.shown_se
 pub struct StoredAttempts {
     /// The newest first.
     pub attempts: Vec<PushAttempt>,
-    /// Since when the user has had one of the present devices.
+    /// When the oldest of the user's active devices was registered.
     pub has_device_since_ms: Option<i64>,
 }
 
@@ -46,14 +46,14 @@ impl Store {
         let mut attempts = Vec::new();
         for bytes in row.try_get::<_, Option<Vec<&[u8]>>>(1)?.unwrap_or_default() {
             let attempt = Open::<Option<PushAttempt>>::from_bytes(Some(bytes)).ok().and_then(|it| it.value());
-            // A commit with an unknown outcome is repeated.
+            // Skip duplicates, which a retried commit can store.
             let new = attempt.filter(|it| !attempts.contains(it));
             attempts.extend(new);
         }
         Ok(StoredAttempts { attempts, has_device_since_ms: row.try_get(2)? })
     }
 
-    /// Of the conversations with an event after `since_ms`.
+    /// The notifications that devices may still show, in conversations with an event after `since_ms`.
     pub async fn shown(&self, slot: Slot, since_ms: i64, limit: usize) -> Result<Vec<StoredShown>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);

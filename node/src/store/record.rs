@@ -1,4 +1,4 @@
-//! Decodes an event's row, and the open fields of any row.
+//! Decodes an event's row, and the extensible (`Open`) fields of any row.
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -20,7 +20,7 @@ macro_rules! record_columns {
 }
 pub(super) use record_columns;
 
-/// How many columns that is.
+/// The number of columns in [`record_columns`].
 pub(super) const RECORD_COLUMNS: usize = 16;
 
 /// Reads [`record_columns`] from column `first` on. Without reactions.

@@ -23,17 +23,17 @@ use super::{
 
 /// The `kind` and the `state` of a removal.
 pub(super) const REMOVAL: &str = "removal";
-/// The removals of a user that are listed.
+/// The most removals that are listed for a user.
 const REMOVALS_LISTED: i64 = 50;
 /// Events that one page of [`Store::written`] looks at.
 const WRITTEN_PAGE: i64 = 100;
 /// By how much the clocks of two nodes may differ.
 const SKEW_MS: i64 = 60_000;
 
-/// By primary key.
+/// Uses the primary key.
 const BY_ID: &str =
     concat!("SELECT ", owner!(), ", r.* FROM (VALUES (1)) one LEFT JOIN report r ON r.slot = $1 AND r.id = $5");
-/// By (subject_id, state, created_at_ms, id).
+/// Reads by (subject_id, state, created_at_ms, id).
 const REMOVALS: &str = concat!(
     "SELECT ",
     owner!(),
@@ -41,8 +41,8 @@ const REMOVALS: &str = concat!(
          AND x.state = 'removal' ORDER BY x.created_at_ms DESC, x.id DESC LIMIT $6) r ON true"
 );
 const LIST: &str = "SELECT * FROM list_reports($1, $2, $3, $4, $5, $6, $7)";
-/// By the leaf's (conversation_id, sender_id, temp_id). A message that was deleted since the removal began is listed: an earlier attempt
-/// may have deleted it without counting it.
+/// Uses the partition's index on (conversation_id, sender_id, temp_id). A message that was deleted since the removal
+/// began is listed: an earlier attempt may have deleted it without counting it.
 const WRITTEN: &str = concat!(
     "SELECT ",
     owner!(),
@@ -50,7 +50,7 @@ const WRITTEN: &str = concat!(
      FROM (VALUES (1)) one LEFT JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.sender_id = $6 \
          AND x.temp_id > $7 ORDER BY x.temp_id LIMIT $11) e ON true ORDER BY e.temp_id"
 );
-/// By primary key.
+/// Uses the primary key.
 const NEXT_CONVERSATION: &str = concat!(
     "SELECT ",
     owner!(),
@@ -65,12 +65,12 @@ pub enum Case {
     Removal(Removal, RemovalCursor),
 }
 
-/// How far a removal has come.
+/// The progress of a bulk removal of a user's messages.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RemovalCursor {
-    /// `None` before the first.
+    /// The conversation being processed. `None` before the first one.
     pub conversation: Option<ConversationId>,
-    /// `None` once the conversation is done.
+    /// The last `temp_id` processed in that conversation. `None` once it is done.
     pub after: Option<String>,
 }
 
@@ -82,7 +82,7 @@ impl Store {
         row.try_get::<_, Option<i64>>("payload_hash")?.map(|hash| Ok((case(row)?, hash))).transpose()
     }
 
-    /// The newest first.
+    /// The bulk removals of a user's messages, newest first.
     pub async fn removals(&self, slot: Slot, epoch: Epoch, user: UserId) -> Result<Vec<Removal>, StoreError> {
         let (claim, user) = (self.claim(slot, epoch), user_column(user));
         let rows = self.ask(Query::Reports, REMOVALS, &claim.and(&[&user, &REMOVALS_LISTED])).await?;
@@ -107,7 +107,7 @@ impl Store {
         let _turn = self.turn(None).await?;
         let client = self.reader().await?;
         let Ok(rows) = timeout(REPLY_TIMEOUT, client.query(LIST, &params)).await else {
-            // It still waits for the answer.
+            // The query is still running, so remove the connection from the pool.
             drop(deadpool_postgres::Object::take(client));
             return Err(StoreError::Unavailable(None));
         };
@@ -165,7 +165,7 @@ fn id<T>(row: &Row, column: &str, from: fn(Uuid) -> T) -> Result<Option<T>, Stor
     Ok(row.try_get::<_, Option<Uuid>>(column)?.map(from))
 }
 
-/// The member of a closed set that a column names.
+/// Parses a text column as one of the values in `all`.
 fn named<T: Copy>(
     row: &Row,
     column: &'static str,

@@ -16,12 +16,12 @@ const NEXT: &str = "SELECT next_expiry($1)";
 const RELEASED: &str = "SELECT slot, conversation_id, seq, file, due_at_ms FROM released_files($1, $2, $3)";
 const IN_USE: &str = "SELECT files_in_use($1, $2, $3)";
 
-/// Slots in one statement, which locks their partitions.
+/// The most slots per statement, because a statement locks their partitions.
 pub const SLOTS_AT_ONCE: usize = 32;
 /// Events that one statement looks through for files.
 const EVENTS_AT_ONCE: i32 = 20_000;
 
-/// `event.timer_s`
+/// Encodes a timer for `event.timer_s`: negative if it starts when the message is read.
 pub(super) fn timer_column(timer: Timer) -> i32 {
     let seconds = i32::try_from(timer.after_s).unwrap_or(i32::MAX);
     match timer.from {
@@ -34,7 +34,7 @@ pub(super) const fn timer_from(column: i32) -> Timer {
     Timer { after_s: column.unsigned_abs(), from: if column < 0 { TimerStart::Reading } else { TimerStart::Sending } }
 }
 
-/// A connection for questions about files, which can take seconds and must not keep a pooled one.
+/// A dedicated connection for queries about file references, which can take seconds.
 pub struct FileLookup(Client);
 
 impl Store {
@@ -51,7 +51,8 @@ impl Store {
 }
 
 impl FileLookup {
-    /// Up to `limit` files that were released before a time. All count as in use.
+    /// Up to `limit` files whose messages were removed before `before_ms`. All are marked as in use until they are
+    /// checked.
     pub async fn released(
         &self,
         slots: &[Slot],
@@ -72,8 +73,8 @@ impl FileLookup {
         ask(&self.0, RELEASED, &[&columns(slots), &before_ms, &limit]).await?.iter().map(file).collect()
     }
 
-    /// Those of the keys that a message in these slots names. `None` while their logs are not all read, or where one
-    /// of them is not in this store.
+    /// The `keys` that a message in these slots still refers to. `None` if the logs are not fully scanned yet, or a
+    /// slot is not in this store.
     pub async fn in_use(&self, slots: &[Slot], keys: &[&str]) -> Result<Option<HashSet<String>>, StoreError> {
         let rows = ask(&self.0, IN_USE, &[&columns(slots), &keys, &EVENTS_AT_ONCE]).await?;
         let used: Option<Vec<String>> = rows.first().ok_or(StoreError::Unreadable("files in use"))?.try_get(0)?;

@@ -17,7 +17,7 @@ use super::{
     slot_column, user_column, user_from,
 };
 
-/// By the primary key's (slot, user_id).
+/// Uses the primary key's prefix (slot, user_id).
 const OF_USER: &str = concat!(
     "SELECT ",
     owner!(),
@@ -27,7 +27,7 @@ const OF_USER: &str = concat!(
 );
 
 impl Store {
-    /// What is neither sent nor cancelled, the earliest first.
+    /// The user's scheduled messages that are neither sent nor cancelled, earliest first.
     pub async fn schedule(
         &self,
         slot: Slot,
@@ -61,20 +61,21 @@ pub(super) struct KeptTerms {
 }
 
 impl KeptTerms {
-    /// `None` if a term would be lost. It names every term, so that the compiler asks about a new one.
+    /// `None` if `terms` has a value that cannot be stored. All fields are listed, so that a new one causes a compile
+    /// error here.
     pub fn of(terms: Terms) -> Option<Self> {
         let Terms {
             thread,
             mentions_all,
             if_last_message_no,
             silent,
-            // Checked when the message is scheduled, which is also when it is masked.
+            // Not stored: the level check and masking happen when the message is scheduled.
             level: _,
             written: _,
-            // Decided when it is sent.
+            // Not stored: these are decided when the message is sent.
             treatment: _,
             on_behalf: _,
-            // Not for a message that a user sends.
+            // These do not apply to a user's own message.
             unwilling: _,
             former_ids: _,
             inviter_is_barred: _,

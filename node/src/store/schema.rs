@@ -1,4 +1,4 @@
-//! Migrations, functions, and the store's stamp.
+//! Applies migrations and SQL functions, and records which cluster a store belongs to.
 
 use std::sync::atomic::Ordering;
 
@@ -52,15 +52,15 @@ const FUNCTIONS: &str = functions!(
 const APPLIED: &str =
     "SELECT max(version), obj_description('slot_parents'::regproc, 'pg_proc') FROM tertulia_schema_history";
 
-/// The newest migration of the first release. Its nodes do not start on a store whose list has others, and one of them may have to
-/// start again while the cluster is upgraded: so what came later has a list of its own.
+/// The last migration of the first release. Its nodes refuse to start if their history table lists unknown migrations,
+/// and one may restart during an upgrade. So later migrations use a separate table.
 const FIRST_RELEASE: i32 = 4;
 const LATER: &str = "tertulia_schema_history";
 
 /// Serialises migrations and the making of partitions among all nodes: "tertulia" in ASCII.
 pub(super) const SCHEMA_LOCK: i64 = 0x7465_7274_756c_6961;
 
-/// Others may be at it, and each of their steps takes its time.
+/// A longer timeout, because the statement may wait for other nodes' schema changes.
 pub(super) const SET_LONG_TIMEOUT: &str = "SET statement_timeout = '60s'";
 const LOCK: &str = "SELECT pg_advisory_lock($1)";
 const STAMP: &str =
@@ -81,8 +81,8 @@ pub enum Layout {
     Shared,
 }
 
-/// Later migrations only add, and leave what nodes of the release before call: a store may be ahead of a node, and keeps
-/// its functions then.
+/// Applies missing migrations and the SQL functions. A store that a newer release has migrated keeps its functions,
+/// which stay compatible with the previous release.
 pub(super) async fn migrate(client: &mut Client) -> Result<(), StoreError> {
     client.batch_execute(CREATE_SCHEMA).await?;
     let newest = apply_migrations(client).await.map_err(StoreError::Migration)?;
@@ -90,7 +90,7 @@ pub(super) async fn migrate(client: &mut Client) -> Result<(), StoreError> {
     let is_ahead = applied.try_get::<_, Option<i32>>(0)? > newest;
     let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
     if !is_ahead && applied.try_get::<_, Option<&str>>(1)? != Some(&hash) {
-        // One query, and so one transaction.
+        // A single batch runs as one transaction, so the functions and their hash change together.
         client.batch_execute(&format!("{FUNCTIONS} COMMENT ON FUNCTION slot_parents IS '{hash}'")).await?;
     }
     Ok(())
@@ -144,7 +144,7 @@ impl Store {
 
     /// Keeps all others from making, attaching, detaching or dropping partitions. Held by the connection, until it ends or unlocks.
     pub(super) async fn lock_schema(&self, client: &Client) -> Result<(), StoreError> {
-        // First: one that freezes while it has the lock, or waits for it, keeps the others waiting for so long, and is cut off then.
+        // Set the timeout first, so that a node that freezes with the lock blocks the others for at most this long.
         client.batch_execute("SET idle_session_timeout = '15s'").await?;
         client.execute(LOCK, &[&SCHEMA_LOCK]).await?;
         Ok(())
@@ -191,7 +191,7 @@ mod tests {
         }
     }
 
-    /// Only a migration that it does not know keeps an older node from putting its own functions back.
+    /// Changed functions need a new migration. Otherwise an older node would replace them with its own.
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));

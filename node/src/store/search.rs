@@ -27,10 +27,11 @@ use super::{
 };
 use crate::metrics::SEARCH_SECONDS;
 
-/// What one transaction indexes. Other writers of the index wait for it.
+/// The most names that one transaction indexes. Other writers of the index wait for it.
 const STEP_NAMES: i32 = 1000;
 
-/// By the primary key's (slot, user_id). The row of a large group does not follow its messages.
+/// Uses the primary key's prefix (slot, user_id). Large groups come first, because their inbox rows do not track the
+/// newest message.
 const CONVERSATIONS: &str = concat!(
     "SELECT ",
     owner!(),
@@ -57,7 +58,7 @@ const PEOPLE: &str = concat!(
     profile_columns!(),
     " FROM (SELECT ending, (found_profile).* FROM search_people($1, $2)) p"
 );
-/// By the tables' indexes on (slot).
+/// Reads by the tables' indexes on (slot).
 const TO_TIDY: &str = "SELECT f.slot FROM slot_fence f WHERE f.node IN (0, $1) AND EXISTS (\
          SELECT 1 FROM search_conversation WHERE slot = f.slot UNION ALL SELECT 1 FROM search_name WHERE slot = f.slot \
          UNION ALL SELECT 1 FROM search_name_due WHERE slot = f.slot)";
@@ -127,7 +128,8 @@ impl Store {
         rows.iter().map(read).collect()
     }
 
-    /// Indexes some messages that the user may read, by what `text` makes of them. Finished conversations leave `behind`.
+    /// Indexes a batch of messages that the user may read, extracting their terms with `text`. Removes fully indexed
+    /// conversations from `behind`.
     pub async fn index_messages(
         &self,
         user: UserId,
@@ -155,7 +157,7 @@ impl Store {
         Ok(())
     }
 
-    /// What the index finds, as the log has it now. The highest rank first.
+    /// Searches the index, and returns the matching messages' current content, highest rank first.
     pub async fn find_messages(
         &self,
         user: UserId,
@@ -175,7 +177,7 @@ impl Store {
         self.search_rows(Some(user), MESSAGES, &params).await?.iter().map(read).collect()
     }
 
-    /// Indexes some names that are new or changed, under their `endings`. Returns whether that was all.
+    /// Indexes a batch of new or changed names under the suffixes from `endings`. Returns whether none are left.
     pub async fn index_names(
         &self,
         user: Option<UserId>,
@@ -200,7 +202,7 @@ impl Store {
         self.in_search_turn(user, "index", step).await
     }
 
-    /// Each with the ending of the name that begins so, and in the order of those.
+    /// Finds users with a name suffix that starts with `beginning`. Returns each with that suffix, sorted by it.
     pub async fn find_people(
         &self,
         user: UserId,
@@ -254,7 +256,7 @@ type Entries = (Vec<Uuid>, Vec<i64>, Vec<Uuid>, Vec<String>, Vec<String>);
 
 /// Builds index entries from the rows of [`UNINDEXED`], and counts the finished conversations.
 fn entries(rows: &[Row], text: impl Fn(ConversationId, &[u8]) -> IndexedText) -> Result<(Entries, usize), StoreError> {
-    // A message comes once more for each of its edits.
+    // The rows repeat a message for each of its edits, so deduplicate them.
     let (mut messages, mut done) = (BTreeMap::new(), 0);
     for row in rows {
         let Some(id) = row.try_get::<_, Option<Uuid>>(1)? else {

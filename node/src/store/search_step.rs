@@ -1,7 +1,7 @@
 //! How much text one transaction indexes.
 //!
-//! The transaction is idle while the node folds the text, and the store ends one that is idle for two seconds. With steps of one size, a
-//! node that is short of CPU would fail at the same step again and again.
+//! The transaction is idle while the node normalises the text, and the store ends one that is idle for two seconds.
+//! With steps of one size, a node that is short of CPU would fail at the same step again and again.
 
 use std::{
     sync::atomic::{AtomicI32, Ordering},
@@ -10,7 +10,7 @@ use std::{
 
 const BYTES_MIN: i32 = 4 * 1024;
 const BYTES_AT_FIRST: i32 = 16 * 1024;
-/// Other writers of the index wait for a step.
+/// The largest step. Other writers of the index wait while it runs.
 const BYTES_MAX: i32 = 128 * 1024;
 const FOLDING_TARGET: Duration = Duration::from_millis(250);
 
@@ -25,7 +25,7 @@ impl SearchStep {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Sizes the next step by how long the text of a step of `bytes` took to fold.
+    /// Sizes the next step by how long the text of a step of `bytes` took to normalise.
     pub fn adjust(&self, bytes: i32, took: Duration) {
         let factor = FOLDING_TARGET.div_duration_f64(took).min(2.0);
         self.0.store(((f64::from(bytes) * factor) as i32).clamp(BYTES_MIN, BYTES_MAX), Ordering::Relaxed);

@@ -22,16 +22,16 @@ use crate::metrics::STANDBY_READS_TOTAL;
 
 /// A standby that takes longer is not worth waiting for.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(500);
-/// Between two looks whether there is one that answers.
+/// The interval between checks for an available standby.
 const PAUSE: Duration = Duration::from_secs(1);
-/// A connection that is free is taken, and none is waited for.
+/// Pool timeouts that fail at once if no connection is free.
 const AT_ONCE: Timeouts =
     Timeouts { wait: Some(Duration::ZERO), create: Some(ANSWER_TIMEOUT), recycle: Some(ANSWER_TIMEOUT) };
 
 /// The standbys of one store.
 pub(super) struct Standbys {
     pool: Pool,
-    /// One has answered when it was asked last.
+    /// Whether a standby answered the last check or query.
     answers: AtomicBool,
     answered: Counter,
     behind: Counter,
@@ -50,7 +50,7 @@ impl Standbys {
         }
     }
 
-    /// Looks for one that answers, for as long as it is polled.
+    /// Checks periodically whether a standby is available. Runs until dropped.
     pub async fn look(&self) {
         let is_standby = async || -> Option<bool> {
             self.pool.get().await.ok()?.query_one("SELECT pg_is_in_recovery()", &[]).await.ok()?.try_get(0).ok()
@@ -59,14 +59,14 @@ impl Standbys {
             let found = timeout(2 * ANSWER_TIMEOUT, is_standby()).await.ok().flatten();
             self.answers.store(found == Some(true), Ordering::Relaxed);
             if found == Some(false) {
-                // It was promoted. The next connections are to one that is a standby now.
+                // This standby was promoted. Drop the connections, so that new ones go to a current standby.
                 self.pool.retain(|_, _| false);
             }
             sleep(PAUSE).await;
         }
     }
 
-    /// `None` where no answer came.
+    /// Runs a query on a standby. `None` if it fails or times out.
     pub async fn ask(&self, sql: &str, params: &Params<'_>) -> Option<Vec<Row>> {
         let mut asked = None;
         let answer = timeout(ANSWER_TIMEOUT, async {
@@ -75,12 +75,12 @@ impl Standbys {
         });
         match answer.await {
             Ok(Ok(rows)) => return Some(rows),
-            // All are busy, or the statement was in the way of what is played back there.
+            // The standby is still usable: the pool is busy, or the query conflicted with WAL replay.
             Ok(Err(StoreError::Pool(PoolError::Timeout(TimeoutType::Wait)) | StoreError::Rejected(_))) => {}
             Ok(Err(_)) => self.answers.store(false, Ordering::Relaxed),
             Err(_) => {
                 self.answers.store(false, Ordering::Relaxed);
-                // It still waits for the answer: nobody else is to have it.
+                // The query is still running, so remove the connection from the pool.
                 drop(asked.map(Object::take));
             }
         }
@@ -89,8 +89,8 @@ impl Standbys {
 }
 
 impl Store {
-    /// What a standby answers, where it is the `same` as what the primary says of itself, who is asked at the same time. `None` where it is not, and
-    /// where no standby answers.
+    /// Runs the query on a standby while `of_primary` reads the current version from the primary. Returns the standby's
+    /// result if `same` accepts it; `None` if it is stale or unavailable.
     pub(super) async fn by_standby<P, T>(
         &self,
         query: Query,

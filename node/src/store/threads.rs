@@ -17,8 +17,9 @@ use super::{
     record::record_columns,
 };
 
-/// Message `$10` by the leaf's (id), its replies by the leaf's (conversation_id, target_seq). `OFFSET 0` keeps Postgres from walking the log.
-/// If retention has deleted the message's row, its `seq` is at most `removed_seq`. Shadowed messages are for their sender and the app.
+/// Message `$10` by the partition's index on (id), its replies by the partition's index on (conversation_id,
+/// target_seq). `OFFSET 0` keeps Postgres from walking the log. If retention has deleted the message's row, its `seq`
+/// is at most `removed_seq`. Shadowed messages are for their sender and the app.
 macro_rules! thread {
     () => {
         "(SELECT * FROM (SELECT * FROM event f WHERE f.slot = $1 AND f.id = $10 \
@@ -32,10 +33,11 @@ macro_rules! thread {
 const THREAD_AFTER: &str = history!(thread!(), "e.seq > $8 ORDER BY e.seq");
 const THREAD_BEFORE: &str = history!(thread!(), "e.seq < $8 ORDER BY e.seq DESC");
 
-/// The newest `$11` events and the first messages by the leaf's (conversation_id, seq), replies by its (conversation_id, target_seq).
-/// `$8` and `$9` are the reader's marks, `$10` is what counts without one. A deleted message without a sender stands in for a first
-/// message that the reader may not read.
-/// An imported reply is read with its conversation, because an import has no marks for threads. `$13` is that mark if `member` lacks it.
+/// The newest `$11` events and the first messages by the partition's index on (conversation_id, seq), replies by its
+/// (conversation_id, target_seq). `$8` and `$9` are the reader's read marks per thread, and `$10` is the default. A
+/// deleted message without a sender stands in for a first message that the reader may not read. An imported reply
+/// counts as read by the conversation's read mark, because an import has no marks for threads. `$13` is that mark if
+/// `member` lacks it.
 const THREADS: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
     record_columns!(),
@@ -63,7 +65,7 @@ const THREADS: &str = concat!(
     " ORDER BY e.newest DESC"
 );
 
-/// What clients ask, by name: a test explains each.
+/// Frequent statements, by name. A test checks their query plans.
 pub const HOT_THREAD_STATEMENTS: [(&str, &str); 2] = [("thread", THREAD_BEFORE), ("threads", THREADS)];
 
 impl Store {
@@ -83,7 +85,7 @@ impl Store {
         Ok(found_history(&rows, history)?.map(|found| found.page))
     }
 
-    /// `None` where the user is no member.
+    /// `None` if the user is not a member.
     pub async fn threads(
         &self,
         slot: Slot,

@@ -8,21 +8,21 @@ use std::{
 use tertulia_shard_map::UserId;
 use tokio::sync::oneshot;
 
-/// Reads of one user that may wait.
+/// The most queued reads per user.
 const WAITING_MAX: usize = 64;
 
-/// Cheap to clone; all clones are one.
+/// A fair semaphore. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct Turns {
     queue: Arc<Mutex<Queue>>,
 }
 
-/// Ends when it is dropped.
+/// A permit for one read, released on drop.
 pub struct Turn {
     queue: Arc<Mutex<Queue>>,
 }
 
-/// Whose reads wait for each other.
+/// The key by which reads are queued. Each key gets one turn per round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Line {
     Of(UserId),
@@ -33,7 +33,7 @@ enum Line {
 struct Queue {
     free: usize,
     waiting: HashMap<Line, VecDeque<oneshot::Sender<Turn>>>,
-    /// Each line of `waiting` once; the first is next.
+    /// The keys of `waiting`, in round-robin order.
     order: VecDeque<Line>,
     alone: u64,
 }
@@ -44,7 +44,7 @@ impl Turns {
         Self { queue: Arc::new(Mutex::new(queue)) }
     }
 
-    /// `None` where too much of the user's waits already.
+    /// Waits for a turn. `None` if the user already has too many queued reads.
     pub async fn take(&self, user: Option<UserId>) -> Option<Turn> {
         let turn = {
             let mut queue = lock(&self.queue);
@@ -70,7 +70,7 @@ impl Queue {
             self.order.push_back(line);
             VecDeque::new()
         });
-        // Who has given up is still in line.
+        // Remove cancelled reads before counting.
         waiting.retain(|it| !it.is_closed());
         if waiting.len() >= WAITING_MAX {
             return None;
@@ -80,7 +80,7 @@ impl Queue {
         Some(receiver)
     }
 
-    /// The first of the line whose turn it is. The rest of that line goes behind all others.
+    /// Takes the first waiter of the next line, and moves that line to the back.
     fn next(&mut self) -> Option<oneshot::Sender<Turn>> {
         while let Some(line) = self.order.pop_front() {
             let Some(mut waiting) = self.waiting.remove(&line) else { continue };
@@ -102,7 +102,7 @@ impl Drop for Turn {
     fn drop(&mut self) {
         let next = lock(&self.queue).next();
         if let Some(next) = next {
-            // Where that one has given up, it is dropped here, and goes to the next.
+            // If that waiter was cancelled, dropping the turn passes it to the next.
             drop(next.send(Self { queue: self.queue.clone() }));
         }
     }
@@ -124,7 +124,7 @@ mod tests {
 
     type Waiting = BoxFuture<'static, Option<Turn>>;
 
-    /// Whoever asks now stands in line already.
+    /// Requests a turn, and polls the request once so that it is queued.
     fn ask(turns: &Turns, user: Option<UserId>) -> Waiting {
         let turns = turns.clone();
         let mut asking = async move { turns.take(user).await }.boxed();
@@ -132,7 +132,7 @@ mod tests {
         asking
     }
 
-    /// Who has got a turn, by place; it ends at once.
+    /// The index of the waiter that got a turn. The turn is released at once.
     fn served(waiting: &mut [Option<Waiting>]) -> Option<usize> {
         waiting.iter_mut().enumerate().find_map(|(index, it)| {
             let turn = it.as_mut()?.now_or_never()?;

@@ -10,13 +10,13 @@ use super::{
     event_from, user_from,
 };
 
-/// An unread message that is so much older, or so many events earlier, belongs to another run.
+/// A gap of this much time, or this many events, starts a new run of unread messages.
 const RUN_GAP_MS: i64 = 24 * 3_600_000;
 const RUN_GAP_EVENTS: i64 = 1_000;
 
-/// By the leaf's indexes on (id) and (conversation_id, seq), and by primary keys. For each member it goes back to the nearest
-/// event that decides: an unread message, whose run this one continues, or the member's own event, which marks all before
-/// it as read. An imported event's `temp_id` starts with U+0001.
+/// Reads by the partition's indexes on (id) and (conversation_id, seq), and by primary keys. For each member it goes
+/// back to the nearest event that decides: an unread message, whose run this one continues, or the member's own event,
+/// which marks all before it as read. An imported event's `temp_id` starts with U+0001.
 const PAGE: &str = "SELECT x.id, x.conversation_id, x.seq, x.created_at_ms, \
        x.created_at_ms > $4 AND ascii(x.temp_id) <> 1, \
        CASE WHEN x.created_at_ms <= $4 AND x.kind = 1 AND NOT x.silent AND x.body <> '' AND ascii(x.temp_id) <> 1 \
@@ -33,8 +33,8 @@ const PAGE: &str = "SELECT x.id, x.conversation_id, x.seq, x.created_at_ms, \
      FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3";
 
 impl Store {
-    /// Looks at up to `limit` events after `after`, and stops before the first that is newer than `until_ms`. The users'
-    /// mailboxes know more, and are asked before a webhook is sent.
+    /// Looks at up to `limit` events after `after`, and stops before the first that is newer than `until_ms`. The
+    /// results are candidates: each user's mailbox is checked before a webhook is sent.
     pub async fn unread_page(
         &self,
         owned: (Slot, Epoch),
@@ -42,7 +42,7 @@ impl Store {
         limit: u32,
         until_ms: i64,
     ) -> Result<WebhookPage, StoreError> {
-        // An event is judged only when `member` has the marks that came before it.
+        // Stop before the oldest watermark that is only in the journal, because the query reads the `member` table.
         let until_ms = self.unwritten_marks.oldest(owned.0).map(made_ms).unwrap_or(i64::MAX).min(until_ms);
         let (mut page, rows) =
             self.webhook_rows(PAGE, owned, after, limit, &[&until_ms, &RUN_GAP_MS, &RUN_GAP_EVENTS]).await?;

@@ -1,6 +1,7 @@
-//! The marks that this node has in a store's journal and not yet in `member` (ADR 59).
+//! The watermarks that this node has in a store's journal and not yet in `member` (ADR 59).
 //!
-//! A reader of `member` copies what it needs *before* its statement. Whatever leaves here meanwhile is in `member` by then.
+//! A reader of `member` copies what it needs *before* its statement. A mark is removed here only after it is in
+//! `member`, so none is missed.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -15,7 +16,7 @@ use super::{MemberKey, StoredMember, WrittenStanding};
 /// The highest of a member's marks in the journal.
 #[derive(Debug, Clone, Copy)]
 struct Unwritten {
-    /// The id of the first of them.
+    /// The id of the member's oldest watermark in the journal.
     since: EventId,
     newest: WrittenStanding,
 }
@@ -52,7 +53,7 @@ impl<'a> FromIterator<&'a Unwritten> for MarksAhead {
     }
 }
 
-/// For readers.
+/// Methods for readers of the `member` table.
 impl UnwrittenMarks {
     pub fn of_conversations(&self, keys: impl IntoIterator<Item = (Slot, ConversationId)>) -> MarksAhead {
         let slots = self.lock();
@@ -76,14 +77,14 @@ impl UnwrittenMarks {
     }
 }
 
-/// For the slot's lane.
+/// Methods for the lane that writes the slot.
 impl UnwrittenMarks {
     /// The id of a member's first unwritten mark, and the standing that has all of them.
     pub fn get(&self, key: MemberKey) -> Option<(EventId, WrittenStanding)> {
         self.lock().get(&key.slot)?.get(&(key.conversation, key.user)).map(|it| (it.since, it.newest))
     }
 
-    /// Returns whether the member had none.
+    /// Records a watermark. Returns whether it is the member's first unwritten one.
     pub fn add(&self, mark: WrittenStanding) -> bool {
         let mut slots = self.lock();
         let member = slots.entry(mark.slot).or_default().entry((mark.conversation, mark.standing.user));
@@ -98,7 +99,7 @@ impl UnwrittenMarks {
         }
     }
 
-    /// Returns whether the slot had any.
+    /// Drops a slot's watermarks. Returns whether there were any.
     pub fn remove_slot(&self, slot: Slot) -> bool {
         self.lock().remove(&slot).is_some_and(|marks| !marks.is_empty())
     }

@@ -15,10 +15,10 @@ use tokio::time::timeout;
 use super::look::NodeReport;
 use crate::cluster::raft::{ProposeError, Raft};
 
-/// Of one move: they are sealed together, and take no writes meanwhile. What `tertuliactl move` takes together as well.
+/// The most slots in one move, as in `tertuliactl move`. They are sealed together, and take no writes meanwhile.
 pub const MOVED_SLOTS_MAX: usize = 16;
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// For this node to apply what the leader has.
+/// How long to wait for this node's map to catch up with the leader's.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The body of a request: `{"change": "drain", "node": 2}`.
@@ -47,10 +47,10 @@ pub enum ChangeRequest {
 
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ChangeError {
-    /// Of this map, or of any.
+    /// The change is invalid, in itself or for the current map.
     #[error("{0}")]
     Refused(String),
-    /// Perhaps it is done later, perhaps never: the page shows it.
+    /// The outcome is unknown. If the change is applied later, the page will show it.
     #[error("a majority of the nodes did not answer in time; the change may still be applied")]
     Unknown,
 }
@@ -70,7 +70,8 @@ impl ChangeRequest {
         }
     }
 
-    /// As a change of this map. What a change cannot know is checked here: whether every node can reach the target of a move.
+    /// Converts the request to a map change. Also checks what the map cannot: that every node has opened a move's
+    /// target.
     pub fn into_change(self, map: &ShardMap, nodes: &[NodeReport]) -> Result<Change, ChangeError> {
         Ok(match self {
             Self::Drain { node } => Change::SetNodeState { node, state: NodeState::Draining },
@@ -110,7 +111,7 @@ fn new_move(map: &ShardMap, nodes: &[NodeReport], slots: &[Slot], target: StoreI
     if map.store(target).is_none() {
         return refused(ChangeRefused::UnknownStore(target).to_string());
     }
-    // One that could not reach the target could not serve what it owns there.
+    // A node that cannot reach the target could not serve its slots after the move.
     for (node, _) in map.nodes() {
         let load = nodes.iter().find(|reported| reported.node == node).and_then(|reported| reported.load.as_ref());
         let Some(load) = load else {
@@ -123,8 +124,8 @@ fn new_move(map: &ShardMap, nodes: &[NodeReport], slots: &[Slot], target: StoreI
     Ok(NewMove { source, target, slots: moving })
 }
 
-/// Has whichever node leads apply the change. One that is in force already is no error: where an answer was lost, the change is
-/// proposed again.
+/// Proposes the change to the leader. A refusal counts as success if the map already has the change, as after a retry
+/// whose first answer was lost.
 pub async fn propose(raft: &Raft, change: Change) -> Result<MapVersion, ChangeError> {
     let refused = match raft.propose_anywhere(change.clone(), PROPOSE_TIMEOUT).await {
         Ok(version) => return Ok(version),
@@ -144,7 +145,7 @@ pub async fn propose(raft: &Raft, change: Change) -> Result<MapVersion, ChangeEr
     }
 }
 
-/// Whether the map has it, of changes that are refused where they are made twice.
+/// Whether the map already has a change of a kind that is refused when repeated.
 fn is_in_force(change: &Change, map: &ShardMap) -> bool {
     match change {
         Change::AbortMove { id, .. } => {
@@ -171,7 +172,7 @@ mod tests {
         Json::<ChangeRequest>::from_bytes(json.as_bytes()).ok().map(|Json(wanted)| wanted)
     }
 
-    /// All nodes, which know these stores.
+    /// Reports from all nodes, each of which has these stores open.
     fn reported(map: &ShardMap, stores: &[u32]) -> Vec<NodeReport> {
         let load = |store: &u32| StoreLoad {
             store: StoreId::new(*store),

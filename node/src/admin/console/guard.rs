@@ -1,9 +1,9 @@
-//! Who may change the cluster: whoever shows the operator's token, from a tool or from this node's own page.
+//! Authorises changes: a request needs the operator token, and must come from a tool or from this node's own page.
 //!
-//! A browser shows the token only where our page puts it in, so another page cannot use it; that such a page is refused by its
-//! `Origin` as well is the second lock on the same door. Reading needs nothing: the page shows nothing of a user.
+//! Browsers never attach the token automatically, so other sites cannot use it. The `Origin` check is a second defence.
+//! Reading needs no token, because the page shows no user data.
 //!
-//! Who is refused is logged, but whoever tries tokens does not fill the log.
+//! Refusals are logged at a limited rate, so that guessing tokens cannot flood the log.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -18,7 +18,7 @@ use tertulia_runtime::{config::Secret, reload::Live};
 const WARN_EVERY: Duration = Duration::from_secs(10);
 
 pub struct Guard {
-    /// `None`: nobody may.
+    /// `None` disables all changes.
     token: Live<Option<Secret>>,
     refusals: Mutex<Refusals>,
 }
@@ -49,7 +49,7 @@ impl Guard {
         guard
     }
 
-    /// Returns whether the token is another than before.
+    /// Replaces the token, and returns whether it has changed.
     pub fn renew(&self, token: Option<Secret>) -> bool {
         self.token.update(token.filter(|token| !token.expose().is_empty()))
     }
@@ -89,7 +89,7 @@ struct Refusals {
 }
 
 impl Refusals {
-    /// One more. `Some` where it is time to speak of them, and of how many.
+    /// Counts a refusal. If a log line is due, returns the number of refusals since the last one.
     fn add(&mut self, now: Instant) -> Option<u64> {
         self.unlogged += 1;
         if self.logged.is_some_and(|at| now.saturating_duration_since(at) < WARN_EVERY) {

@@ -14,11 +14,11 @@ use tokio::time::timeout;
 
 use crate::{clock, cluster::peers::Peers, service::Own};
 
-/// A node answers from memory. Below the second after which it is asked again.
+/// The timeout for a node's status. Shorter than the one-second polling interval.
 const NODES_TIMEOUT: Duration = Duration::from_millis(700);
 const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What a node said of itself.
+/// A node's status and load. `None` if it did not answer.
 pub struct NodeReport {
     pub node: NodeId,
     pub status: Option<NodeStatus>,
@@ -32,17 +32,17 @@ pub struct QueueSeen {
     pub oldest_dead_ms: Option<i64>,
 }
 
-/// Whom there is to ask.
+/// The sources of the console's data.
 pub struct Sources {
     pub node: NodeId,
     pub own: Own,
     pub peers: Peers,
-    /// Empty where nothing is left for workers.
+    /// Empty if no feature uses workers.
     pub queues: Vec<(QueueName, Operator)>,
 }
 
 impl Sources {
-    /// Of every node of the map, in order of id.
+    /// A report for every node in the map, in id order.
     pub async fn nodes(&self, map: &ShardMap) -> Vec<NodeReport> {
         join_all(map.nodes().map(|(node, _)| self.node(node))).await
     }
@@ -68,7 +68,7 @@ impl Sources {
         self.peers.data(node)?.ask(request, CallOptions::within(NODES_TIMEOUT)).await.ok()
     }
 
-    /// `None` where Redis does not answer.
+    /// `None` if Redis does not answer.
     pub async fn queues(&self) -> Option<Vec<QueueSeen>> {
         let all = join_all(self.queues.iter().map(|(queue, operator)| look_into(*queue, operator)));
         timeout(REDIS_TIMEOUT, all).await.ok()?.into_iter().collect()

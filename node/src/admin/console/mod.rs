@@ -69,25 +69,26 @@ use crate::{
     service::Own,
 };
 
-/// Pages ask once a second: a little less, so that each of them gets another state.
+/// How long the state is cached. Slightly less than the pages' one-second polling interval, so that each poll gets a
+/// new one.
 const STATE_KEPT: Duration = Duration::from_millis(900);
-/// The longest request names a few slots.
+/// The size limit of a request's body. The largest valid one lists a few slots.
 const BODY_BYTES: usize = 4 * 1024;
 
-/// What the console works with.
+/// The console's dependencies.
 pub struct ConsoleParts {
     pub node: NodeId,
     pub raft: Raft,
     pub own: Own,
     pub auditor: Auditor,
     pub peers: Peers,
-    /// `None` where nothing is left for workers.
+    /// `None` if no feature uses workers.
     pub redis: Option<RedisClient>,
     pub config: Arc<Config>,
     pub metrics: Metrics,
 }
 
-/// Cheap to clone.
+/// The console's shared state. Cheap to clone.
 #[derive(Clone)]
 pub struct Console {
     inner: Arc<Inner>,
@@ -98,7 +99,7 @@ struct Inner {
     sources: Sources,
     guard: Guard,
     auditor: Auditor,
-    /// Held while everybody is asked: who comes meanwhile gets the same.
+    /// The cached state. Locked during a refresh, so that concurrent requests share its result.
     shown: Mutex<Option<(Instant, Bytes)>>,
     scraper: Scraper,
     configured: Targets,
@@ -116,11 +117,11 @@ struct Recorded {
     checked: Option<Checked>,
 }
 
-/// What became of a change.
+/// The response to a change request.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum ChangeAnswer {
-    /// The map's from which on it holds.
+    /// The map version that includes the change.
     Version(u64),
     Reason(String),
 }
@@ -157,7 +158,7 @@ impl Console {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// Replaces the operator token, and returns whether it is another than before.
+    /// Replaces the operator token, and returns whether it has changed.
     pub fn renew_token(&self, token: Option<Secret>) -> bool {
         self.inner.guard.renew(token)
     }
@@ -195,7 +196,7 @@ impl Console {
         answer(StatusCode::OK, range(&self.recorded().past))
     }
 
-    /// As JSON.
+    /// The cluster's state as JSON, cached for [`STATE_KEPT`].
     async fn state(&self) -> Bytes {
         self.inner.watched.notify_one();
         self.inner.checks_wanted.notify_waiters();
@@ -251,7 +252,7 @@ impl Console {
         let change = wanted.into_change(&map, &nodes)?;
         tracing::info!(?change, "an operator requested a cluster change");
         let version = changes::propose(raft, change).await?;
-        // The page is to show it with its next look.
+        // Clear the cache, so that the next poll shows the change.
         *shown.lock().await = None;
         Ok(version.get())
     }
@@ -261,7 +262,7 @@ async fn state(Part(console): Part<Console>) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], HEADERS, console.state().await).into_response()
 }
 
-/// Whether whoever asks may change anything: so that a page can tell a wrong token before it is needed.
+/// Checks the operator token, so that the page can report a wrong one before a change is attempted.
 async fn operator(Part(console): Part<Console>, headers: HeaderMap) -> Response {
     match console.inner.guard.admit(&headers) {
         Ok(()) => StatusCode::NO_CONTENT.into_response(),

@@ -18,7 +18,8 @@ use super::{Console, look::connected, state::Checked, timeline::View};
 use crate::clock;
 
 pub const STEP: Duration = Duration::from_secs(10);
-/// Every node scrapes every process. The step grows with each this many nodes, so a process is scraped once a second at most.
+/// Every node scrapes every process. The interval grows by one [`STEP`] per this many nodes, so that a process is
+/// scraped at most once a second.
 const NODES_PER_STEP: usize = 10;
 const WATCHED_EVERY: Duration = Duration::from_secs(2);
 const OBSERVE_EVERY: Duration = Duration::from_secs(1);
@@ -27,7 +28,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(300);
 const RECHECK_AFTER: Duration = Duration::from_secs(30);
 
 impl Console {
-    /// Until `stop`.
+    /// Runs the console's background work until `stop`.
     pub async fn sample(self, stop: CancellationToken) -> anyhow::Result<()> {
         tokio::select! {
             () = stop.cancelled() => {}
@@ -45,7 +46,8 @@ impl Console {
             ticks.tick().await;
             let Some(map) = self.inner.raft.map().borrow().clone() else { continue };
             let own = &self.inner.sources.own;
-            // In this order, so that whoever is gone is known to have left.
+            // Read the status first, so that a process that is missing from it after a graceful stop is also in
+            // `take_left`.
             let view = View::of(&own.status(), &map, own.directory().take_left());
             self.recorded().observations.add(clock::unix_ms(), view);
         }

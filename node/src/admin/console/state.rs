@@ -22,10 +22,10 @@ use super::{
 };
 use crate::cluster::raft::{AppliedChange, Member, RaftStatus, Voting};
 
-/// Slots that are told with their rates.
+/// The most slots whose event rates are listed.
 const BUSY_SLOTS_MAX: usize = 256;
 
-/// What the state is made of.
+/// The inputs from which a [`State`] is built.
 pub struct Seen<'a> {
     pub at_ms: i64,
     pub node: NodeId,
@@ -43,7 +43,7 @@ pub struct Seen<'a> {
     pub doctor: Option<Checked>,
 }
 
-/// What this node, and the processes that are connected to it, have found.
+/// The results of the `doctor` checks of this node and its connected processes.
 #[derive(Debug, Clone, Serialize)]
 pub struct Checked {
     pub at_ms: i64,
@@ -53,7 +53,7 @@ pub struct Checked {
 #[derive(Debug, Serialize)]
 pub struct State {
     at_ms: i64,
-    /// Who answers.
+    /// The node that serves this console.
     node: NodeId,
     can_change: bool,
     cluster: Option<ClusterId>,
@@ -61,12 +61,12 @@ pub struct State {
     term: u64,
     map_version: u64,
     slots: SlotColumns,
-    /// Those in which anything goes on, the busiest first.
+    /// The slots with any events, busiest first.
     busy_slots: Vec<BusySlot>,
     nodes: Vec<NodeLine>,
     stores: Vec<StoreLine>,
     moves: Vec<MoveLine>,
-    /// `None` where Redis does not answer.
+    /// `None` if Redis does not answer.
     queues: Option<Vec<QueueLine>>,
     /// The newest first.
     changes: Vec<ChangeLine>,
@@ -84,7 +84,7 @@ pub struct State {
 #[derive(Debug, Serialize)]
 struct RebalanceLine {
     slots_moved: u32,
-    /// With those that are moving; 0 once it has ended.
+    /// Includes the slots that are moving now. Zero once the plan has ended.
     slots_left: usize,
     /// How it ended, in words; `None` while it runs.
     end: Option<String>,
@@ -103,7 +103,7 @@ impl RebalanceLine {
     }
 }
 
-/// By slot. Columns, because there may be 16,384 of them each second.
+/// Arrays indexed by slot, which keeps the JSON small: up to 16,384 slots are sent every second.
 #[derive(Debug, Default, Serialize)]
 struct SlotColumns {
     owner: Vec<Option<NodeId>>,
@@ -117,7 +117,7 @@ struct BusySlot {
     events_per_s: f64,
 }
 
-/// What only the node knows is `None` where it does not answer.
+/// One node's row. Fields that the node itself reports are `None` if it does not answer.
 #[derive(Debug, Serialize)]
 struct NodeLine {
     node: NodeId,
@@ -133,13 +133,13 @@ struct NodeLine {
     sessions: Option<u64>,
     events_per_s: Option<f64>,
     queued_bytes: Option<u64>,
-    /// Of the oldest event that a mailbox does not have yet; 0 where there is none.
+    /// The age of the oldest event that has not reached a mailbox; 0 if there is none.
     delivery_lag_ms: Option<u64>,
     /// Why it owns as many slots as it does.
     share: String,
 }
 
-/// As all nodes that answer see it together.
+/// One store's row, aggregated over all nodes that answer.
 #[derive(Debug, Serialize)]
 struct StoreLine {
     store: StoreId,
@@ -149,7 +149,7 @@ struct StoreLine {
     slots: usize,
     events_per_s: f64,
     commits_per_s: f64,
-    /// Mean time of a commit; `None` where there was none.
+    /// Mean time of a commit; `None` if there was none.
     commit_ms: Option<f64>,
     queued_bytes: u64,
     commit: Option<Percentiles>,
@@ -168,7 +168,7 @@ struct MoveLine {
     step: String,
     sealed: bool,
     can_abort: bool,
-    /// `None` where whoever drives it does not tell.
+    /// `None` if the leader, which drives the move, has reported none.
     progress: Option<MoveProgress>,
 }
 
@@ -234,7 +234,7 @@ impl State {
     }
 }
 
-/// Events a second, by slot. One that changes hands may be told by both nodes: the one that writes says more.
+/// Events per second by slot. During a take-over two nodes may report a slot, and the higher rate is used.
 fn rates(nodes: &[NodeReport]) -> BTreeMap<Slot, f64> {
     let mut rates = BTreeMap::new();
     for slot_load in nodes.iter().filter_map(|reported| reported.load.as_ref()).flat_map(|load| &load.slots) {
@@ -316,7 +316,7 @@ fn store_lines(
             slots += 1;
             events_per_s += rates.get(&slot).copied().unwrap_or_default();
         }
-        // Each node's mean counts as often as it commits.
+        // Weight each node's mean commit time by its commit rate.
         let commits_per_s = total(loads.iter().map(|load| load.commits_per_s));
         let busy_ms: f64 = loads.iter().filter_map(|load| Some(load.commit_ms? * load.commits_per_s)).sum();
         StoreLine {
@@ -351,7 +351,7 @@ fn move_lines(map: &ShardMap, progress: &[MoveProgress]) -> Vec<MoveLine> {
     lines.collect()
 }
 
-/// Everybody who reaches this port may look, and an error of Postgres names hosts and users.
+/// Hides a move's error text: the console needs no authentication, and Postgres errors include hosts and users.
 fn without_details(progress: MoveProgress) -> MoveProgress {
     let error = progress.error.map(|_| "a store returned an error; run tertuliactl moves for details".to_owned());
     MoveProgress { error, ..progress }
@@ -389,12 +389,12 @@ impl ChangeLine {
     }
 }
 
-/// An empty sum of floats is -0.
+/// Adding 0.0 turns the -0.0 of an empty sum into 0.
 fn total(rates: impl Iterator<Item = f64>) -> f64 {
     rounded(rates.sum::<f64>() + 0.0)
 }
 
-/// With one digit behind the point.
+/// Rounds to one decimal place.
 fn rounded(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
 }

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::reach::Reach;
 
-/// Heartbeats of the other nodes. Cheap to clone; all clones are one.
+/// Heartbeats of the other nodes. Cheap to clone; clones share their state.
 #[derive(Clone, Default)]
 pub struct Heartbeats {
     inner: Arc<Mutex<Received>>,
@@ -29,12 +29,12 @@ struct Received {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Heartbeat {
     pub is_stopping: bool,
-    /// Stores that it does not reach; `None` while it does not know, and of an earlier release.
+    /// The stores that the node cannot reach. `None` if it does not know yet, or its release does not report them.
     pub stores_away: Option<Vec<StoreId>>,
 }
 
-/// A pause between two looks that is longer than this part of the timeout was a standstill of this process, or of the
-/// machine: nobody could be heard meanwhile, so it counts against nobody.
+/// A gap between two checks of more than `timeout / STALL_DIVISOR` means that this process was stalled. It could
+/// receive no heartbeats, so that time does not count against other nodes.
 const STALL_DIVISOR: u32 = 3;
 
 /// The nodes that have started at least once.
@@ -43,7 +43,7 @@ pub(super) fn started(map: &ShardMap) -> impl Iterator<Item = NodeId> {
 }
 
 impl Heartbeats {
-    /// A node, which may be this one, is alive.
+    /// Records a heartbeat of a node, which may be this one.
     pub fn received(&self, node: NodeId, heartbeat: &Heartbeat, now: Instant) {
         let mut received = self.lock();
         received.at.insert(node, now);
@@ -71,12 +71,12 @@ impl Heartbeats {
         let absent = started(map).filter(|&id| stopping.contains(&id) || is_silent(id)).collect();
         reach.retain(|node| map.node(node).is_some());
         let mut cut_off = reach.cut_off(&absent, now);
-        // One that is yet to join need not be there for all.
+        // Ignore stores that are not in the map yet; nodes need not reach those.
         cut_off.retain(|(_, store)| map.store(*store).is_some());
         Outages { absent, cut_off }
     }
 
-    /// For a node that hears no heartbeats. Once it does, everybody gets the whole timeout.
+    /// Clears all records while this node receives no heartbeats, so that every node later starts with a full timeout.
     pub fn forget(&self) {
         *self.lock() = Received::default();
     }
@@ -119,7 +119,7 @@ mod tests {
             Self { heartbeats: Heartbeats::default(), map: map(), now: Instant::now() }
         }
 
-        /// Time goes by, in which these are heard.
+        /// Advances time while the `alive` nodes send heartbeats. Returns the absent nodes.
         fn pass(&mut self, time: Duration, alive: &[u32]) -> Vec<u32> {
             let until = self.now + time;
             let mut absent = BTreeSet::new();

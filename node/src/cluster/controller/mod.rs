@@ -35,14 +35,14 @@ use crate::{
     store::Layout,
 };
 
-/// Parts of `node_timeout`: so many heartbeats may be lost before a node counts as dead.
+/// How many heartbeats a node sends per `node_timeout`.
 const BEATS_PER_TIMEOUT: u32 = 4;
-/// And so often the controller looks at who was heard.
+/// How often per `node_timeout` the controller checks the heartbeats.
 const CHECKS_PER_TIMEOUT: u32 = 12;
-/// Slots go back to a node that returns once nobody has been absent for this long, so that one that keeps dying costs
-/// take-overs only.
+/// Slots are rebalanced only after no node has been absent for this long, so that a crash-looping node does not keep
+/// getting them back.
 const BALANCE_AFTER: Duration = Duration::from_secs(5);
-/// The record is only for the console, so a stop waits little for it.
+/// The timeout for recording a shutdown in the map. It is short, because only the console needs the record.
 const RECORD_STOP_TIMEOUT: Duration = Duration::from_millis(300);
 /// Slots that change hands at once to restore the balance, and the pause before the next of them.
 const BALANCE_SLOTS: usize = 16;
@@ -60,8 +60,8 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// A new cluster makes its stores before its level rises. It differs from a cluster of the first release, which is at
-    /// level 0 too, in that nothing holds its level back.
+    /// The table layout for a new store. A new cluster creates its stores while still at level 0, so the level that it
+    /// is about to reach is used then.
     pub fn layout_of_new_stores(&self, map: &ShardMap) -> Layout {
         let level = match map.level() {
             Level::ZERO => self.peer_versions.processes().iter().map(|it| it.level).fold(self.max, Level::min),
@@ -71,7 +71,7 @@ impl Levels {
     }
 }
 
-/// Cheap to clone; all clones are one.
+/// The failure detector and slot planner. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct Controller {
     node: NodeId,
@@ -122,7 +122,7 @@ impl Controller {
         self.is_stopping.subscribe()
     }
 
-    /// Tells the voters, and itself, that this node is alive, until `stop`.
+    /// Sends heartbeats to the voters and records them locally, until `stop`.
     pub async fn beat(self, stop: CancellationToken) -> anyhow::Result<()> {
         let mut ticks = interval(self.node_timeout / BEATS_PER_TIMEOUT);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -135,7 +135,7 @@ impl Controller {
             }
             let map = self.raft.map().borrow().clone();
             let stores_away = self.store_probe.away(map.as_deref());
-            // To the leader both mean the same: the node is alive, and wants no slots.
+            // A node that is not ready yet reports itself as stopping: both mean that it is alive but wants no slots.
             let is_arriving = map.is_some_and(|map| self.arrival.obstacle(&map).is_some());
             let heartbeat = Heartbeat { is_stopping: *is_stopping.borrow_and_update() || is_arriving, stores_away };
             self.heartbeats.received(self.node, &heartbeat, Instant::now());
@@ -167,7 +167,7 @@ impl Controller {
                         (known, balanced) = (outages, None);
                         stable_since = Instant::now();
                     }
-                    // A new node counts as present until its first heartbeat, which may say that it wants no slots yet.
+                    // Delay rebalancing when a node joins: its first heartbeat may report that it wants no slots yet.
                     let started_before = std::mem::replace(&mut started, heartbeat::started(&map).count());
                     if started > started_before && map.level() >= TOPOLOGY {
                         stable_since = Instant::now();
@@ -180,7 +180,7 @@ impl Controller {
         }
     }
 
-    /// Says that this node is about to stop, and waits until others own its slots, as long as somebody may.
+    /// Announces this node's shutdown, and waits until other nodes own its slots, if any can take them.
     pub async fn hand_over(&self) {
         if self.raft.map().borrow().as_ref().is_some_and(|map| map.level() >= TOPOLOGY) {
             let stopping = TopologyChange::NodeStopping { node: self.node };
@@ -198,7 +198,7 @@ impl Controller {
                 if take_over(&current, &outages).owner_changes.is_empty() {
                     return;
                 }
-                // Whoever is to take over may stop as well.
+                // Poll too, because the nodes that could take over may stop without a change of the map.
                 let _changed_or_not = timeout(HAND_OVER_POLL, map.changed()).await;
             }
         };
@@ -268,12 +268,12 @@ fn log_outages(now: &Outages, before: &Outages) {
 async fn raise_level(raft: &Raft, to: Level) {
     match raft.propose(Change::RaiseLevel { to }).await {
         Ok(version) => tracing::info!(level = %to, %version, "raised the cluster level: all processes support it"),
-        // The next look finds it again.
+        // The next check retries.
         Err(error) => tracing::info!(level = %to, error = %clock::chain(&error), "failed to raise the cluster level"),
     }
 }
 
-/// Plans once more, on the map that every change before this led to, and proposes that.
+/// Plans again on a linearizable read of the map, and proposes the result.
 async fn propose(raft: &Raft, what: &'static str, plan: impl Fn(&ShardMap) -> Plan) {
     let proposed = async {
         let map: Option<Arc<ShardMap>> = raft.read_linearizable().await?;
@@ -287,7 +287,7 @@ async fn propose(raft: &Raft, what: &'static str, plan: impl Fn(&ShardMap) -> Pl
         tracing::info!(what, %version, slots = planned.owner_changes.len(), "slots have new owners");
         Ok::<_, ProposeError>(())
     };
-    // Whatever it was: the next look plans again, on the map as it is then.
+    // No retry is needed: the next check plans again on the current map.
     if let Err(error) = proposed.await {
         tracing::info!(what, error = %clock::chain(&error), "a controller proposal failed");
     }

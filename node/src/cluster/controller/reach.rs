@@ -17,7 +17,7 @@ use tokio::time::Instant;
 /// all nodes need to notice that a store is down.
 pub const CUT_OFF_AFTER: Duration = Duration::from_secs(3);
 const PROBATION: Backoff = Backoff::from_millis(10_000, 600_000);
-/// Then it starts again with the shortest.
+/// After this long without a change, the probation period resets to its minimum.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(3600);
 
 #[derive(Default)]
@@ -42,7 +42,7 @@ enum Reachability {
 struct Cut {
     is_on: bool,
     times: u32,
-    /// When it last changed.
+    /// When `is_on` last changed.
     at: Instant,
 }
 
@@ -87,7 +87,7 @@ impl Reach {
             let away = reports.stores.iter().filter(|(_, (is, _))| *is == Reachability::Away);
             candidates.extend(away.map(|(&store, _)| (node, store)));
         }
-        // By store, and not by pair: all nodes say it of a store that is down.
+        // Compute this once per store, not per (node, store): when a store is down, all nodes are candidates.
         let stores: BTreeSet<StoreId> = candidates.iter().map(|(_, store)| *store).collect();
         let reached_by = |store| {
             let present = self.reports.keys().filter(|node| !absent.contains(node));
@@ -120,7 +120,7 @@ impl Reach {
         self.cuts.iter().filter(|(_, cut)| cut.is_on).map(|(pair, _)| *pair).collect()
     }
 
-    /// For how long it has said this of the store.
+    /// How long the node has reported this state for the store. `None` if it reports the other one.
     fn lasts(&self, node: NodeId, store: StoreId, is: Reachability, now: Instant) -> Option<Duration> {
         let reports = self.reports.get(&node)?;
         let (reported, since) = reports.stores.get(&store).copied().unwrap_or((Reachability::Reached, reports.since));
@@ -147,7 +147,8 @@ mod tests {
             watch
         }
 
-        /// So many seconds, in which these of three nodes do not reach the store, and these are absent: who is cut off in the end.
+        /// Simulates three nodes for `seconds`, of which `away` cannot reach the store. Returns those that end up cut
+        /// off.
         fn pass(&mut self, seconds: u32, away: &[u32], absent: &[u32]) -> Vec<u32> {
             let absent: BTreeSet<NodeId> = absent.iter().map(|id| NodeId::new(*id)).collect();
             let mut cut_off = BTreeSet::new();

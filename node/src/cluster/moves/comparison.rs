@@ -10,9 +10,9 @@ pub struct Comparison {
     differing: Differing,
 }
 
-/// A copy that is as good as its source, with the connections that found that out: sealed, there is no time for new ones.
+/// A verified copy. Its connections are kept, so that no time is spent on connecting while the slots are sealed.
 pub struct Compared {
-    /// The filling that was compared. The result is invalid for any other.
+    /// The copy attempt that was compared. The result is invalid for any other.
     pub filling: Filling,
     pub source: MoveEnd,
     pub target: MoveEnd,
@@ -35,13 +35,13 @@ impl Comparison {
         Ok(Self { positions, differing })
     }
 
-    /// What differed or may have changed since. Returns how many units that was.
+    /// Compares the units that differed in the last round or have changed since. Returns their number.
     pub async fn again(&mut self, source: &MoveEnd, target: &MoveEnd, slots: &[Slot]) -> Result<usize, StoreError> {
-        // First: what changes from here on is the next round's, even if this one sees some of it.
+        // Read the positions first, so that the next round covers all changes made during this one.
         let positions = source.positions(slots).await?;
         let mut units = source.changed_since(&self.positions).await?;
         units.extend(self.differing.drain());
-        // Until this has ended well, all of them count as differing: it may be dropped at any point.
+        // Count all units as differing until they are compared, because this future can be cancelled.
         self.differing = units;
         let compared = self.differing.len();
         self.differing = source.compare_some(target, &self.differing).await?;

@@ -16,12 +16,12 @@ use crate::{
     store::{StoreError, Stores},
 };
 
-/// How long a copy may meet errors without getting on before it is aborted.
+/// How long a copy may keep failing without progress before it is aborted.
 pub const GIVE_UP_AFTER: Duration = Duration::from_secs(60);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// The pause between retries while slots are sealed.
 const RETRY_PAUSE_SEALED: Duration = Duration::from_millis(10);
-/// And for changes that were not applied.
+/// The pause after a proposal that was not applied.
 const PROPOSE_PAUSE: Duration = Duration::from_millis(50);
 /// An aborted move stays in the map for this long, so that `tertuliactl` sees the reason when it polls.
 const ABORT_SHOWN: Duration = Duration::from_secs(3);
@@ -36,7 +36,7 @@ pub struct Driver {
     pub levels: Levels,
 }
 
-/// A copy that meets errors, and had come so far when that began.
+/// When a copy began to fail, and its progress at that time.
 struct Failing {
     since: Instant,
     done: u32,
@@ -90,7 +90,7 @@ impl Driver {
                         }
                         step => {
                             let pause = if step == MoveStep::Sealed { RETRY_PAUSE_SEALED } else { RETRY_PAUSE };
-                            // A map with newer epochs is worth a try at once.
+                            // Retry early if the map changes, because new epochs may fix the error.
                             let _newer_or_not = timeout(pause, map.changed()).await;
                             continue;
                         }
@@ -123,7 +123,7 @@ impl Driver {
                     _ => {}
                 }
             }
-            // Another change came first, or nobody can tell: the map will.
+            // Another change won, or the outcome is unknown. The next iteration reads the map again.
             Err(error) => {
                 tracing::info!(id = %self.id, error = %clock::chain(&error), ?change, "failed to update a move in the shard map");
                 sleep(PROPOSE_PAUSE).await;
@@ -131,7 +131,7 @@ impl Driver {
         }
     }
 
-    /// Does what the step asks for. The change is the one to the next step.
+    /// Performs the move's current step, and returns the map change that leads to the next one.
     async fn carry_out(
         &self,
         map: &ShardMap,
@@ -184,6 +184,6 @@ async fn leaves(mut map: watch::Receiver<Option<Arc<ShardMap>>>, id: MoveId, ste
     let is_there = |map: &Option<Arc<ShardMap>>| {
         map.as_ref().and_then(|map| map.move_entry(id)).is_some_and(|entry| entry.step == step)
     };
-    // Ends with the Raft module as well.
+    // An error means that Raft has stopped, which also ends the wait.
     let _map_or_end = map.wait_for(|map| !is_there(map)).await;
 }

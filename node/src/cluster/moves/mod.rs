@@ -31,17 +31,17 @@ use crate::{
     store::{StoreError, Stores},
 };
 
-/// How often a driver that ended is looked for.
+/// How often to check for drivers that have exited.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How often the leader looks for what a driver made that was so late that its move had ended: a replication slot that nobody
-/// reads keeps its store's log until the disk is full.
+/// How often the leader removes objects that a stale driver created after its move had ended. An unused replication
+/// slot retains WAL until the disk is full.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
 pub struct Mover {
     pub raft: Raft,
     pub stores: Stores,
-    /// What one move copies in a second.
+    /// The copy rate limit of each move.
     pub bytes_per_second: u64,
     /// How long a driver leaves slots sealed before it proposes to abort.
     pub sealed_max: Duration,
@@ -85,7 +85,7 @@ impl Mover {
                 changed = leadership.changed() => changed?,
                 _ = looks.tick(), if !drivers.is_empty() => {}
                 _ = sweeps.tick(), if leads => {
-                    // Where the last one hangs, it is given up.
+                    // Replacing the handle aborts the previous sweep, if it hangs.
                     _sweeping = AbortOnDropHandle::new(tokio::spawn(sweep(self.raft.clone(), self.stores.clone())));
                 }
             }
@@ -98,7 +98,8 @@ async fn sweep(raft: Raft, stores: Stores) {
     for (id, store) in stores.all().iter() {
         let swept = async {
             let found = store.moves_with_objects(cluster).await?;
-            // After it: a move is in the map before anything is made for it.
+            // Read the map after listing the objects. A move enters the map before it creates any, so none in use looks
+            // stray.
             let Ok(Some(map)) = raft.read_linearizable().await else { return Ok(()) };
             for stray in found.into_iter().filter(|id| map.move_entry(*id).is_none()) {
                 tracing::warn!(store = %id, %stray, "removing leftovers of an earlier move");
@@ -108,7 +109,7 @@ async fn sweep(raft: Raft, stores: Stores) {
             }
             Ok::<_, StoreError>(())
         };
-        // The next one tries again.
+        // The next sweep retries.
         if let Err(error) = swept.await {
             tracing::debug!(store = %id, error = %clock::chain(&error), "failed to clean up leftovers of earlier moves");
         }

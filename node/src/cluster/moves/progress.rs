@@ -10,7 +10,7 @@ use tertulia_shard_map::MoveId;
 use tertulia_wire::cluster::{MoveProgress, MoveStage};
 use tokio::time::Instant;
 
-/// Cheap to clone; all clones are one.
+/// The progress of each move. Cheap to clone; clones share their state.
 #[derive(Clone, Default)]
 pub struct Progresses {
     inner: Arc<Mutex<BTreeMap<MoveId, Known>>>,
@@ -47,7 +47,7 @@ impl Progresses {
         }
     }
 
-    /// Slots that were copied, and those that were compared.
+    /// A progress counter: the slots copied plus the slots compared.
     pub fn slots_done(&self, id: MoveId) -> u32 {
         self.lock().get(&id).map_or(0, |known| known.progress.slots_copied + known.progress.slots_compared)
     }

@@ -15,16 +15,17 @@ use super::{
 use crate::store::{Copied, Drained, Filling, MoveEnd, MoveTable, Stamp, Store, StoreError};
 
 const COPY_POLL: Duration = Duration::from_millis(50);
-/// How often tables that are waited for are asked whether they ever will be copied.
+/// How often to check whether a table's copy is permanently stuck.
 const STRANDED_POLL: Duration = Duration::from_secs(1);
-/// The target is so close that the seal will not be long.
+/// The replication lag, in bytes, below which the seal will be short.
 const LAG_MAX: u64 = 1024 * 1024;
 const LAG_POLL: Duration = Duration::from_millis(100);
 const DRAIN_POLL: Duration = Duration::from_millis(2);
-/// What differs, or was written meanwhile, is compared again until a round is as short as the last one is to be…
+/// Differing and changed rows are compared again until a round is this fast and leaves this few differences. That
+/// bounds the last round, which runs while writes are stopped.
 const ROUND_MAX: Duration = Duration::from_millis(150);
 const DIFFERING_MAX: usize = 256;
-/// …or for so long.
+/// The time limit for repeating the comparison.
 const ROUNDS_TIMEOUT: Duration = Duration::from_secs(20);
 const ROUND_PAUSE: Duration = Duration::from_millis(20);
 
@@ -37,7 +38,7 @@ pub struct Stage<'a> {
     pub slots: Vec<Slot>,
 }
 
-/// Copying.
+/// The copy step.
 impl Stage<'_> {
     /// Copies until the target lacks only the most recent writes.
     pub async fn copy(&self) -> Result<Result<Compared, AbortReason>, StoreError> {
@@ -75,7 +76,7 @@ impl Stage<'_> {
         Ok(same.map(|()| Compared { filling, source, target, comparison }))
     }
 
-    /// What an earlier driver has begun, if it can be gone on with.
+    /// The copy attempt of an earlier driver, if it can be resumed.
     async fn begun(&self, source: &MoveEnd, target: &MoveEnd) -> Result<Option<Filling>, StoreError> {
         let Some(mark) = target.mark().await?.filter(|mark| !mark.is_closed) else { return Ok(None) };
         let same =
@@ -91,7 +92,7 @@ impl Stage<'_> {
 
     async fn begin(&self, source: &MoveEnd, target: &MoveEnd) -> Result<Filling, StoreError> {
         let filling = target.begin_fill(source.timeline().await?).await?;
-        // Of earlier fillings.
+        // Remove what earlier attempts have left.
         target.unsubscribe().await?;
         source.unpublish().await?;
         source.drop_sync_slots(Some(target)).await?;
@@ -101,11 +102,11 @@ impl Stage<'_> {
         Ok(filling)
     }
 
-    /// As many tables at a time as may be copied in a second, or one.
+    /// Copies the tables in batches of one second's worth of the rate limit, and at least one table.
     async fn fill(&self, source: &MoveEnd, target: &MoveEnd, filling: Filling) -> Result<(), StoreError> {
         let tables = source.tables(filling).await?;
         let mut done = tables.iter().take_while(|table| table.is_published).count();
-        // An earlier driver may have published them and gone.
+        // An earlier driver may have published these tables and stopped before they were copied.
         if done > 0 {
             self.report_copied(&tables, done);
             target.copy_published(filling).await?;
@@ -155,7 +156,7 @@ impl Stage<'_> {
 
     async fn catch_up(&self, source: &MoveEnd, target: &MoveEnd, filling: Filling) -> Result<(), StoreError> {
         loop {
-            // An error of the subscription ends the waiting.
+            // Called only for its error, so that a failed subscription ends the wait.
             target.tables_to_copy(filling).await?;
             let lag = target.lag(filling, source).await?;
             self.driver.progresses.update(self.driver.id, |progress| {
@@ -170,10 +171,10 @@ impl Stage<'_> {
     }
 }
 
-/// Sealed.
+/// The sealed step, during which the slots take no writes.
 impl Stage<'_> {
-    /// The slots take no more writes; when this is done, the target has all that they have, durably. Takes what an attempt
-    /// before it has compared, and gives it back where the same connections may do.
+    /// Seals the slots and waits until the target durably has all their data. Reuses the comparison in `compared`, and
+    /// puts it back for a retry if its connections still work.
     pub async fn finish(&self, compared: &mut Option<Compared>) -> Result<Result<(), AbortReason>, StoreError> {
         self.report_stage(MoveStage::Sealed);
         let mut watch = Stopwatch::new();
@@ -185,7 +186,7 @@ impl Stage<'_> {
             }
         };
         let finished = self.finish_between(&source, &target, &mut comparison, &mut watch).await;
-        // Not of connections that are broken.
+        // Keep the comparison for a retry, unless its connections may be broken.
         if let (Ok(_) | Err(StoreError::Unreadable(_)), Some((filling, comparison))) = (&finished, comparison) {
             *compared = Some(Compared { filling, source, target, comparison });
         }
@@ -212,13 +213,14 @@ impl Stage<'_> {
             target.close_fill(mark.filling).await?;
         }
         let drained = watch.lap();
-        // Its commit makes durable what replication has brought: that was not waited for.
+        // This synchronous commit also makes the replicated rows durable; replication itself commits asynchronously.
         target.copy_cursors(source).await?;
         if let Err(reason) = self.same_timelines(source, target).await? {
             return Ok(Err(reason));
         }
         let closed = watch.lap();
-        // Where another driver has compared, or has filled anew meanwhile, all is to be compared: of small slots there is time.
+        // Without a comparison of this copy attempt, compare everything now. For small slots that fits in the seal's
+        // time limit.
         let comparison = match compared {
             Some((filling, comparison)) if *filling == mark.filling => comparison,
             _ => {
@@ -245,7 +247,7 @@ impl Stage<'_> {
     }
 }
 
-/// Cleaning up.
+/// The clean-up after a move has finished or was aborted.
 impl Stage<'_> {
     /// Cleans up the source after the flip.
     pub async fn clean_up_source(&self) -> Result<(), StoreError> {
@@ -261,7 +263,7 @@ impl Stage<'_> {
     pub async fn clean_up_target(&self) -> Result<(), StoreError> {
         self.report_stage(MoveStage::CleaningUp);
         let source = self.end_to_clean(self.source).await?;
-        // First, whatever becomes of the target: what nobody fetches piles up in the source.
+        // Clean up the source first, even if the target is down: an unused replication slot makes WAL pile up.
         source.unpublish().await?;
         source.forget_marker().await?;
         let target = self.end_to_clean(self.target).await?;
@@ -276,7 +278,7 @@ impl Stage<'_> {
 
     async fn drop_slots(&self, end: &MoveEnd) -> Result<(), StoreError> {
         for slot in end.give_up().await? {
-            // The log first: without it, nobody takes the rest for a whole slot.
+            // Drop the log first, so that a partly deleted slot cannot be mistaken for a complete one.
             end.drop_partitions(slot).await?;
             end.delete_rows(slot).await?;
         }
@@ -284,7 +286,7 @@ impl Stage<'_> {
     }
 }
 
-/// Tells how long each part of something took, in milliseconds.
+/// Measures consecutive phases, in milliseconds.
 struct Stopwatch(Instant);
 
 impl Stopwatch {

@@ -1,4 +1,4 @@
-//! What three members agree on, and do not, while one of them is lost, late, cut off or lied to.
+//! Tests of consensus among three members while one is down, lagging, partitioned or sent invalid requests.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

@@ -63,7 +63,8 @@ mod tests {
     const OTHER_STORE: StoreId = StoreId::new(2);
     const MOVE: MoveId = MoveId::new(3);
 
-    /// These bytes are in the files of nodes that run: neither may ever change.
+    /// Asserts that `value` encodes to `golden` and back. Deployed nodes have these bytes on disk, so they must never
+    /// change.
     fn is_stored_as<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(value: &T, golden: &[&[u8]]) {
         let golden = golden.concat();
         let encoded = encode(value).unwrap();

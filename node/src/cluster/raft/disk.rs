@@ -32,8 +32,8 @@ const READ_BYTES_MAX: usize = tertulia_wire::limits::CLUSTER_FRAME_BYTES / 8;
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
 const META: TableDefinition<&str, &[u8]> = TableDefinition::new("meta");
 
-/// Its first byte is the format's version and, on top of that, the level that the cluster has been at: releases that do not know
-/// levels refuse it as a format that they do not read.
+/// The key of the node's id. The value's first byte is the format version plus the cluster's level, so releases that
+/// predate levels reject the file as an unknown format.
 const NODE: &str = "node";
 const VOTE: &str = "vote";
 const COMMITTED: &str = "committed";
@@ -141,7 +141,8 @@ impl Disk {
         Ok(self.get::<Option<LogId>>(COMMITTED)?.flatten())
     }
 
-    /// Reaches the disk with the next durable write: without it a start applies less, until a leader says more.
+    /// Not synced until the next durable write. If it is lost, a restart applies fewer entries until the leader reports
+    /// the commit index.
     pub(super) fn save_committed(&self, committed: Option<LogId>) -> Result<()> {
         let mut txn = self.db.begin_write()?;
         txn.set_durability(Durability::None)?;
@@ -188,7 +189,7 @@ impl Disk {
         Ok(txn.commit()?)
     }
 
-    /// Forgets the log up to and with `upto`, and remembers that it did.
+    /// Deletes the log up to and including `upto`, and records that position.
     pub(super) fn purge(&self, upto: LogId) -> Result<()> {
         let txn = self.begin_durable()?;
         txn.open_table(LOG)?.retain_in(..=upto.index, |_, _| false)?;
@@ -265,7 +266,7 @@ fn decode<T: DeserializeOwned>(what: &str, bytes: &[u8]) -> Result<T> {
 
 pub(super) fn stamp_of(node: NodeId, level: Level) -> Result<Vec<u8>> {
     let mut stamp = encode(NODE, &node)?;
-    // Levels are few: one a release that needs one.
+    // One byte is enough, because there are only a few levels.
     stamp[0] = FORMAT_VERSION.saturating_add(u8::try_from(level.get()).unwrap_or(u8::MAX));
     Ok(stamp)
 }

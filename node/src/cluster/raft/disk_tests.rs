@@ -93,7 +93,7 @@ async fn a_file_of_a_level_opens_for_releases_that_speak_it_alone() {
         "{refused}"
     );
     assert_eq!(stamp_of(NODE, Level::ZERO).unwrap(), codec::encode(&NODE).unwrap(), "as the first release has it");
-    // What that one would say.
+    // A release that predates levels rejects the stamp with this error.
     let stamped = stamp_of(NODE, Level::new(1)).unwrap();
     let error = codec::decode::<NodeId>(&stamped).unwrap_err();
     assert_eq!(error.to_string(), "format version 2, this build reads version 1");

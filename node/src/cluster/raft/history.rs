@@ -17,16 +17,16 @@ const CHANGES_KEPT: usize = 200;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AppliedChange {
-    /// The map's after the change.
+    /// The map's version after the change.
     pub version: MapVersion,
-    /// When this node applied it, in milliseconds since 1970; `None` where it happened before its last start.
+    /// When this node applied it, in milliseconds since 1970; `None` if it happened before its last start.
     pub at_ms: Option<i64>,
     pub description: ChangeDescription,
     /// `None` if the timeline does not show it.
     pub event: Option<MapEvent>,
 }
 
-/// Cheap to clone; all clones are one.
+/// The recently applied changes. Cheap to clone; clones share their state.
 #[derive(Debug, Clone, Default)]
 pub struct History {
     changes: Arc<Mutex<VecDeque<AppliedChange>>>,

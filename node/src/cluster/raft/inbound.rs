@@ -49,6 +49,6 @@ async fn answer(raft: &openraft::Raft<super::Types>, request: Request) -> Respon
 }
 
 fn encode(response: &Response) -> Bytes {
-    // A response holds numbers, options and text only.
+    // Encoding cannot fail: a response holds only numbers, options and text.
     codec::encode(response).expect("a response can be written as MessagePack").into()
 }

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::{ProposeError, Raft, types::RaftNodeId};
 
-/// Electing the first leader and committing the first map.
+/// The timeout for electing the first leader and committing the first map.
 const FIRST_MAP_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Raft {
@@ -30,18 +30,18 @@ impl Raft {
         if let Some(existing) = self.cluster() {
             return Err(ProposeError::Refused(ChangeRefused::AlreadyInitialised(existing)));
         }
-        // Before anything is decided: a genesis that is refused would leave members without a map.
+        // Validate the genesis first. If it were refused after Raft is initialised, the members would have no map.
         apply(None, &genesis).map_err(ProposeError::Refused)?;
         let members: BTreeMap<RaftNodeId, BasicNode> =
             members.into_iter().map(|(node, address)| (node.get().into(), BasicNode::new(address))).collect();
         match self.inner.raft.initialize(members).await {
-            // Not allowed: this node has a log. It may lack the map still.
+            // `NotAllowed` means that this node already has a log. It may still lack the map, so continue.
             Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
             Err(RaftError::APIError(InitializeError::NotInMembers(_))) => return Err(ProposeError::NotAMember),
             Err(RaftError::Fatal(_)) => return Err(ProposeError::Stopped),
         }
         match self.propose_anywhere(genesis, FIRST_MAP_TIMEOUT).await {
-            // A refusal may answer the second try of a genesis that was applied: the map says whose it is.
+            // A retried genesis is refused if its first attempt was applied, so check the map's cluster id instead.
             Ok(_) | Err(ProposeError::Refused(_) | ProposeError::RefusedByLeader(_)) => self.wait_for_map().await?,
             Err(error) => return Err(error),
         }
@@ -56,7 +56,7 @@ impl Raft {
         self.inner.map.borrow().as_ref().map(|map| map.cluster())
     }
 
-    /// Where another node leads, the map is applied there first.
+    /// Waits until this node has applied the first map, which a follower does later than the leader.
     async fn wait_for_map(&self) -> Result<(), ProposeError> {
         let mut map = self.map();
         match timeout(FIRST_MAP_TIMEOUT, map.wait_for(Option::is_some)).await {

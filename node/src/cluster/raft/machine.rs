@@ -33,12 +33,13 @@ pub(super) struct Machine {
     node: NodeId,
     /// Index of the last entry that was in the log when this node started.
     found: Option<u64>,
-    /// Whether what is applied happens now: from this node's own start on. Before that it learns what it has missed.
+    /// False while replaying old entries, and true once this node's own start is applied. Only later changes get a
+    /// timestamp.
     is_current: bool,
 }
 
 impl Machine {
-    /// The state of the last snapshot.
+    /// Restores the state from the last snapshot.
     pub(super) fn load(disk: Arc<Disk>, node: NodeId) -> Result<Self, DiskError> {
         let applied = match disk.snapshot()? {
             Some(StoredSnapshot { meta, state }) => {
@@ -46,14 +47,14 @@ impl Machine {
             }
             None => Applied::default(),
         };
-        // A snapshot may have been received in the last moment before a crash, and its level not have been noted down.
+        // Save the level again, in case the node crashed between storing a snapshot and recording its level.
         disk.save_level(applied.state.map.as_ref().map(|map| map.level()).unwrap_or_default())?;
         let published = watch::Sender::new(applied.state.map.clone());
         let found = disk.log_ends()?.last.map(|last| last.index);
         Ok(Self { disk, applied, published, history: History::default(), node, found, is_current: false })
     }
 
-    /// What is applied from now on.
+    /// A handle to the list of applied changes.
     pub(super) fn history(&self) -> History {
         self.history.clone()
     }
@@ -63,7 +64,7 @@ impl Machine {
         self.published.subscribe()
     }
 
-    /// Keeps the map's receivers from ending with the machine.
+    /// A sender that keeps the map's channel open after the state machine is dropped.
     pub(super) fn map_sender(&self) -> watch::Sender<Option<Arc<ShardMap>>> {
         self.published.clone()
     }
@@ -85,7 +86,8 @@ impl Machine {
         }
     }
 
-    /// On the disk before anybody here acts on it: what is written at a level is not for a release below it.
+    /// Persists a raised level before the map is published, so that an older release cannot start on data written at
+    /// that level.
     async fn save_level(&self) -> Result<(), StorageError> {
         let level = |map: &Option<Arc<ShardMap>>| map.as_ref().map(|map| map.level()).unwrap_or_default();
         let (before, now) = (level(&self.published.borrow()), level(&self.applied.state.map));

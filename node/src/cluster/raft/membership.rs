@@ -15,15 +15,15 @@ use super::{
     types::{LogId, RaftNodeId, node_id},
 };
 
-/// For the whole log, or a snapshot and what came after it.
+/// How long a new member may take to receive the log or a snapshot.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
-/// A member that lacks no more entries than these has the log.
+/// A member that lags by at most this many entries counts as caught up.
 const BEHIND_MAX: u64 = 16;
 
 type WriteError = RaftError<RaftNodeId, ClientWriteError<RaftNodeId, BasicNode>>;
 
-/// What becomes of those who lose their vote.
+/// Whether removed voters stay as learners or leave the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Former {
     Learn,
@@ -35,12 +35,13 @@ fn ids<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> BTreeSet<RaftNodeId> 
 }
 
 impl Raft {
-    /// Carries the change out, where this node leads. Asking again for what was done is harmless.
+    /// Applies a membership change. Works only on the leader, and is idempotent.
     pub async fn change_membership(&self, change: MembershipChange) -> Result<(), ProposeError> {
         let _turn = self.turn_to_change_members().await;
         match change {
             MembershipChange::Add { node, address } => {
-                // It has no vote before it has the log: else it would count against the quorum, and could not be one of it.
+                // Add the node as a learner first. A voter without the log would raise the quorum without helping to
+                // reach it.
                 let learns = self.inner.raft.add_learner(node.get().into(), BasicNode::new(address), true);
                 let learned = timeout(CATCH_UP_TIMEOUT, learns).await.map_err(|_| ProposeError::Timeout)?;
                 learned.map_err(|error| self.membership_error(error))?;
@@ -52,7 +53,7 @@ impl Raft {
             }
             MembershipChange::Remove { node } => {
                 self.change_members(ChangeMembers::RemoveVoters(ids([&node])), Former::Leave).await?;
-                // One that never got a vote.
+                // Also remove the node if it was only a learner.
                 self.remove_learner(node).await
             }
             MembershipChange::Snapshot => self.inner.raft.trigger().snapshot().await.map_err(|_| ProposeError::Stopped),
@@ -64,7 +65,8 @@ impl Raft {
         self.inner.changing_members.lock().await
     }
 
-    /// The members, of which none is `lost`, and whether a change of voters is half done. `None` unless this node leads.
+    /// The members, with `lost` left empty, and whether a change of voters is in progress. `None` unless this node
+    /// leads.
     pub fn members(&self) -> Option<(RaftMembers, bool)> {
         let metrics = self.inner.raft.metrics().borrow().clone();
         let (membership, last) = (metrics.membership_config.membership(), metrics.last_log_index?);

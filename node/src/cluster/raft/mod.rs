@@ -70,15 +70,15 @@ pub use self::{
     status::{Leadership, Member, RaftStatus, Role, Voting},
 };
 
-/// A snapshot is taken after so many log entries…
+/// A snapshot is taken after this many log entries.
 const SNAPSHOT_EVERY_ENTRIES: u64 = 1000;
-/// …and so many stay behind it, for followers that lag a little.
+/// This many entries before a snapshot are kept, for followers that lag a little.
 const ENTRIES_KEPT_BEHIND_SNAPSHOT: u64 = 500;
 /// Most entries in one request to a follower.
 const REQUEST_ENTRIES_MAX: u64 = 256;
-/// Sending, storing and installing a whole snapshot.
+/// The timeout for sending, storing and installing a snapshot.
 const SNAPSHOT_TIMEOUT_MS: u64 = 5000;
-/// Who has known no leader for the longest time of so many elections is cut off from the majority, or there is none.
+/// After this many election timeouts without a leader, a node assumes that it cannot reach a majority.
 const LEADERLESS_ELECTIONS: u32 = 4;
 /// How long [`Raft::shutdown`] waits for openraft's tasks to let go of the disk.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -95,7 +95,7 @@ pub struct RaftConfig {
     pub election_max: Duration,
 }
 
-/// This node's part in Raft. Cheap to clone; all clones are one.
+/// This node's part in Raft. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct Raft {
     inner: Arc<Inner>,
@@ -108,7 +108,8 @@ struct Inner {
     /// When there last was a leader with a majority behind it.
     led: watch::Receiver<Option<Instant>>,
     leaderless_max: Duration,
-    /// So that who follows these does not end before it is told to: that Raft has failed is for Raft's own task to say.
+    /// Keeps both channels open, so that a Raft failure is reported by Raft's own task, not by each task that watches
+    /// them.
     _kept_open: (watch::Sender<Option<Arc<ShardMap>>>, watch::Sender<Leadership>),
     peers: Arc<Peers>,
     /// Requests of other members that are being answered.
@@ -195,18 +196,19 @@ impl Raft {
         self.inner.leadership.clone()
     }
 
-    /// Whether there is a leader with a majority behind it, as far as this node knows. The time of an election does not count.
+    /// Whether there is a leader with a majority behind it, as far as this node knows. It stays true during a normal
+    /// election.
     pub fn is_led(&self) -> bool {
         self.inner.led.borrow().is_some_and(|at| at.elapsed() < self.inner.leaderless_max)
     }
 
-    /// Tells the other voters that this node is alive, each within the time or not at all. Waits for nothing.
+    /// Sends a heartbeat to the other voters in the background, with `within` as its timeout.
     pub fn beat(&self, heartbeat: &Call, within: Duration) {
         let own = NodeId::new(self.inner.raft.metrics().borrow().id as u32);
         for (node, member) in self.status().members {
             if node != own && member.voting == Voting::Voter {
                 let (client, heartbeat) = (self.inner.peers.client(node, &member.address), heartbeat.clone());
-                // One that is lost is followed by another.
+                // Errors are ignored, because the next heartbeat follows soon.
                 tokio::spawn(async move { client.call(heartbeat, CallOptions::within(within)).await });
             }
         }
@@ -229,7 +231,7 @@ impl Raft {
         metrics.membership_config.membership().voter_ids().any(|id| id == metrics.id)
     }
 
-    /// A node has said where it is. It cannot write that into the map before the leader reaches it.
+    /// Uses the address that a node has reported directly. It cannot update the map until the leader reaches it there.
     pub fn found_at(&self, node: NodeId, address: &str) {
         self.inner.peers.moved(node, address);
     }

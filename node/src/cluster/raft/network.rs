@@ -96,7 +96,7 @@ impl Peer {
             Err(error) => return Err(unreachable(&error)),
         };
         match codec::decode(&bytes) {
-            // To ask again at once would end the same way: openraft pauses only for a member that is unreachable.
+            // An immediate retry would fail too, and openraft backs off only for errors of the kind `Unreachable`.
             Ok(Response::Failed(reason)) => Err(failed(reason)),
             Ok(response) => Ok(response),
             Err(error) => Err(unreachable(&error)),

@@ -13,18 +13,17 @@ use tokio::sync::watch;
 /// connection.
 pub type MakeClient = Arc<dyn Fn(NodeId, &str) -> Client + Send + Sync>;
 
-/// openraft asks for a way to a member at every vote and every linearizable read: each gets the same client, and so the
-/// same connection.
+/// Caches a client per member, because openraft requests a new one for every vote and linearizable read.
 pub(super) struct Peers {
     make: MakeClient,
-    /// As many as the cluster has members.
+    /// One entry per cluster member.
     known: Mutex<HashMap<NodeId, Known>>,
 }
 
 #[derive(Default)]
 struct Known {
     client: Option<Client>,
-    /// Raft's membership keeps the address that a node has joined with, so this one goes before it.
+    /// The node's current address. It overrides Raft's membership, which keeps the address that the node joined with.
     moved_to: Option<String>,
 }
 
@@ -63,7 +62,7 @@ impl Peers {
     }
 }
 
-/// Takes over each address that changes in the map.
+/// Updates the clients whenever a node's address changes in the map.
 pub(super) async fn follow_addresses(
     peers: Arc<Peers>,
     mut maps: watch::Receiver<Option<Arc<ShardMap>>>,

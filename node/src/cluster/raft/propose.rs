@@ -22,13 +22,13 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 pub enum ProposeError {
     #[error("this node is not the Raft leader")]
     NotLeader { leader: Option<NodeId> },
-    /// The rules of the map forbid it. Final, for this map.
+    /// The change is invalid for the current map. A retry on the same map fails too.
     #[error("the change was refused")]
     Refused(#[source] ChangeRefused),
-    /// As [`ProposeError::Refused`], where the leader is another node: it tells the reason as text only.
+    /// Like [`ProposeError::Refused`], but from a remote leader, which sends the reason only as text.
     #[error("the leader refused the change: {0}")]
     RefusedByLeader(String),
-    /// Who takes part in Raft cannot be changed like that, or not now.
+    /// The change of Raft's membership is invalid, or not possible now.
     #[error("cannot change the Raft membership: {0}")]
     Membership(String),
     /// No leader with a quorum answered in time. The change may be applied later, or never.
@@ -57,7 +57,7 @@ impl From<ProposeError> for Refusal {
 }
 
 impl Raft {
-    /// Applies a change, where this node leads. The version is the map's after the change; [`Raft::map`] shows it.
+    /// Applies a change, if this node leads. Returns the map's new version; [`Raft::map`] shows it.
     ///
     /// After [`ProposeError::Timeout`], and after [`ProposeError::NotLeader`] where the leadership was lost meanwhile,
     /// the change may still be applied. Proposing it again is safe: a change names what it expects.
@@ -82,8 +82,8 @@ impl Raft {
         }
     }
 
-    /// Applies a change through whichever node leads, trying again `within` a time. A refusal after a try whose answer
-    /// was lost may mean that that try was applied: the map tells.
+    /// Applies a change through the current leader, retrying for up to `within`. A refusal can mean that an earlier
+    /// attempt was applied and its answer lost, so callers should check the map.
     pub async fn propose_anywhere(&self, change: Change, within: Duration) -> Result<MapVersion, ProposeError> {
         let deadline = Instant::now() + within;
         let mut leadership = self.leadership();
@@ -99,7 +99,7 @@ impl Raft {
             let tried = tokio::select! {
                 biased;
                 tried = timeout_at(deadline, attempt) => tried,
-                // The leader is another by now: the answer of the old one may never come.
+                // The leader has changed, and the old one may never answer.
                 Ok(_) = leadership.wait_for(|now| *now != known) => continue,
             };
             let error = match tried {
@@ -113,12 +113,12 @@ impl Raft {
             if Instant::now() + RETRY_INTERVAL >= deadline {
                 return Err(error);
             }
-            // A new leader is worth a try at once, an old one only after a pause.
+            // Retry after a pause, or at once if the leader changes.
             let _ = timeout(RETRY_INTERVAL, leadership.changed()).await;
         }
     }
 
-    /// The map after every change that was acknowledged before this call. Only the leader can tell.
+    /// The map after every change that was acknowledged before this call. Works only on the leader.
     pub async fn read_linearizable(&self) -> Result<Option<Arc<ShardMap>>, ProposeError> {
         let deadline = Instant::now() + COMMIT_TIMEOUT;
         loop {
@@ -128,7 +128,7 @@ impl Raft {
                 Err(RaftError::APIError(CheckIsLeaderError::ForwardToLeader(forward))) => {
                     return Err(self.not_leader(forward.leader_id));
                 }
-                // Followers that have just restarted count again in a moment.
+                // Retry, because followers that have just restarted will soon answer again.
                 Err(RaftError::APIError(CheckIsLeaderError::QuorumNotEnough(_))) => sleep(RETRY_INTERVAL).await,
                 Err(RaftError::Fatal(_)) => return Err(ProposeError::Stopped),
             }

@@ -17,7 +17,8 @@ use super::{
     types::{LogId, Membership, RaftNodeId, Snapshot, SnapshotMeta, State, Vote},
 };
 
-/// Above any term or index that a remaining node can have reached since the operator asked for them.
+/// Added to the term and index, so that they exceed any that a surviving node has reached since the recovery was
+/// planned.
 const MARGIN: u64 = 1_000_000;
 /// No node has this id.
 const NOBODY: RaftNodeId = 0;

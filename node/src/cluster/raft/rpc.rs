@@ -20,7 +20,7 @@ pub(super) enum Request {
 }
 
 impl Request {
-    /// Who a request claims to come from: leaders and candidates speak for themselves only.
+    /// The node that the request claims to come from, which is the one in its vote.
     pub(super) fn sender(&self) -> Option<RaftNodeId> {
         let vote = match self {
             Self::AppendEntries(request) => &request.vote,

@@ -103,8 +103,8 @@ fn leadership(metrics: &Metrics) -> Leadership {
     }
 }
 
-/// When there last was a leader with a majority behind it, as far as this node knows. A leader that is cut off believes in
-/// itself, but nobody answers it; a voter whose leader is silent stands for election, and knows none.
+/// When there last was a leader with a majority behind it, as far as this node knows. A partitioned leader still
+/// reports itself as leader, so its last quorum acknowledgement counts. A voter that loses its leader reports none.
 fn led_at(metrics: &Metrics, now: Instant) -> Option<Instant> {
     match leadership(metrics) {
         Leadership::Unknown => None,
@@ -115,8 +115,8 @@ fn led_at(metrics: &Metrics, now: Instant) -> Option<Instant> {
     }
 }
 
-/// Publishes the leadership as it changes, and when it last had a majority. An error once openraft has stopped unasked:
-/// its log can no longer be trusted to move, so the process must end.
+/// Publishes the leadership as it changes, and when it last had a majority. Fails if openraft stops unexpectedly, which
+/// ends the process.
 pub(super) async fn follow(
     mut metrics: watch::Receiver<Metrics>,
     publish: watch::Sender<Leadership>,

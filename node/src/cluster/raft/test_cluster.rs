@@ -32,7 +32,7 @@ use super::{Leadership, Raft, RaftConfig, fixtures::genesis};
 pub(super) const DEADLINE: Duration = Duration::from_secs(20);
 pub(super) const CLUSTER: u128 = 7;
 
-/// Which nodes nobody hears, nor they anybody.
+/// The nodes that are partitioned from all others.
 pub(super) type CutOff = watch::Sender<Vec<NodeId>>;
 
 /// Takes the calls of the other members, as the node's real service does.
@@ -123,7 +123,7 @@ impl Cluster {
         cluster
     }
 
-    /// With the members' real addresses, as the next: Raft goes by those in the map.
+    /// A genesis with the members' real addresses, because Raft connects to those in the map.
     pub(super) fn genesis(&self, cluster: u128) -> Change {
         let mut change = genesis(cluster);
         if let Change::Genesis { nodes, .. } = &mut change {

@@ -41,7 +41,7 @@ pub(super) enum EntryOutcome {
     NoChange,
 }
 
-/// Back from openraft's id. Every one was made from a [`NodeId`], so none is cut off here.
+/// Converts openraft's id back. Each was made from a [`NodeId`], so the cast cannot truncate.
 pub(super) fn node_id(id: RaftNodeId) -> NodeId {
     NodeId::new(id as u32)
 }

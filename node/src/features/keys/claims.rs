@@ -11,10 +11,10 @@ use std::{
 use tertulia_shard_map::UserId;
 use tertulia_wire::cluster::{DeviceAddress, KeysWrite};
 
-/// One-time keys of a device for one user: one for each of that user's devices, and as many again to begin anew.
+/// How many of a device's one-time keys one user may claim per [`WITHIN`]: two for each device that the user can have.
 const KEYS_PER_CLAIMER_MAX: u32 = 40;
 const WITHIN: Duration = Duration::from_secs(60 * 60);
-/// Pairs that are counted at once; who comes when there are as many is given the fallback key.
+/// The most (user, device) pairs that are tracked. Further claims get the fallback key.
 const COUNTED_MAX: usize = 100_000;
 
 #[derive(Debug)]
@@ -27,7 +27,7 @@ struct Taken {
 pub(super) struct Claims(HashMap<(UserId, DeviceAddress), Taken>);
 
 impl Claims {
-    /// Notes which devices are to be spared.
+    /// Marks the devices for which the claimer is over the limit, and gets the fallback key.
     pub fn apply_limit(&mut self, write: &mut KeysWrite, now: Instant) {
         if let KeysWrite::ClaimFor { claimer, devices, spared, .. } = write {
             *spared = devices.iter().copied().filter(|device| !self.may_take(*claimer, *device, now)).collect();

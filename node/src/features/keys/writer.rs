@@ -49,7 +49,7 @@ impl Writer for KeyWriter {
         discriminant(a) == discriminant(b)
     }
 
-    /// A claim that is committed twice takes other keys the second time, and those of the first are given to nobody.
+    /// If a retry commits a claim twice, it takes new keys. The first attempt's keys are discarded, never reused.
     async fn commit(
         &mut self,
         lane: &mut LaneConnection,

@@ -22,7 +22,7 @@ impl DueWork for Reports {
     const WHAT: &str = "reports";
     const SLOTS_WORKING_MAX: usize = 4;
 
-    /// Every write leaves work, at least its webhook.
+    /// Every write makes work due at once, if only a webhook.
     fn due_ms(_: &ReportWrite) -> Option<i64> {
         Some(0)
     }

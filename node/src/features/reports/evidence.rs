@@ -21,11 +21,11 @@ use crate::{cluster::peers::Peers, store::NewReport};
 /// Messages kept on each side of a reported one.
 const BEFORE: usize = 5;
 const AFTER: usize = 2;
-/// The newest messages, kept where no single one is reported.
+/// How many of the newest messages are kept for a report that names no single message.
 const LATEST: usize = 10;
-/// Events that are read to find those, because not every event is a message.
+/// How many events are read to find the context messages, because not every event is a message.
 const EVENTS_READ: u32 = 40;
-/// The most content of each of these groups; the nearest messages are kept.
+/// The size limit for each run of context messages. The nearest ones are kept.
 const CONTEXT_BYTES: usize = 32 * 1024;
 
 /// Returns the report, and the conversation that its evidence is from. A former member may report what it read as a member.
@@ -59,7 +59,8 @@ pub async fn of_report(
                 Err(Refusal::NotFound) if named.is_none() => None,
                 found => Some(found?),
             };
-            // The refusal would tell a stranger who has an account.
+            // Require a profile only if users may contact strangers anyway. Otherwise the refusal would reveal who has
+            // an account.
             must_have_profile = config.users_open_direct && !found.iter().flatten().any(|it| it.sender == user);
             (ReportKind::User, Some(user), found.is_some().then_some(conversation), found.unwrap_or_default())
         }
@@ -92,7 +93,8 @@ pub async fn of_report(
     Ok((report, conversation))
 }
 
-/// Refuses a sender who is no member, so that strangers cannot fill the queue. All other rights count when the message is released.
+/// Builds the report for a held message. Non-members are refused, so that they cannot fill the moderation queue. Other
+/// permissions are checked on release.
 pub async fn of_held(peers: &Peers, append: Append, rule: String) -> Result<NewReport, Refusal> {
     let (Action::Message { body } | Action::Edit { body, .. }) = &append.action else {
         return Err(Refusal::Invalid("only messages and edits can be held".into()));
@@ -100,12 +102,12 @@ pub async fn of_held(peers: &Peers, append: Append, rule: String) -> Result<NewR
     let (sender, verified) = (append.sender, is_readable(body));
     let log = Log { peers, conversation: append.conversation, reader: Reader::Member(sender) };
     let messages = match log.nearest(HistoryRange::Latest, BEFORE).await {
-        // It would begin the conversation.
+        // The held message would be the first of a new direct conversation.
         Err(Refusal::NotFound) if append.direct_peer.is_some() => Vec::new(),
         found => found?,
     };
     let (user_name, user_avatar_url) = peers.profile(sender).await?.map_or((None, None), |it| (it.name, it.avatar_url));
-    // Without an origin, the session that sent it gets the push too.
+    // Clear the origin, so that the sender's own session also gets the push when the message is released.
     let held = Some(Append { origin: None, ..append });
     let particulars = Open::new(Particulars { user_name, user_avatar_url, held, ..Particulars::default() });
     Ok(NewReport {
@@ -124,7 +126,7 @@ fn is_readable(body: &[u8]) -> bool {
     decode_message(body).is_ok_and(|body| body.encrypted.is_none())
 }
 
-/// A deleted message has lost its commitment.
+/// Verifies the disclosed plain text against the encrypted message's commitment. A deleted message no longer has one.
 fn check(disclosure: &Disclosure, message: &EventRecord) -> Franking {
     let context = Context { conversation: message.conversation, sender: message.sender };
     let stored = decode_message(&message.body).ok().and_then(|body| body.encrypted);
@@ -147,7 +149,7 @@ impl Log<'_> {
         HistoryRead { conversation: self.conversation, reader: self.reader, range, limit }
     }
 
-    /// A message is the first event of its thread's page, even if it has no replies or is one itself.
+    /// Fetches one message by reading its thread, whose page always starts with the message itself.
     async fn message(&self, message: EventId) -> Result<EventRecord, Refusal> {
         let history = self.read(HistoryRange::After(Seq::ZERO), 1);
         let page = self.ask(ThreadRead { history, message }).await?;
@@ -164,7 +166,7 @@ impl Log<'_> {
         let record = self.ask(read).await?;
         Ok(match record.view {
             ConversationView::Direct { pair, .. } => {
-                // A merge may have given the reporter the place of one of the pair.
+                // After an account merge, the reporter may not be one of the original two users.
                 let after_merge = record.settings.value().continued_in.and_then(|it| it.peer_of(reporter));
                 after_merge.or(Some(if pair.lo() == reporter { pair.hi() } else { pair.lo() }))
             }
@@ -193,7 +195,7 @@ fn nearest(mut events: Vec<EventRecord>, range: HistoryRange, count: usize) -> V
     kept
 }
 
-/// Reactions and replies are other users', whom an erasure would not find here.
+/// Strips reactions and replies: they are other users' data, which an erasure would not find in the evidence.
 fn without_responses(mut message: EventRecord) -> EventRecord {
     if let Some(since) = &mut message.since {
         (since.reactions, since.replies) = (Vec::new(), None);

@@ -1,10 +1,11 @@
 //! The moderators' queue: reports, held messages, and removals of a user's messages (ADR 31).
 //!
 //! Each is a row in the slot of the user who caused it. [`evidence`] gathers what a new row holds, and each store's
-//! [scheduler](crate::jobs::scheduler) writes the rows. A row that has work is *due*: a [`processor`] sends its released message, continues its
-//! [`removal`] and offers its webhooks. All of that work is harmless to repeat.
+//! [scheduler](crate::jobs::scheduler) writes the rows. A row that has work is *due*: a [`processor`] sends its
+//! released message, continues its [`removal`] and offers its webhooks. All of that work is harmless to repeat.
 //!
-//! No state exists only in memory. Not here: who may moderate (the routers' scopes), and what holds a message.
+//! No state exists only in memory. Not here: who may moderate (the routers' scopes), and the rules that hold a message
+//! for review.
 
 mod due_work;
 pub mod evidence;
@@ -34,7 +35,7 @@ use crate::{
     store::{Filing, PerStore, Store, Stores},
 };
 
-/// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. Each has about 256 KiB at most.
+/// The most queued writes per store, of up to about 256 KiB each. Further ones are refused as `Overloaded`.
 const CHANNEL: usize = 128;
 const RETRY_AFTER_MS: u64 = 250;
 /// How long a call waits for its commit. The router then retries it.
@@ -47,11 +48,11 @@ pub enum ReportWrite {
         resolve: Resolve,
         evidence_until_ms: i64,
     },
-    /// Writes nothing. Another lane has made rows due.
+    /// Writes nothing, but makes the scheduler check for rows that another lane has made due.
     Wake,
 }
 
-/// Cheap to clone.
+/// Queues writes for each store's reports scheduler. Cheap to clone.
 #[derive(Clone)]
 pub struct ReportsHandle {
     schedulers: PerStore<mpsc::Sender<Work<Reports>>>,
@@ -76,7 +77,7 @@ impl ReportsHandle {
         self.queue(serving.store, (slot, serving.epoch), write).await
     }
 
-    /// Has the slot's rows looked at again.
+    /// Makes the scheduler check the slot for due rows.
     pub async fn wake(&self, store: StoreId, owned: Owned) -> Result<(), Refusal> {
         self.queue(store, owned, ReportWrite::Wake).await
     }

@@ -21,7 +21,7 @@ use crate::{
 /// The least time before unfinished work is looked at again.
 const PAUSE_MS: i64 = 1_000;
 
-/// Cheap to clone.
+/// Processes one store's claimed reports and removals. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct ReportProcessor {
     pub store: Store,
@@ -38,7 +38,7 @@ impl ReportProcessor {
         let Claimed { id, case, is_pending, unsent } = claimed;
         let mut settled = Settled { id, sent: Milestones::default(), end: None, progress: None, next_ms: 0 };
         if !is_pending {
-            // After the pending work, so that the webhook can say how it ended.
+            // Offer the webhooks last, so that they can include the work's result.
             for (is_unsent, job, is_sent) in [
                 (unsent.filed, filed(&case), &mut settled.sent.filed),
                 (unsent.ended, Some(ended(&case)), &mut settled.sent.ended),
@@ -71,7 +71,7 @@ impl ReportProcessor {
         if let Some(code) = report.summary.resolution.as_ref()?.failed {
             return Some(WorkEnd::Refused(code));
         }
-        // Its sender was erased.
+        // The held message is missing if its sender was erased.
         let Some(mut append) = report.evidence.as_ref().and_then(|it| it.particulars.value().held) else {
             return Some(WorkEnd::Refused(ErrorCode::NotFound));
         };
@@ -84,7 +84,7 @@ impl ReportProcessor {
     }
 }
 
-/// The report as it was filed, whatever has become of it since.
+/// The webhook for a new report. It shows the report as open, even if it has been resolved since.
 fn filed(case: &Case) -> Option<WebhookJob> {
     let Case::Report(report) = case else { return None };
     let summary = report.summary.clone();

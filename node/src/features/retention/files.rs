@@ -1,7 +1,7 @@
-//! Finds the files that have lost their last message.
+//! Finds the files that no message refers to any more.
 //!
-//! A file can be forwarded to any conversation, so every store is asked about it. Unless each slot of the map has
-//! answered, no file counts as unused.
+//! A file can be forwarded to any conversation, so every store is checked. A file counts as unused only if all slots
+//! have answered.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -21,13 +21,14 @@ use crate::{
     store::{EXPIRY_SLOTS_AT_ONCE, StoreError},
 };
 
-/// How long one call reads logs that are not yet looked through for files. The next goes on from there.
+/// How long one call may spend scanning logs for file references. The next call continues the scan.
 const CATCHES_UP_FOR: Duration = Duration::from_secs(5);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
 const RETRY_AFTER_MS: u64 = 1_000;
 
 impl RetentionHandle {
-    /// Some released files of the slots that this node serves, each with whether it is in use.
+    /// A batch of files whose messages were removed in this node's slots, each marked with whether another message uses
+    /// it.
     pub async fn released_files(&self) -> Result<RetentionAnswer, Refusal> {
         let _turn = self.looking.try_acquire().map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
         let map = self.parts.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
@@ -42,7 +43,7 @@ impl RetentionHandle {
         if !files.is_empty() {
             let keys: Vec<&str> = files.iter().map(|file| file.key.as_str()).collect();
             let mut used = HashSet::new();
-            // A waiting message may go from a slot that is read later to one that was read before. A second look finds it there.
+            // Check twice: a scheduled or held message can move to an already checked slot when it is sent.
             for _ in 0..2 {
                 let Some(found) = self.in_use(map, &keys).await? else { return Ok(RetentionAnswer::StillLooking) };
                 used.extend(found);
@@ -71,7 +72,7 @@ impl RetentionHandle {
         Ok(files)
     }
 
-    /// `None` where that is not known in time.
+    /// The `keys` that any message refers to. `None` if the logs could not be fully scanned in time.
     async fn in_use(&self, map: &ShardMap, keys: &[&str]) -> Result<Option<HashSet<String>>, StoreError> {
         let mut by_store: BTreeMap<StoreId, Vec<Slot>> = BTreeMap::new();
         for slot in map.slot_count().slots() {
@@ -94,7 +95,7 @@ impl RetentionHandle {
         Ok(Some(used))
     }
 
-    /// Answered once committed.
+    /// Deletes the records of released files that a router has handled. Returns after the commit.
     pub async fn settle_files(&self, mut files: Vec<ReleasedFile>) -> Result<RetentionAnswer, Refusal> {
         if files.len() > RELEASED_FILES_MAX {
             return Err(Refusal::Invalid(format!("expected at most {RELEASED_FILES_MAX} files")));
@@ -102,7 +103,7 @@ impl RetentionHandle {
         files.sort_unstable_by_key(|file| file.slot);
         for files in files.chunk_by(|a, b| a.slot == b.slot) {
             let slot = files[0].slot;
-            // Its new owner releases them again.
+            // Skip a slot that has moved. Its new owner reports these files again.
             let Some(serving) = self.parts.table.get(slot) else { continue };
             let sweeper = self.sweepers.get(&serving.store).ok_or(Refusal::Internal)?;
             let (done, settled) = oneshot::channel();

@@ -1,9 +1,9 @@
 //! Retention and disappearing messages. See `docs/adr/0034-history-has-a-floor.md`.
 //!
 //! A slot's `expiry` table says what is due and when. The append path adds to it in its own commit, for conversations
-//! with a timer or with rules of their own; a cursor over the log does for the configured rules. One [`sweeper`] per
-//! store carries out what is due, in fenced steps of a bounded size. [`files`] tells routers which files have no
-//! message left.
+//! with a timer or with rules of their own; the cluster-wide rules are applied by a cursor over the log. One
+//! [`sweeper`] per store carries out what is due, in fenced steps of a bounded size. [`files`] tells routers which
+//! files have no message left.
 //!
 //! No state exists only in memory. While nothing applies, a slot costs one read after its take-over.
 
@@ -24,10 +24,10 @@ use crate::{
     store::{Consumer, LaneConnection, LaneId, PerStore, RetentionRules, Stores},
 };
 
-/// Settlements of files that wait for the sweeper of one store; beyond, routers are told `Overloaded`.
+/// The most [`Settlement`]s queued for one store's sweeper. Further ones are refused as `Overloaded`.
 const CHANNEL: usize = 16;
 
-/// What retention works with.
+/// The dependencies of the retention tasks.
 #[derive(Clone)]
 pub struct RetentionParts {
     pub stores: Stores,
@@ -36,7 +36,7 @@ pub struct RetentionParts {
     pub expiring: Expiring,
 }
 
-/// Cheap to clone.
+/// Serves routers' calls about unused files. Cheap to clone.
 #[derive(Clone)]
 pub struct RetentionHandle {
     parts: RetentionParts,

@@ -17,10 +17,10 @@ use crate::{
     store::{EXPIRY_SLOTS_AT_ONCE, ExpiryStep, LaneConnection, Recovery, RetentionRules, StoreError, Superseded},
 };
 
-/// After a step that failed.
+/// The retry delay after a failed step.
 const AGAIN_AFTER_MS: i64 = 1_000;
 
-/// Released files of one slot that may be forgotten.
+/// A request to delete the records of one slot's released files.
 pub(super) struct Settlement {
     pub owned: Owned,
     pub files: Vec<ReleasedFile>,
@@ -33,7 +33,7 @@ pub(super) struct Sweeper {
     parts: RetentionParts,
     /// When each served slot needs a step.
     next: HashMap<Owned, i64>,
-    /// Slots whose time in the store may be earlier than that.
+    /// The slots whose due time must be reread, because it may be earlier than in `next`.
     unread: Vec<Owned>,
     looked_at: Instant,
 }
@@ -43,7 +43,7 @@ impl Sweeper {
         Self { lane, rules, parts, next: HashMap::new(), unread: Vec::new(), looked_at: Instant::now() }
     }
 
-    /// May be dropped at any moment.
+    /// Runs the sweeper. Safe to cancel at any point.
     pub async fn run(mut self, mut settlements: mpsc::Receiver<Settlement>) -> anyhow::Result<()> {
         let mut resume = Instant::now();
         let (mut slot_changes, mut notes) = (self.parts.table.changes(), self.parts.expiring.changes());
@@ -59,7 +59,7 @@ impl Sweeper {
         }
     }
 
-    /// Takes a step in the slot that has waited longest. Returns when to go on: it rests as long as it has worked.
+    /// Runs one step in the most overdue slot. Returns when to continue: the pause is as long as the step took.
     async fn work(&mut self) -> Result<Instant, Superseded> {
         if self.parts.map.borrow().as_ref().is_none_or(|map| map.level() < SAFETY) {
             return Ok(Instant::now() + TICK);
@@ -83,10 +83,10 @@ impl Sweeper {
         match outcome {
             Ok(step) => {
                 count(&step);
-                // New events are found by looking, if the configuration has rules.
+                // With cluster-wide rules, the log must be polled for new events.
                 let looks_again = self.rules.are_on().then_some(now_ms + self.rules.interval_ms);
                 let next_ms = step.next_ms.into_iter().chain(looks_again).min().unwrap_or(i64::MAX);
-                // Behind the slots that wait.
+                // Schedule the next step no earlier than now, so that overdue slots go first.
                 self.next.insert(owned, next_ms.max(now_ms));
             }
             Err(failure) => {
@@ -138,7 +138,7 @@ impl Sweeper {
         }
     }
 
-    /// `None` where the write can be repeated at once.
+    /// Recovers from a failed write. Returns the refusal for the caller, or `None` if the write can be retried now.
     async fn recover(&mut self, failure: StoreError) -> Result<Option<Refusal>, Superseded> {
         Ok(match self.lane.recover(failure).await? {
             Recovery::Repeat => None,

@@ -9,7 +9,7 @@ use tertulia_wire::cluster::{Refusal, ScheduledAppend};
 use super::redirect;
 use crate::{clock, cluster::peers::Peers, features::sanctions, metrics as names, store::Store};
 
-/// Slow mode may be turned off meanwhile.
+/// The longest postponement for slow mode, which may be turned off in the meantime.
 const POSTPONE_MAX_MS: u64 = 30_000;
 
 /// A claimed message whose outcome is known.
@@ -38,7 +38,8 @@ pub(super) async fn send(
     join_all(by_conversation.into_values().map(|messages| in_order(peers, store, owned, messages))).await.concat()
 }
 
-/// Ends at the first whose outcome is unknown. A sender who is slowed holds up nobody else.
+/// Sends the messages in order, and stops at the first unknown outcome. Slow mode postpones only that sender's
+/// messages.
 async fn in_order(
     peers: &Peers,
     store: &Store,

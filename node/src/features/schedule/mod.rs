@@ -1,8 +1,9 @@
 //! Scheduled messages. They are stored in the sender's slot, and its owner sends them as a client would.
 //!
-//! Each store's [scheduler](crate::jobs::scheduler) *claims* due messages, which can then no longer be changed. The [`dispatch`] appends
-//! each under its `temp_id`, and then it is *settled*. A claimed message that is not settled becomes due again, for
-//! whichever node owns the slot by then. The log accepts a `temp_id` once, so a message is sent once, whatever crashes.
+//! Each store's [scheduler](crate::jobs::scheduler) *claims* due messages, which can then no longer be changed.
+//! [`dispatch`] appends each under its `temp_id`, and then it is *settled*. A claimed message that is not settled
+//! becomes due again, for whichever node owns the slot by then. The log accepts a `temp_id` once, so a message is sent
+//! once, whatever crashes.
 //!
 //! No state exists only in memory.
 
@@ -32,12 +33,12 @@ use crate::{
     store::{PerStore, Store, Stores},
 };
 
-/// Changes that wait for the commit of one store; beyond, clients are told `Overloaded`. Each has 64 KiB at most.
+/// The most queued changes per store, of up to 64 KiB each. Further ones are refused as `Overloaded`.
 const CHANNEL: usize = 256;
 const RETRY_AFTER_MS: u64 = 250;
 const DAY_MS: i64 = 86_400_000;
 
-/// Cheap to clone.
+/// Queues changes of scheduled messages for each store's scheduler. Cheap to clone.
 #[derive(Clone)]
 pub struct ScheduleHandle {
     schedulers: PerStore<mpsc::Sender<Work<Schedule>>>,
@@ -57,7 +58,7 @@ pub fn start(stores: &Stores, table: &SlotTable, peers: &Peers) -> ScheduleHandl
 }
 
 impl ScheduleHandle {
-    /// Answered once committed.
+    /// Queues a change, and replies after the commit.
     pub fn change(&self, slot: Slot, serving: Serving, change: ScheduleChange, reply: Responder) {
         let latest_ms = clock::unix_ms() + i64::from(SCHEDULED_DAYS_MAX) * DAY_MS;
         if matches!(change, ScheduleChange::Set { send_at_ms, .. } if send_at_ms > latest_ms) {

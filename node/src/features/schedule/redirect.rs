@@ -1,4 +1,5 @@
-//! Appends a scheduled message. A direct one whose recipient was merged meanwhile goes to the heir (ADR 36).
+//! Appends a scheduled message. A direct one whose recipient was merged meanwhile goes to the remaining account (ADR
+//! 36).
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
@@ -8,7 +9,8 @@ use tertulia_wire::{
 
 use crate::{cluster::peers::Peers, features::sanctions, jobs::scheduler::Owned, mailbox::fold::peer_of, store::Store};
 
-/// Each conversation along the merges is asked in turn, so the one that has taken an earlier attempt recognises the retry.
+/// Tries each conversation along the chain of account merges, so that one that accepted an earlier attempt recognises
+/// the retry.
 pub(super) async fn append(
     peers: &Peers,
     store: &Store,
@@ -28,7 +30,7 @@ pub(super) async fn append(
             return Err(Refusal::NotAllowed("the message is encrypted for an account that was merged".into()));
         }
         if append.terms.get().is_some_and(|terms| terms.if_last_message_no.is_some()) {
-            // It counts the messages of the conversation that has ended.
+            // The message's condition counts messages of the closed conversation, so it cannot apply to the new one.
             return Err(Refusal::Conflict);
         }
         append.readdress(successor, key.as_deref());
@@ -37,7 +39,7 @@ pub(super) async fn append(
     }
 }
 
-/// With the conversation's key. `None` if the sender is not one of the two users whom the conversation began with.
+/// The other user of a direct conversation, and its key. `None` if the sender is not one of its two original users.
 async fn recipient(peers: &Peers, append: &Append) -> Result<Option<(UserId, Option<String>)>, Refusal> {
     let Append { conversation, sender, direct_peer, .. } = *append;
     if let Some(peer) = direct_peer {

@@ -21,7 +21,7 @@ pub struct Unfinished {
     pub behind: Vec<Searchable>,
 }
 
-/// A step for each in turn, and as long a pause after it.
+/// Continues the indexing that searches left unfinished, one step each in turn. It pauses as long as each step took.
 pub async fn finish(
     store: Store,
     map: watch::Receiver<Option<Arc<ShardMap>>>,
@@ -52,7 +52,7 @@ pub async fn tidy(
         sleep(Duration::from_millis(config.tidy_ms)).await;
         let current = map.borrow().clone();
         let Some(current) = current.filter(|map| map.stores().any(|(id, _)| id == store.id())) else { continue };
-        // Older nodes change names without a word to the index.
+        // Do not index names below this level: older nodes change them without updating the index.
         let config = SearchConfig { people: config.people && current.level() >= SEARCH, ..config };
         let round = async {
             store.tidy_search(&config).await?;

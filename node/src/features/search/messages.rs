@@ -24,7 +24,7 @@ use crate::store::{Located, MessageQuery, Searchable, StoreError};
 
 /// The most conversations per statement, which locks the partitions of each.
 const CONVERSATIONS_AT_ONCE: usize = 128;
-/// A store that hangs must not cost the hits of the others: routers wait five seconds.
+/// Shorter than the routers' five seconds, so that other stores' hits are returned if one store hangs.
 const STORE_TIMEOUT: Duration = Duration::from_secs(4);
 
 struct Searching<'a> {
@@ -44,7 +44,7 @@ struct Candidates {
 }
 
 impl Search {
-    /// `None` where the user is a member of none of the conversations. Fails only where no store answers.
+    /// `None` if the user is a member of none of the conversations. Fails only where no store answers.
     pub async fn messages(
         &self,
         map: &ShardMap,
@@ -84,7 +84,7 @@ impl Search {
         if !all.has_scope {
             return failure.map_or(Ok(None), Err);
         }
-        // Excerpts of long messages would keep heartbeats waiting.
+        // Build excerpts on a blocking thread. With long messages they could delay heartbeats.
         let (_turn, wanted) = (self.excerpt_permit.acquire().await, searching.wanted);
         spawn_blocking(move || Some(all.page(&wanted, limit as usize))).await.map_err(|_| StoreError::Unavailable(None))
     }
@@ -143,7 +143,7 @@ impl Candidates {
     }
 }
 
-/// `None` where the message has changed since it was indexed, and matches no more.
+/// `None` if the message has changed since it was indexed, and matches no more.
 fn hit(wanted: &SearchTerms, event: &EventRecord) -> Option<FoundMessage> {
     Some(FoundMessage {
         conversation_id: event.conversation,

@@ -24,12 +24,12 @@ use crate::{
 
 /// How long a search indexes before it answers with what there is.
 const INDEXING_TIMEOUT: Duration = Duration::from_secs(1);
-/// Searches whose indexing waits, of one store. Beyond, it goes on when they are repeated.
+/// The most searches per store whose indexing continues in the background. Others continue when they are repeated.
 const UNFINISHED_MAX: usize = 256;
 
 pub struct Search {
     indexes: PerStore<Index>,
-    /// One thread makes excerpts.
+    /// Limits the building of excerpts to one thread.
     excerpt_permit: Semaphore,
 }
 

@@ -32,7 +32,7 @@ impl Search {
         let stores: Vec<StoreId> = map.stores().map(|(id, _)| id).collect();
         let mut found = try_join_all(stores.into_iter().map(in_store)).await?.concat();
         found.sort_by_cached_key(|(ending, profile)| (ending.clone(), profile.user));
-        // A slot may move between the answers of two stores.
+        // A user can be found twice if their slot moved between the two stores' queries.
         found.dedup_by_key(|(_, profile)| profile.user);
         Ok(ProfileList { users: found.into_iter().take(limit as usize).map(|(_, it)| public(it)).collect() })
     }

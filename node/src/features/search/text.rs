@@ -18,11 +18,11 @@ use crate::store::IndexedText;
 const TERMS_MAX: usize = 24;
 const EXCERPT_CHARACTERS: usize = 160;
 const EXCERPT_CHARACTERS_BEFORE: usize = 40;
-/// A name is found from so many of its words on, and by so many characters from there.
+/// A name is indexed from each of its first `NAME_WORDS` words, up to `NAME_CHARACTERS` characters each.
 const NAME_WORDS: usize = 8;
 const NAME_CHARACTERS: usize = 64;
 
-/// A message's text, the names of its files and the texts of its card. `None` of one that is deleted or encrypted.
+/// A message's searchable text: its content, file names and link preview. `None` if it is deleted or encrypted.
 pub fn of_body(body: &[u8]) -> Option<String> {
     let body = decode_message(body).ok().filter(|body| body.encrypted.is_none())?;
     let names = body.attachments.into_iter().map(|file| file.name);
@@ -38,13 +38,13 @@ pub fn indexed(folding: Folding, conversation: ConversationId, body: &[u8]) -> I
     IndexedText { folded: format!(" {text} "), terms: terms.join(" ") }
 }
 
-/// A folded name, from each of its words on.
+/// The normalised suffixes of a name that start at each of its words.
 pub fn endings(folding: Folding, name: &str) -> Vec<String> {
     let ending = |word: Word| folding.folded(&name[word.at.start..]).chars().take(NAME_CHARACTERS).collect();
     folding.words(name).filter(|word| !word.folded.is_empty()).take(NAME_WORDS).map(ending).collect()
 }
 
-/// Each once, and quoted. Without ASCII punctuation, which would mean something to Postgres.
+/// The distinct trigrams, quoted for Postgres. ASCII punctuation becomes a space, because it is `tsquery` syntax.
 fn trigrams(folded: &str) -> Vec<String> {
     let letters: Vec<char> = folded.chars().map(|it| if it.is_ascii_punctuation() { ' ' } else { it }).collect();
     let mut all: Vec<&[char]> = letters.windows(3).collect();
@@ -53,14 +53,14 @@ fn trigrams(folded: &str) -> Vec<String> {
     all.into_iter().map(|three| ['\''].iter().chain(three).chain(&['\'']).collect()).collect()
 }
 
-/// What was typed between spaces, folded. A message must have each.
+/// The normalised, space-separated parts of a query. A message must contain all of them.
 pub struct SearchTerms {
     parts: Vec<String>,
     pub folding: Folding,
 }
 
 impl SearchTerms {
-    /// `None` of a text without a letter or a digit.
+    /// Parses a query. `None` if it has no letter or digit.
     pub fn read(folding: Folding, text: &str) -> Option<Self> {
         let parts = text.split_whitespace().map(|part| folding.folded(part).trim().to_owned());
         let parts: Vec<String> = parts.filter(|part| !part.is_empty()).collect();
@@ -74,18 +74,18 @@ impl SearchTerms {
         all.join("&")
     }
 
-    /// Folded words have no `%`, `_` or `\`.
+    /// The `LIKE` patterns that must match. Normalised words have no `%`, `_` or `\`, so nothing needs escaping.
     pub fn parts(&self) -> Vec<String> {
         self.parts.iter().map(|part| format!("%{part}%")).collect()
     }
 
-    /// Each part as the beginning of a word and as a word, and all of them in a row.
+    /// The `LIKE` patterns that raise the score: each part as a word's prefix and as a whole word, and the full phrase.
     pub fn ranking_patterns(&self) -> Vec<String> {
         let each = self.parts.iter().flat_map(|part| [format!("% {part}%"), format!("% {part} %")]);
         each.chain([format!("%{}%", self.parts.join(" "))]).collect()
     }
 
-    /// `None` where the text lacks a part.
+    /// An excerpt around the first match. `None` unless `text` contains all parts of the query.
     pub fn excerpt(&self, text: &str) -> Option<Vec<ExcerptPart>> {
         let found = self.found_in(text)?;
         let first = found.first()?.start;
@@ -109,7 +109,7 @@ impl SearchTerms {
         Some(parts)
     }
 
-    /// The bytes of the words that a part touches, in order.
+    /// The byte ranges of the matching words, in order.
     fn found_in(&self, text: &str) -> Option<Vec<Range<usize>>> {
         let (mut all, mut places) = (String::new(), Vec::new());
         for Word { at, folded } in self.folding.words(text) {

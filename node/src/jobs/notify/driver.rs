@@ -30,13 +30,13 @@ use crate::{
     store::{StoredShown, Stores, WrittenNotice},
 };
 
-/// Lots of facts that are taken together.
+/// The most batches of facts that are received in one iteration.
 const BATCHES_AT_ONCE: usize = 64;
 /// Slots that are loaded at the same time.
 pub(super) const LOADS_AT_ONCE: usize = 2;
-/// After a load that failed.
+/// The retry delay after a failed load.
 const PAUSE_MS: i64 = 1_000;
-/// Marks that a store is given together, and how often.
+/// The most handled positions that are written in one tick, and the tick's length.
 const MARKS_AT_ONCE: usize = 512;
 const TICK: Duration = Duration::from_millis(200);
 
@@ -60,16 +60,16 @@ pub(super) enum NotifyInput {
         slot: Slot,
         user: UserId,
     },
-    /// Committed: the user has a device.
+    /// A device registration was committed.
     Registered {
         slot: Slot,
         user: UserId,
     },
-    /// A worker is about to send it to a device that takes withdrawals.
+    /// A worker is about to send the notification to a device that supports withdrawing it.
     Shown(Item),
-    /// A worker has tried to send it.
+    /// A worker has tried to send the notification.
     Attempted(Item),
-    /// There was no room for these.
+    /// These facts did not fit in their channel.
     Missed(Vec<Fact>),
     Wants {
         item: Item,
@@ -105,7 +105,7 @@ struct Driver {
     writers: BatchWriterHandle<Write>,
     flushes: mpsc::Sender<FlushRequest>,
     loads: JoinSet<(Slot, Epoch, Option<Loaded>)>,
-    /// Slots that are being loaded, or not to be loaded before then.
+    /// The earliest time for the next load of each slot that is loading or has failed to load.
     loading: HashMap<Slot, (Epoch, i64)>,
 }
 
@@ -131,7 +131,7 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
             biased;
             () = stop.cancelled() => return Ok(()),
             Some(input) = control_rx.recv() => {
-                // Its answer must know of all that was folded before.
+                // Apply the queued facts first, so that the answer reflects all earlier deliveries.
                 if matches!(input, NotifyInput::FirstPending { .. } | NotifyInput::Wants { .. }) {
                     driver.learn((0..facts.len()).map_while(|_| facts.try_recv().ok()));
                 }
@@ -176,7 +176,7 @@ impl Driver {
                 facts.into_iter().for_each(|fact| self.shown.fact(fact, now_ms));
             }
             NotifyInput::Wants { item, reply } => {
-                // Who asked may have gone.
+                // The caller may have stopped waiting.
                 let _ = reply.send(self.tracker.wants(&item));
             }
             NotifyInput::FirstPending { slot, user, conversation, reply } => {
@@ -227,7 +227,7 @@ impl Driver {
         }
     }
 
-    /// Whatever may be done now.
+    /// Offers due jobs to the queue, and starts pending loads.
     fn proceed(&mut self) {
         let now_ms = clock::unix_ms();
         self.enqueuer.offer(now_ms, || {

@@ -20,23 +20,23 @@ use crate::{
     store::{Store, StoredShown, Unnotified, UnnotifiedEvent},
 };
 
-/// Conversations that a store is asked for at a time.
+/// The most conversations per query.
 const PAGE: usize = 5_000;
-/// Messages of one conversation: the newest.
+/// Only this many of a conversation's newest messages are loaded.
 const MESSAGES_MAX: u32 = 50;
-/// Conversations that are asked about at the same time.
+/// The most concurrent requests to conversations' owners.
 const ASKED_AT_ONCE: usize = 8;
-/// How often each is asked about before all begins anew: while nodes are restarted one after the other, some owner is always away.
+/// Attempts per request before the whole load restarts. During a rolling restart some owner is always down.
 const ATTEMPTS: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) struct Loaded {
     /// The users who have a device.
     pub users: Vec<UserId>,
-    /// Each with the time when it was sent.
+    /// The pending notifications, each with its message's creation time.
     pub unnotified: Vec<(Due, i64)>,
     pub shown: Vec<StoredShown>,
-    /// Whether that is all.
+    /// False if the load stopped at its limit.
     pub is_whole: bool,
 }
 
@@ -58,7 +58,7 @@ pub(super) async fn flush(mailboxes: &mpsc::Sender<FlushRequest>, store: StoreId
     flushed.await.context("the inbox rows could not be written")
 }
 
-/// What was sent after `since_ms`: all of it, or as much as makes `enough` items.
+/// Loads the pending notifications of messages sent after `since_ms`. Stops once it has `enough`.
 pub(super) async fn load(
     store: &Store,
     peers: &Peers,
@@ -102,7 +102,7 @@ async fn ask_once(peers: &Peers, slot: Slot, unnotified: Unnotified) -> anyhow::
     if last <= after {
         return Ok(Vec::new());
     }
-    // Where that is no message, or an imported one, the worker finds so.
+    // The event may be imported, or not a message. That is checked when a worker handles the job.
     if let Some(UnnotifiedEvent { seq, id, created_at_ms }) = only {
         let due = Due { item: Item { slot, user, conversation, seq }, event: id, trace: None };
         return Ok(vec![(due, created_at_ms)]);

@@ -70,7 +70,7 @@ fn job(offer: &Offer) -> Job {
     Job { id: job.id(), payload: encode_job(&job) }
 }
 
-/// What notifications work with.
+/// The dependencies of the notification tasks.
 pub struct NotifyParts {
     pub stores: Stores,
     pub peers: Peers,
@@ -90,7 +90,7 @@ pub struct NotifyHandle {
 #[derive(Clone)]
 struct TrackerSenders {
     facts: mpsc::Sender<Vec<Fact>>,
-    /// Bounded by the changes of the map, by attachments and by what waits for an answer.
+    /// Needs no bound of its own: map changes, attachments and waiting requests limit its length.
     control: mpsc::UnboundedSender<NotifyInput>,
 }
 
@@ -145,12 +145,12 @@ impl NotifyHandle {
         self.send_control(NotifyInput::Attached { slot, user });
     }
 
-    /// The last one ended.
+    /// Reports that the user's last session has ended.
     pub fn left(&self, slot: Slot, user: UserId) {
         self.send_control(NotifyInput::Left { slot, user });
     }
 
-    /// In this order. Their inbox rows may not be written yet.
+    /// Reports new, received, read and deleted messages, in order. Their inbox rows may not be written yet.
     pub fn facts(&self, facts: Vec<Fact>) {
         let Some(senders) = &self.senders else { return };
         if facts.is_empty() {
@@ -182,7 +182,7 @@ impl NotifyHandle {
         answer.await.ok().flatten()
     }
 
-    /// Answered once committed. The fields are within the limits of the wire.
+    /// Changes a user's devices, and replies after the commit. The caller has checked the protocol's size limits.
     pub fn change_device(
         &self,
         (slot, epoch, store): (Slot, Epoch, StoreId),
@@ -193,7 +193,7 @@ impl NotifyHandle {
         self.writers.write(slot, Serving { epoch, store }, Write::Device(user, change), reply);
     }
 
-    /// Answered once committed.
+    /// Changes notification preferences, and replies after the commit.
     pub fn set(&self, (slot, epoch, store): (Slot, Epoch, StoreId), change: SetNotifications, reply: Responder) {
         self.writers.write(slot, Serving { epoch, store }, Write::Settings(change), reply);
     }
@@ -204,7 +204,7 @@ impl NotifyHandle {
         self.writers.offer(slot, Serving { epoch, store }, Write::Erase(user));
     }
 
-    /// The notification goes to a device that takes withdrawals.
+    /// Records that a notification is sent to a device that supports withdrawing it.
     pub fn shown(&self, (epoch, store): (Epoch, StoreId), item: Item) {
         self.send_control(NotifyInput::Shown(item));
         let notice = WrittenNotice::shown(item.user, item.conversation, item.seq);
@@ -226,7 +226,7 @@ impl NotifyHandle {
 
     fn send_control(&self, input: NotifyInput) {
         if let Some(senders) = &self.senders {
-            // At the stop of the process nobody is left to be told.
+            // The receiver is gone only during shutdown.
             let _ = senders.control.send(input);
         }
     }

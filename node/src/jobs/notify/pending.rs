@@ -21,11 +21,11 @@ pub struct PendingSettings {
     pub push_after_ms: i64,
     /// How long sessions may take to re-attach after a take-over.
     pub grace_ms: i64,
-    /// Between two offers of an item.
+    /// The interval at which a pending item is offered to the queue again.
     pub offer_every_ms: i64,
     /// Older messages cause no notification.
     pub expires_ms: i64,
-    /// The limit over all slots.
+    /// The most pending items over all slots.
     pub items_max: usize,
 }
 
@@ -38,14 +38,14 @@ pub struct Item {
     pub seq: Seq,
 }
 
-/// What a mailbox has folded.
+/// A change in a mailbox that affects notifications.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fact {
     /// A message by somebody else.
     Message { item: Item, event: EventId, created_at_ms: i64, trace: Option<Trace> },
-    /// A session has it, or the user has read it: this and all before.
+    /// The user has received or read all messages up to this one.
     Seen(Item),
-    /// The user has read this and all before, or can read them no longer.
+    /// The user has read all messages up to this one, or has lost access to them.
     Read(Item),
     /// The item's message was deleted.
     Deleted { item: Item, event: EventId },
@@ -71,11 +71,11 @@ pub struct Due {
 pub enum NotificationNeed {
     Wanted,
     Unneeded,
-    /// Not everything is here: whoever knows the user's marks can tell.
+    /// The slot's items are not all in memory. The caller must decide from the user's watermarks.
     Unsure,
 }
 
-/// Everything up to this seq is handled: for the store.
+/// A position to store: all of the user's notifications up to this seq are handled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Handled {
     pub slot: Slot,
@@ -90,16 +90,17 @@ struct SlotState {
     epoch: Epoch,
     store: StoreId,
     opened_ms: i64,
-    /// Whether what the store had was here once.
+    /// Whether the first load from the store has finished.
     is_loaded: bool,
-    /// Whether the store is being asked.
+    /// Whether a load is in progress.
     is_loading: bool,
-    /// Something was left out since the store was asked last.
+    /// Whether items were dropped since the last load began, so that another load is needed.
     is_behind: bool,
-    /// Who has a device; before it is loaded, who has registered one since.
+    /// The users who have a device. Before the first load, only those who have just registered one.
     users: HashSet<UserId>,
     attached: HashSet<UserId>,
-    /// While not everything is here: what was seen meanwhile, of which the store's answer may not know.
+    /// Positions that users have seen while the slot was incompletely loaded. They filter the load's result, which may
+    /// be older.
     seen: HashMap<(UserId, ConversationId), Seq>,
     conversations: HashMap<(UserId, ConversationId), Unnotified>,
 }
@@ -119,7 +120,7 @@ impl SlotState {
 #[derive(Default)]
 struct Unnotified {
     items: BTreeMap<Seq, Waiting>,
-    /// The newest of which the job was final.
+    /// The highest seq whose job has finished.
     newest_final: Seq,
 }
 
@@ -134,7 +135,7 @@ pub struct PendingNotifications {
     slots: HashMap<Slot, SlotState>,
     timers: BTreeSet<(i64, Item)>,
     unsaved: HashMap<(Slot, UserId, ConversationId), Seq>,
-    /// Slots of which something is not here that the store has.
+    /// The slots that need a load from the store.
     to_load: BTreeSet<Slot>,
 }
 
@@ -186,8 +187,8 @@ impl PendingNotifications {
         self.slots.get(&slot).is_some_and(|state| state.epoch == epoch)
     }
 
-    /// The store is asked now: what is left out from now on may not be in its answer, which is to come by [`PendingNotifications::loaded`] or
-    /// [`PendingNotifications::not_loaded`].
+    /// Records the start of a load, which must end with [`loaded`](Self::loaded) or [`not_loaded`](Self::not_loaded).
+    /// Items dropped from now on need another load.
     pub fn loads(&mut self, slot: Slot) {
         self.to_load.remove(&slot);
         if let Some(state) = self.slots.get_mut(&slot) {
@@ -227,7 +228,7 @@ impl PendingNotifications {
         }
     }
 
-    /// Slots of which something is not here that the store has.
+    /// The slots to load now. Reloads wait until the tracker is less than half full.
     pub fn to_load(&self) -> Vec<(Slot, Epoch, StoreId)> {
         let has_room = self.len() < self.settings.items_max / 2;
         let states = self.to_load.iter().filter_map(|slot| Some((*slot, self.slots.get(slot)?)));
@@ -272,7 +273,7 @@ impl PendingNotifications {
         }
     }
 
-    /// The store did not take it.
+    /// Requeues a handled position that could not be written.
     pub fn not_noted(&mut self, handled: Handled) {
         if self.is_open(handled.slot, handled.epoch) {
             let unsaved = self.unsaved.entry((handled.slot, handled.user, handled.conversation)).or_default();
@@ -315,7 +316,7 @@ impl PendingNotifications {
         self.remove_if_empty(up_to);
     }
 
-    /// What is to be offered now, at most `limit`; each again after a while.
+    /// Returns up to `limit` items to offer to the queue now, and schedules their next offer.
     pub fn due(&mut self, now_ms: i64, limit: usize) -> Vec<Due> {
         let mut due = Vec::new();
         while due.len() < limit && self.timers.first().is_some_and(|(at, _)| *at <= now_ms) {
@@ -330,12 +331,13 @@ impl PendingNotifications {
         due
     }
 
-    /// The offer was not taken: once more, a little later.
+    /// Reschedules the items of a failed offer for `at_ms`.
     pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
         due.iter().for_each(|it| self.offer_at(&it.item, at_ms));
     }
 
-    /// A worker has tried to send it. An idle session's confirmation waits until the job is final, so the queue is asked soon.
+    /// Records a worker's attempt. If the user has a session, checks the job's status soon, because an idle session's
+    /// delivery confirmation waits for the job to finish.
     pub fn attempted(&mut self, item: &Item, now_ms: i64) {
         if self.slots.get(&item.slot).is_some_and(|state| state.attached.contains(&item.user)) {
             self.offer_at(item, now_ms + FINAL_WITHIN_MS);
@@ -349,7 +351,7 @@ impl PendingNotifications {
         self.timers.insert((at_ms, *item));
     }
 
-    /// The queue says that the item's job is final.
+    /// Removes an item whose job the queue reports as finished.
     pub fn is_final(&mut self, item: &Item) {
         if !self.remove(item) {
             return;
@@ -366,7 +368,7 @@ impl PendingNotifications {
         self.remove_if_empty(item);
     }
 
-    /// What the store is to note now, at most `limit`.
+    /// Takes up to `limit` handled positions to write to the store.
     pub fn take_handled(&mut self, limit: usize) -> Vec<Handled> {
         let keys: Vec<_> = self.unsaved.keys().take(limit).copied().collect();
         keys.into_iter()
@@ -395,8 +397,8 @@ impl PendingNotifications {
         }
     }
 
-    /// The first message whose notification is pending; `None` if the slot is not loaded yet. While some are only in the store, any
-    /// message of a user with a device may be one.
+    /// The first message whose notification is pending; `None` if the slot is not loaded yet. If the slot is only
+    /// partly loaded, all messages to a user with a device count as pending.
     pub fn first_pending(&self, slot: Slot, user: UserId, conversation: ConversationId) -> Option<Option<Seq>> {
         let state = self.slots.get(&slot).filter(|state| state.is_loaded)?;
         if !state.is_whole() && state.users.contains(&user) {

@@ -10,10 +10,10 @@ use tertulia_wire::WithdrawalJob;
 
 use super::pending::{Fact, Item};
 
-/// Reads within this time make one withdrawal, and a notification that is on its way gets there first.
+/// The delay before a withdrawal. It merges consecutive reads, and lets a notification in flight arrive first.
 const WAIT_MS: i64 = 2_000;
 
-/// A user's conversation, and the deleted message unless it was read.
+/// Identifies a withdrawal: the user, the conversation, and the deleted message (`None` if a read caused it).
 type Cause = (UserId, ConversationId, Option<EventId>);
 
 /// The messages after `after` up to `newest` may be on a screen.

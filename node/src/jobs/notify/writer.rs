@@ -1,4 +1,4 @@
-//! What a round of writes to devices and notices is made of.
+//! Batches the writes of devices, notification state and preferences.
 
 use std::collections::{BTreeMap, HashMap, btree_map::Entry};
 
@@ -29,7 +29,7 @@ pub(super) enum Write {
 
 pub(super) struct NoticeWriter {
     registered: Option<mpsc::UnboundedSender<NotifyInput>>,
-    /// As they were before the round, so that a commit that is repeated gives the same answers.
+    /// Users' devices as they were before the round, so that a retried commit gives the same answers.
     loaded: BTreeMap<(Slot, UserId), Devices>,
 }
 
@@ -69,7 +69,7 @@ impl NoticeWriter {
         Ok(Answer::SetNotifications)
     }
 
-    /// The user's devices, all of which the round writes. Those that are signed out are ended.
+    /// Loads the user's devices into the round, which writes all of them. Signed-out devices are deactivated.
     async fn devices_of<'a>(
         &mut self,
         round: &'a mut Round,
@@ -104,7 +104,7 @@ impl Writer for NoticeWriter {
     const WAITING_MAX: usize = 4096;
     const AT_ONCE: usize = 512;
 
-    /// All that is received together is one round.
+    /// A new write means that a new round begins, so drop the last round's devices.
     fn receive(&mut self, _: &mut Write) {
         self.loaded.clear();
     }
@@ -128,7 +128,7 @@ impl Writer for NoticeWriter {
         lane.keep_notices(&NoticeBatch { slots: slots.to_vec(), devices, notices, attempts }).await?;
         if let Some(tracker) = &self.registered {
             for (slot, user) in registered {
-                // At the stop of the process nobody is left to be told.
+                // The receiver is gone only during shutdown.
                 let _ = tracker.send(NotifyInput::Registered { slot, user });
             }
         }
@@ -136,7 +136,7 @@ impl Writer for NoticeWriter {
     }
 }
 
-/// What is committed together.
+/// The writes of one commit.
 #[derive(Default)]
 struct Round {
     devices: BTreeMap<(Slot, UserId), Devices>,
@@ -182,7 +182,7 @@ enum Changed {
     Ended(DeviceId),
 }
 
-/// `None` where the user has no such device.
+/// `None` if the user has no such device.
 fn change_devices(devices: &mut Devices, user: UserId, change: DeviceWork, now_ms: i64) -> Option<Changed> {
     match change {
         DeviceWork::Register(new) => {

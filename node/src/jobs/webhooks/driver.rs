@@ -25,13 +25,13 @@ use crate::{
 };
 
 const BATCHES_AT_ONCE: usize = 64;
-/// Parts of logs that are read at the same time: few, for lanes and fan-out read by the same connections.
+/// The most concurrent log reads. Kept low, because lanes and fan-out use the same connection pool.
 const READS_AT_ONCE: usize = 1;
-/// Events of one part.
+/// The most events per log read.
 const PAGE_EVENTS: u32 = 500;
-/// Fewer, because each is compared with all members.
+/// Pages for `message.unread` are smaller, because each event is compared with all members' watermarks.
 const UNREAD_PAGE_EVENTS: u32 = 100;
-/// After a read that failed.
+/// The retry delay after a failed read.
 const PAUSE_MS: i64 = 1_000;
 const TICK: Duration = Duration::from_millis(200);
 
@@ -92,7 +92,7 @@ pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::
                 while received.len() < BATCHES_AT_ONCE && let Ok(batch) = batches.try_recv() {
                     received.push(batch);
                 }
-                // A slot was opened before it had a commit: its opening is here by now.
+                // Handle control messages first: a slot's `Open` is always sent before its first batch.
                 while let Ok(input) = control_rx.try_recv() {
                     driver.on_input(input);
                 }
@@ -140,12 +140,12 @@ impl Driver {
         }
     }
 
-    /// Whatever may be done now.
+    /// Offers due jobs to the queue, and starts pending log reads.
     fn proceed(&mut self) {
         let now_ms = clock::unix_ms();
         self.enqueuer.offer(now_ms, || {
             let mut due = self.ledger.due(now_ms, AT_ONCE);
-            // A worker of an earlier release could not read the other jobs. They stay open.
+            // Older workers understand only `message.created`. Other jobs stay pending until the level rises.
             if self.map.borrow().as_ref().is_none_or(|map| map.level() < APP_RULES) {
                 due.retain(|due| due.item.subject == WebhookSubject::Topic(Topic::MessageCreated));
             }

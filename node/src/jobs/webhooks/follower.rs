@@ -1,4 +1,4 @@
-//! Which readers of the logs a configuration needs, and the job for each thing that they find.
+//! Derives the log followers from the configured webhook receivers, and builds their jobs.
 
 use std::sync::Arc;
 
@@ -23,13 +23,13 @@ pub(super) struct Follower {
 #[derive(Clone)]
 pub(super) enum Subscription {
     Topics(Arc<[Topic]>),
-    /// It stays so far behind the log's end.
+    /// Follows the log with a delay of `after_ms`, to find messages that are still unread.
     Unread {
         after_ms: i64,
     },
 }
 
-/// For start-up only: the names are never freed.
+/// The followers that the configuration needs. Call it only at start-up, because it leaks their names.
 pub(super) fn followers(config: &Config) -> Vec<Follower> {
     let mut followers = Vec::new();
     for receiver in config.webhook_receivers() {

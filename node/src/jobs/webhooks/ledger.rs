@@ -12,7 +12,7 @@ use tertulia_shard_map::{Epoch, EventId, Slot, StoreId};
 
 use crate::store::{PageReach, WebhookItem, WebhookPage, WebhookSubject};
 
-/// A delayed ledger reads a busy log at least so often.
+/// The longest pause between reads of a busy log, for a ledger with a `delay_ms`.
 const READ_EVERY_MS_MAX: i64 = 10_000;
 
 type Key = (EventId, WebhookSubject);
@@ -24,24 +24,24 @@ pub struct LedgerSettings {
     pub ask_after_ms: i64,
     /// The longest time between two offers.
     pub offer_every_ms: i64,
-    /// Open items of one slot.
+    /// The most open items per slot.
     pub slot_max: usize,
-    /// Open items of all slots together.
+    /// The most open items over all slots.
     pub items_max: usize,
-    /// If above zero, items come only from reading the log, once their events are so old.
+    /// If above zero, items come only from reading the log, once their events are this old.
     pub delay_ms: i64,
 }
 
-/// What was committed together in a slot.
+/// The webhooks of one commit in one slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommittedBatch {
     pub slot: Slot,
     pub epoch: Epoch,
-    /// The newest entry of the log before these.
+    /// The slot's last log entry before this batch.
     pub previous: EventId,
-    /// The newest of these, whether it is an item or not.
+    /// The batch's last log entry, whether or not it causes a webhook.
     pub last: EventId,
-    /// In order.
+    /// In log order.
     pub items: Vec<WebhookItem>,
 }
 
@@ -61,7 +61,7 @@ pub struct Reading {
     pub after: EventId,
 }
 
-/// Everything of the slot's log up to this entry is handled: for the store.
+/// A position to store: all webhooks of the slot's log up to `event` are finished.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cursor {
     pub slot: Slot,
@@ -74,26 +74,26 @@ struct SlotState {
     epoch: Epoch,
     store: StoreId,
     read_to: EventId,
-    /// The log goes on after `read_to`.
+    /// Whether entries after `read_to` must be read from the store.
     is_behind: bool,
     is_reading: bool,
-    /// Not to be read before then.
+    /// The earliest time for the next read.
     read_from_ms: i64,
-    /// What the lane was told last.
+    /// The last cursor that was passed to the lane for writing.
     reported: EventId,
     open: BTreeMap<Key, Open>,
 }
 
 struct Open {
     item: WebhookItem,
-    /// No event between this place in the log and the item's has an item.
+    /// How far the cursor may advance while this item is open. No other item lies between the two.
     before: EventId,
     due_ms: i64,
     wait_ms: i64,
 }
 
 impl SlotState {
-    /// Everything up to here is handled.
+    /// The log position up to which all webhooks are finished.
     fn cursor(&self) -> EventId {
         self.open.first_key_value().map_or(self.read_to, |(_, open)| open.before)
     }
@@ -124,7 +124,7 @@ impl Ledger {
         self.timers.len()
     }
 
-    /// The log goes to `last`, and everything up to `from` is handled.
+    /// Starts tracking a slot whose stored cursor is `from`, and whose log ends at `last`.
     pub fn open(&mut self, slot: Slot, epoch: Epoch, store: StoreId, from: EventId, last: EventId) {
         self.close(slot);
         let state = SlotState {
@@ -169,7 +169,7 @@ impl Ledger {
         }
     }
 
-    /// What of the logs is to be read now. Each is then to be answered by [`Ledger::page`] or [`Ledger::not_read`].
+    /// Returns the log reads to start now. Each must end with [`Ledger::page`] or [`Ledger::not_read`].
     pub fn readings(&mut self, now_ms: i64, limit: usize) -> Vec<Reading> {
         if self.timers.len() > self.settings.items_max / 2 {
             return Vec::new();
@@ -180,7 +180,7 @@ impl Ledger {
             let has_room = state.open.len() <= self.settings.slot_max / 2;
             if readings.len() < limit && has_room && !state.is_reading && state.read_from_ms <= now_ms {
                 state.is_reading = true;
-                // What falls behind from now on may not be in the page.
+                // Reset before the read, so that a commit that is missed during it causes another read.
                 state.is_behind = false;
                 readings.push(Reading { slot, epoch: state.epoch, store: state.store, after: state.read_to });
             }
@@ -211,7 +211,7 @@ impl Ledger {
         self.fall_behind(slot);
     }
 
-    /// What is to be offered now, at most `limit`. Each is due again after a while.
+    /// Returns up to `limit` items to offer to the queue now, and schedules their next offer.
     pub fn due(&mut self, now_ms: i64, limit: usize) -> Vec<Due> {
         let mut due = Vec::new();
         while due.len() < limit && self.timers.first().is_some_and(|(at_ms, ..)| *at_ms <= now_ms) {
@@ -225,7 +225,7 @@ impl Ledger {
         due
     }
 
-    /// The offer was not taken: once more, a little later.
+    /// Reschedules the items of a failed offer for `at_ms`.
     pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
         for &Due { slot, item } in due {
             let key = (item.event, item.subject);
@@ -236,7 +236,7 @@ impl Ledger {
         }
     }
 
-    /// The queue says that the item's job is final.
+    /// Removes an item whose job the queue reports as finished.
     pub fn is_final(&mut self, slot: Slot, item: WebhookItem) {
         let key = (item.event, item.subject);
         if let Some(open) = self.slots.get_mut(&slot).and_then(|state| state.open.remove(&key)) {
@@ -245,7 +245,7 @@ impl Ledger {
         }
     }
 
-    /// What lanes are to write down now.
+    /// Takes the cursors that have advanced, for the lanes to write.
     pub fn take_cursors(&mut self) -> Vec<Cursor> {
         let mut cursors = Vec::new();
         for slot in std::mem::take(&mut self.moved) {
@@ -259,7 +259,7 @@ impl Ledger {
         cursors
     }
 
-    /// Opens these items, as far as they are new. False where there is no room for one: the log is not seen any farther then.
+    /// Opens the items that are new. Returns false if a limit is reached; the rest must then be read from the log.
     fn take(&mut self, slot: Slot, items: Vec<WebhookItem>, now_ms: i64) -> bool {
         let LedgerSettings { ask_after_ms, slot_max, items_max, .. } = self.settings;
         let Some(state) = self.slots.get_mut(&slot) else { return false };

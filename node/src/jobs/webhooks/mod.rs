@@ -44,10 +44,10 @@ const QUEUED_BATCHES: usize = 1024;
 /// The most pending webhooks of a follower, per slot and per node. Further ones wait in the logs.
 const SLOT_MAX: usize = 1_000;
 const ITEMS_MAX: usize = 50_000;
-/// Most jobs are final by then.
+/// The delay before a job's status is first checked. Most jobs have finished by then.
 const ASK_AFTER_MS: i64 = 1_000;
 
-/// What webhooks work with.
+/// The dependencies of the webhook tasks.
 pub struct WebhookParts {
     pub stores: Stores,
     pub lanes: Lanes,
@@ -66,7 +66,7 @@ pub struct WebhooksHandle {
 struct FollowerHandle {
     follower: Follower,
     batches: mpsc::Sender<CommittedBatch>,
-    /// Bounded by the changes of the map, and by one for each lot that found no room.
+    /// Holds only slot changes, and one message for each batch that did not fit in `batches`.
     control: mpsc::UnboundedSender<WebhookInput>,
 }
 
@@ -156,7 +156,7 @@ impl WebhooksHandle {
 
 impl FollowerHandle {
     fn control(&self, input: WebhookInput) {
-        // It fails only while the process stops.
+        // The receiver is gone only during shutdown.
         let _ = self.control.send(input);
     }
 }

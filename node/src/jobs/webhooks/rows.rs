@@ -10,7 +10,7 @@ use crate::{clock, metrics as names};
 /// The least time between two offers.
 const PAUSE_MS: i64 = 1_000;
 
-/// Cheap to clone.
+/// Offers webhooks to their receivers' queues. Cheap to clone.
 #[derive(Clone)]
 pub struct RowWebhooks {
     queues: WebhookQueues,
@@ -26,7 +26,7 @@ impl RowWebhooks {
         self.queues.wants(event)
     }
 
-    /// Returns how far the webhook has come at its slowest receiver.
+    /// Queues the webhook for each receiver, and returns the stage of the slowest.
     pub async fn offer(&self, job: WebhookJob) -> JobStage {
         if !self.wants(job.event()) {
             return JobStage::Finished;

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{Custom, MessageBody, cluster::Refusal, decode_message, encode_message};
 
-/// The body of an edit: what it says, and the message's `app_data` unless it has its own.
+/// The body to store for an edit. It keeps the message's current `app_data` unless the edit sets its own.
 pub(super) fn kept(current: &[u8], edit: &Bytes) -> Bytes {
     let Some(app_data) = decode_message(current).ok().and_then(|it| it.app_data) else { return edit.clone() };
     match decode_message(edit) {
@@ -15,9 +15,9 @@ pub(super) fn kept(current: &[u8], edit: &Bytes) -> Bytes {
 
 /// The body of an edit by the app that changes only `app_data` in a message of `sender`.
 pub(super) fn replaced(current: &[u8], sender: UserId, app_data: &Custom) -> Result<Bytes, Refusal> {
-    // It is empty if it has expired since its other look-up.
+    // The body is empty if the message expired after it was first looked up.
     let mut body = decode_message(current).map_err(|_| Refusal::NotFound)?;
-    // Recipients would take a ciphertext in another event for a forgery.
+    // Recipients would reject the ciphertext as forged if it were copied into another event.
     if body.encrypted.is_some() {
         return Err(Refusal::NotAllowed("the `app_data` of an encrypted message cannot be changed".into()));
     }

@@ -1,7 +1,7 @@
 //! A lane's waiting commands, and how many of them fit in the next batch.
 //!
-//! A conversation gets a part of each batch and of the queue, so that a crowded room neither delays nor displaces the others. Its
-//! marks count apart from its other commands, which therefore pass them.
+//! A conversation gets only a share of each batch and of the queue, so that a crowded room neither delays nor displaces
+//! the others. Its watermarks have a separate share, so its other commands can overtake them.
 
 use std::mem;
 
@@ -16,11 +16,11 @@ use super::{
 };
 use crate::store::DuplicateKey;
 
-/// A command that this often could neither be committed nor found is given up.
+/// A command fails after this many retries in which it was neither committed nor found in the store.
 const MAX_ATTEMPTS: u8 = 5;
-/// A batch takes no further command once it has so much, as the queue counts it.
+/// A batch is full once its commands' [`Request::cost`] reaches this.
 const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// One [`Flow`] may fill this part of a batch, and this part of the queue's bytes.
+/// One [`Flow`] may fill `1 / BATCH_SHARES` of a batch, and `1 / QUEUE_SHARES` of the queue's bytes.
 const BATCH_SHARES: usize = 4;
 const QUEUE_SHARES: usize = 3;
 
@@ -82,11 +82,11 @@ pub(super) struct Backlog {
     commands: FairQueue<Command>,
     batch_max: usize,
     flow_bytes_max: usize,
-    /// Set after the store refused a whole batch: commands go one by one until this many are through, so that a bad one
-    /// fails alone.
+    /// How many of the next commands get a batch each. Set after the store rejected a batch, to isolate the bad
+    /// command.
     one_by_one: usize,
-    /// So many at the head were in a batch with a duplicate: they go again among themselves, so that duplicates that keep
-    /// coming in cannot keep them waiting.
+    /// How many commands at the front come from a batch that failed on a duplicate. They are retried without newer
+    /// commands, so that a steady stream of duplicates cannot starve them.
     settling: usize,
 }
 
@@ -105,7 +105,7 @@ impl Backlog {
         self.commands.in_line() > self.batch_max
     }
 
-    /// Whether the next batch is to have only commands of one that has failed.
+    /// Whether the next batch only retries commands of a failed batch.
     pub const fn is_retrying(&self) -> bool {
         self.one_by_one > 0 || self.settling > 0
     }
@@ -119,7 +119,7 @@ impl Backlog {
         self.commands.push_back(command);
     }
 
-    /// The next batch: of the oldest, up to the bounds. It has at most one import, and other commands pass the next.
+    /// Takes the oldest commands that fit in a batch. A batch has at most one import; further imports stay queued.
     pub fn take(&mut self) -> Vec<Command> {
         let bound = match (self.one_by_one, mem::take(&mut self.settling)) {
             (0, 0) => self.batch_max,
@@ -129,7 +129,7 @@ impl Backlog {
                 1
             }
         };
-        // What joins the line meanwhile has had its share of this batch.
+        // Counted up front: commands that enter the line during the loop belong to flows that have used their share.
         let in_line = self.commands.in_line();
         let (mut batch, mut passed) = (Vec::with_capacity(bound.min(in_line)), Vec::new());
         let (mut bytes, mut has_import) = (0, false);
@@ -167,7 +167,7 @@ impl Backlog {
         given_up
     }
 
-    /// The same, but each command is then tried alone.
+    /// Like [`try_again`](Self::try_again), but each command then gets a batch of its own.
     pub fn try_one_by_one(&mut self, commands: Vec<Command>) -> Vec<Command> {
         self.one_by_one = commands.len();
         self.try_again(commands)

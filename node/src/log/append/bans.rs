@@ -18,7 +18,7 @@ use super::{
 };
 use crate::store::PastChange;
 
-/// Valid for the commands that [`Log::wanted_bans`](super::Log::wanted_bans) knows.
+/// Valid only for commands whose bans were loaded; see [`Log::wanted_bans`](super::Log::wanted_bans).
 pub(super) fn is_banned(context: &CommandContext<'_, '_>, user: UserId) -> bool {
     context.details.bans.get(&context.id).is_some_and(|banned| banned.contains(&user))
 }
@@ -66,7 +66,7 @@ pub(super) fn unban(
     Ok(updated(context))
 }
 
-/// The event of a change that removes nobody. Like every update, it has the settings.
+/// The event for a change of bans that removes no member. Like every `Updated` event, it carries the settings.
 fn updated(context: &mut CommandContext<'_, '_>) -> NewEvent {
     let seq = context.conversation.last_seq.next();
     context.conversation.settings.change(|settings| settings.seq = seq);

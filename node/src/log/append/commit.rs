@@ -20,12 +20,12 @@ use crate::store::{
     entry::{LogEntry, Reach, mentions},
 };
 
-/// What is particular to an event.
+/// The fields of a new event that depend on the command. [`commit`] adds the rest.
 pub(super) struct NewEvent {
     pub kind: EventKind,
     pub body: Bytes,
     pub target: Option<Target>,
-    /// Those whose membership it changes.
+    /// The users who join or leave with this event.
     pub changing: Vec<Recipient>,
     /// Whether every member is a recipient, or only those concerned.
     pub audience: Audience,
@@ -33,15 +33,15 @@ pub(super) struct NewEvent {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Audience {
-    /// As the group's size says.
+    /// All members, or in a large group only the users whom the event concerns.
     Usual,
-    /// All of them, although the group is large: it has only just become so, or all are mentioned.
+    /// All members even of a large group, because it has just become large or the message mentions everybody.
     Everybody,
-    /// Only those whose membership it changes.
+    /// Only the users who join or leave.
     Changing,
 }
 
-/// Takes the next seq for an event, and drafts it.
+/// Assigns the next seq to an event, and adds the event to the batch.
 pub(super) fn commit(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
@@ -64,7 +64,7 @@ pub(super) fn commit(
         if kind.counts_as_message() && !silent { conversation.message_no.next() } else { conversation.message_no };
     conversation.appended(StoredPosition { seq, message_no, kind, sender: append.sender });
     let timer = match (kind.behind_shadow().unwrap_or(kind), target) {
-        // Counted from its own time, today's timer would remove old history at once.
+        // An imported message keeps its own timer. The conversation's current one would expire old history at once.
         (EventKind::Message, _) if append.is_imported() => append.terms.get().and_then(|it| it.imported_timer),
         (EventKind::Message, _) => conversation.timer(),
         (EventKind::Edit, Some(target)) => {
@@ -113,11 +113,11 @@ fn recipients(
         return conversation.everybody();
     }
     let stays: Vec<UserId> = if size == GroupSize::Small || audience == Audience::Everybody {
-        // What is remembered is newer than what was looked up.
+        // Cached memberships take precedence: they are newer than the list from the store.
         let stored = context.details.everybody(context.id).unwrap_or_default().iter().copied();
         conversation.present().map(|(user, _)| user).chain(stored.filter(|user| !conversation.knows(*user))).collect()
     } else {
-        // Whom it mentions is to be notified of it.
+        // Mentioned members are recipients too, so that they are notified.
         let mentioned = mentions(record.kind, &record.body).users.into_iter().filter(|user| *user != record.sender);
         let concerned = std::iter::once(record.sender).chain(mentioned);
         concerned.filter(|user| conversation.member(*user).is_some()).collect()
@@ -129,8 +129,8 @@ fn recipients(
     stays.chain(changing.iter().copied()).collect()
 }
 
-/// Has a direct conversation that exists only in memory created with the batch. That one was there before its first event,
-/// because of a block, leaves no trace.
+/// Adds a direct conversation that exists only in memory to the batch. A block can create one before its first event;
+/// users must not be able to detect that.
 pub(super) fn begin(context: &mut CommandContext<'_, '_>) {
     if context.conversation.existence == Existence::Stored
         || !context.id.is_direct()

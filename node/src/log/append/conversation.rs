@@ -19,15 +19,15 @@ use crate::store::{
     WrittenConversation, WrittenKind, both, entry::staying,
 };
 
-/// Newest commits of a conversation that are remembered, so that the retry of a lost ack needs no look into the store.
+/// How many recent commits are cached per conversation, so that a retry after a lost ack needs no query.
 const RECENT: usize = 4;
-/// Largest body of an event that is remembered for that.
+/// The largest event body that is cached for retries.
 const RECENT_BYTES_MAX: usize = 1024;
-/// Members of a large group that are remembered at once, found or not.
+/// The most membership look-ups, including negative ones, that are cached for a large group.
 const LARGE_MEMBERS_KNOWN_MAX: usize = 16 * 1024;
-/// So many members weigh as much in the cache as a conversation without any.
+/// This many members add one unit of cache weight, as much as an empty conversation.
 const MEMBERS_PER_WEIGHT: usize = 4;
-/// And so many bytes of settings.
+/// This many bytes of settings add one unit of cache weight.
 const SETTINGS_BYTES_PER_WEIGHT: usize = 512;
 
 pub struct Conversation {
@@ -37,18 +37,19 @@ pub struct Conversation {
     pub created_at_ms: i64,
     pub member_count: u64,
     pub last_seq: Seq,
-    /// Its latest deletion; zero if there was none.
+    /// The seq at which the conversation was last deleted; zero if it never was.
     pub deleted_seq: Seq,
     pub message_no: MessageNo,
     pub existence: Existence,
-    /// If it has a key: whether its pair's plain conversation is blocked. Set before each decision.
+    /// For a keyed direct conversation: whether the same users' conversation without a key is blocked. Set before each
+    /// decision.
     pub pair_is_blocked: bool,
     pub settings: Open<ConversationSettings>,
     pub(super) last_messages: Option<Box<LastMessages>>,
-    /// Present members, and who is known to be none.
+    /// Current members, and `None` for users who are known not to be members.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
-    /// All present members; made when it is first needed after a change.
+    /// All current members as recipients. Rebuilt lazily after a change.
     everybody: Option<Arc<[Recipient]>>,
     /// The end of the log, oldest first.
     newest: VecDeque<StoredPosition>,
@@ -68,7 +69,7 @@ pub enum Existence {
     Stored,
 }
 
-/// Whether every present member is remembered.
+/// Whether all current members are cached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Completeness {
     Complete,
@@ -85,7 +86,7 @@ pub struct Member {
     pub past: MemberPast,
 }
 
-/// A commit that may be retried.
+/// A recent commit, cached to answer its retries.
 pub struct Recent {
     pub sender: UserId,
     pub temp_id: String,
@@ -191,12 +192,12 @@ impl Conversation {
 
     // --- members ---
 
-    /// Whether all present members are remembered.
+    /// Whether all current members are cached.
     pub fn is_complete(&self) -> bool {
         self.completeness == Completeness::Complete
     }
 
-    /// A present member. Where not all are remembered: call [`learn`](Self::learn) about the user first.
+    /// The user's current membership. If the cache is partial, call [`learn`](Self::learn) for the user first.
     pub fn member(&self, user: UserId) -> Option<&Member> {
         self.members.get(&user)?.as_ref()
     }
@@ -206,7 +207,8 @@ impl Conversation {
         self.is_complete() || self.members.contains_key(&user)
     }
 
-    /// Forgets members of a large group where too many are remembered. Before the look-ups for a batch, never between.
+    /// Clears a large group's member cache if it is full. Call it before a batch's look-ups, whose results must stay
+    /// cached.
     pub fn make_room(&mut self) {
         if self.is_large() && self.members.len() >= LARGE_MEMBERS_KNOWN_MAX {
             self.members.clear();
@@ -214,7 +216,7 @@ impl Conversation {
         }
     }
 
-    /// Forgets positions beyond those that are to be remembered. Between batches, never within.
+    /// Drops the oldest cached log positions beyond the limit. Call it only between batches.
     pub fn trim(&mut self) {
         let excess = self.newest.len().saturating_sub(newest_max(&self.kind));
         self.newest.drain(..excess);
@@ -283,12 +285,12 @@ impl Conversation {
                 || self.present().any(|(_, member)| member.standing.blocks_peer))
     }
 
-    /// Set if a merge has closed it.
+    /// The conversation that continues this one, if an account merge has closed it.
     pub fn continuation(&self) -> Option<Continuation> {
         self.settings.get()?.continued_in
     }
 
-    /// Refuses with the reason if a merge has closed it.
+    /// Fails if an account merge has closed the conversation.
     pub fn require_open(&self) -> Result<(), Refusal> {
         let Some(Continuation { conversation_id, .. }) = self.continuation() else { return Ok(()) };
         Err(Refusal::NotAllowed(format!("an account was merged, and this conversation continues in {conversation_id}")))
@@ -311,7 +313,7 @@ impl Conversation {
         self.newest.push_back(position);
     }
 
-    /// `message_no` at a seq, where that is remembered.
+    /// The `message_no` at `seq`, if that position is cached.
     pub fn message_no_at(&self, seq: Seq) -> Option<MessageNo> {
         if seq == Seq::ZERO {
             return Some(MessageNo::ZERO);
@@ -335,8 +337,8 @@ impl Conversation {
         senders
     }
 
-    /// The store answers retries of what is too large to be remembered, of what has settings, and of edits with `app_data`: those may
-    /// have others' words, and be erased meanwhile. Any other answer has only what the retry itself brings.
+    /// Caches a commit to answer its retries. Large events are skipped, as are events with settings and edits with
+    /// `app_data`: they can contain other users' text, which may be erased later. The store answers their retries.
     pub fn remember(&mut self, recent: Recent) {
         let has_others_words = |record: &EventRecord| match record.kind {
             EventKind::Created | EventKind::Updated => true,

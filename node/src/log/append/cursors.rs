@@ -6,8 +6,8 @@ use tertulia_shard_map::{Epoch, EventId, Slot};
 
 use crate::store::{AppendBatch, Consumer};
 
-/// Cursors that wait for a batch to go with. A consumer tells each only once: one that was lost would be written with the next
-/// one of its slot, and until then every take-over would read the log again from an older place.
+/// Cursors to be written with a later batch. A consumer reports each position only once, so they must survive a failed
+/// commit. Otherwise a new owner would replay the log from an older position.
 #[derive(Debug, Default)]
 pub struct Cursors {
     waiting: BTreeMap<(Slot, Consumer), (Epoch, EventId)>,
@@ -35,7 +35,7 @@ impl Cursors {
         self.waiting.insert((slot, consumer), (epoch, event));
     }
 
-    /// The slot is another owner's, or this one's at another epoch.
+    /// Drops the pending cursors of a slot whose owner or epoch has changed.
     pub fn close(&mut self, slot: Slot) {
         self.waiting.retain(|(of, _), _| *of != slot);
     }
@@ -51,7 +51,7 @@ impl Cursors {
         }
     }
 
-    /// The batch was not committed: those that were to go with it go with a later one, unless their consumers are farther by now.
+    /// Requeues the cursors of a failed batch, unless their consumers have reported newer positions since.
     pub fn take_back(&mut self, batch: &AppendBatch) {
         self.is_urgent |= !batch.cursors.is_empty();
         for &(slot, consumer, event) in &batch.cursors {

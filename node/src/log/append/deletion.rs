@@ -1,6 +1,7 @@
 //! Decides the deletion of a conversation, and how a direct one begins again (ADR 42).
 //!
-//! The two users of a deleted direct conversation stay in memory for their blocks. [`guard`] keeps every other request from them.
+//! The two users of a deleted direct conversation stay in memory for their blocks. [`guard`] refuses their other
+//! requests.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +36,7 @@ impl Request {
     }
 }
 
-/// What a request gets from a deleted conversation. `None` if it is decided as usual.
+/// The decision on a request to a deleted conversation. `None` if the usual rules apply.
 pub(super) fn guard(request: &Request) -> Option<Decision> {
     let refusal = match request {
         Request::Block(_) => return None,
@@ -76,7 +77,8 @@ pub(super) fn decide(
         name.clear();
     }
     if !conversation.settings.is_empty() {
-        // The `seq` replaces the copies on devices. What a merge has closed stays closed, and encryption stays required.
+        // The new `seq` makes clients replace their cached settings. A conversation that an account merge has closed
+        // stays closed, and encryption stays required.
         let (continued_in, encrypted) = (conversation.continuation(), conversation.requires_encryption());
         conversation.settings =
             Open::new(ConversationSettings { seq, continued_in, encrypted, ..ConversationSettings::default() });
@@ -98,7 +100,8 @@ pub(super) fn decide(
     Ok(commit(context, append, payload_hash, group::change(EventKind::Left, &body, leaving, Audience::Changing)))
 }
 
-/// If the direct conversation is deleted, its users join it again by an event of the app's. Call it once nothing can refuse the command.
+/// If the direct conversation is deleted, adds an event from the app by which both users rejoin it. Call this only
+/// after the command has passed all checks.
 pub(super) fn reopen(context: &mut CommandContext<'_, '_>, opener: UserId) {
     if !context.conversation.is_deleted() {
         return;

@@ -14,7 +14,7 @@ use crate::store::{MemberKey, MemberSeniority, PositionKey, StoredTarget, Target
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Lookups {
     pub targets: Vec<TargetKey>,
-    /// Those of the targets that are edited.
+    /// The messages being edited, whose current bodies are needed.
     pub bodies: Vec<TargetKey>,
     pub members: Vec<MemberKey>,
     pub positions: Vec<PositionKey>,
@@ -37,7 +37,7 @@ impl Lookups {
     }
 }
 
-/// A message that commands are about, as it is at this point of the batch.
+/// A message that commands refer to, including the changes that the batch has made so far.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TargetMessage {
     pub seq: Seq,
@@ -48,9 +48,9 @@ pub struct TargetMessage {
     pub edited_at_ms: Option<i64>,
     pub is_reply: bool,
     pub has_replies: bool,
-    /// The reactions of those who react in this batch.
+    /// The message's reactions by user, loaded only for users who react in this batch.
     pub reactions: HashMap<UserId, BTreeSet<String>>,
-    /// Everybody's, up to one more than there may be.
+    /// The distinct emojis of all users' reactions, loaded up to the limit plus one.
     pub emojis: BTreeSet<String>,
     pub timer: Option<Timer>,
 }
@@ -58,11 +58,11 @@ pub struct TargetMessage {
 /// What the look-ups found.
 #[derive(Debug, Default)]
 pub struct Details {
-    /// For the batch's import.
+    /// The existing events that the batch's import repeats or refers to.
     pub(super) past: Past,
     /// The present and former members of the conversations that the batch deletes.
     pub(super) members_ever: HashMap<ConversationId, Vec<UserId>>,
-    /// Who is banned from the groups that somebody enters, or whose bans change.
+    /// The banned users of each group in which the batch adds a member or changes a ban.
     pub(super) bans: HashMap<ConversationId, BTreeSet<UserId>>,
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     bodies: HashMap<(ConversationId, EventId), Bytes>,
@@ -127,12 +127,12 @@ impl Details {
         self.positions.get(&(conversation, seq)).copied()
     }
 
-    /// `None` where it is not known, or no longer: it has to be looked up then.
+    /// The group's most senior members. `None` if they have to be looked up (again).
     pub fn seniority(&self, conversation: ConversationId) -> Option<&[MemberSeniority]> {
         self.seniority.get(&conversation).map(Vec::as_slice)
     }
 
-    /// The members are others now.
+    /// Call this when the group's members or roles change.
     pub fn forget_seniority(&mut self, conversation: ConversationId) {
         self.seniority.remove(&conversation);
     }

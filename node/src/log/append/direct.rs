@@ -11,7 +11,8 @@ use super::{
     update,
 };
 
-/// The answer is the same whether the other user exists, blocks the sender, or was a match once.
+/// Checks that users may start this kind of conversation. The refusal does not reveal whether the other user exists,
+/// blocks the sender, or had a conversation with the sender before.
 pub(super) fn allow_start(
     config: ConversationsConfig,
     conversation: &Conversation,
@@ -40,7 +41,8 @@ pub(super) fn decide(
     update::decide(context, append, &it.settings.value().into(), payload_hash)
 }
 
-/// Returns whether the update opens its conversation. It must not be refused after that.
+/// Opens the conversation if the command asks for it, and returns whether it did. The caller must not refuse the
+/// command afterwards.
 pub(super) fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let Action::OpenDirect(it) = &append.action else { return false };
     if has_begun(context.conversation) {

@@ -65,7 +65,7 @@ impl Draft {
         self.entries.entry(slot).or_default().push(entry);
     }
 
-    /// What the event at this place of the batch is part of, and so all that follows from it.
+    /// Attaches a trace to the batch's event at this index, so that fan-out and later steps continue the trace.
     pub fn trace(&mut self, event: usize, trace: Trace) {
         let Some(NewEvent { slot, record, .. }) = self.batch.events.get(event) else { return };
         let Some(entries) = self.entries.get_mut(slot) else { return };
@@ -76,7 +76,7 @@ impl Draft {
         }
     }
 
-    /// Adds what a command means for retention, together with what the batch has for that conversation.
+    /// Adds a conversation's retention deadlines, merging them with any that the batch already has.
     pub fn expiry(&mut self, mut written: WrittenExpiry) {
         let expiries = &mut self.batch.expiries;
         match expiries.iter_mut().find(|it| it.conversation == written.conversation) {
@@ -93,7 +93,7 @@ impl Draft {
         self.batch.reactions.push(written);
     }
 
-    /// What a batch adds to a message that it then deletes must not outlive it.
+    /// Drops the reactions that this batch has added to a message that it now deletes.
     pub fn forget_reactions(&mut self, conversation: ConversationId, message: Seq) {
         self.batch.reactions.retain(|it| {
             (it.conversation, it.message_seq) != (conversation, message) || it.change == ReactionChange::Remove
@@ -110,7 +110,7 @@ impl Draft {
         match self.standings.get(&key) {
             Some(&index) => {
                 let replaced = std::mem::replace(&mut self.batch.standings[index], written);
-                // To the end, as its id is: it may tell of events that came after it.
+                // Move the entry to the end, in id order: the new watermarks may refer to events later in this batch.
                 let before = entries.remove(entries.partition_point(|it| it.id() < replaced.id));
                 if let DeliverEntry::Standing(before) = &before.entry
                     && before.origin != delivery.origin

@@ -37,10 +37,10 @@ use crate::{
     store::{AppendBatch, LaneConnection, StoreError},
 };
 
-/// Cursors go with a batch so often, and by themselves where there is none. Who takes over tells mailboxes again of what came since, which
-/// they know.
+/// How often cursors are written, with a batch if there is one. After a take-over, entries past the stored cursor are
+/// delivered again, and mailboxes ignore the duplicates.
 const CURSOR_INTERVAL: Duration = Duration::from_millis(500);
-/// After a take-over, and after each retry, others come for so long.
+/// How long to expect retries after a take-over, or after the last one seen.
 const RETRY_WINDOW: Duration = Duration::from_secs(5);
 const LOSS_CHECK_RETRY_DELAY: Duration = Duration::from_millis(50);
 
@@ -48,16 +48,16 @@ const LOSS_CHECK_RETRY_DELAY: Duration = Duration::from_millis(50);
 pub struct LaneSettings {
     /// Most events in one commit.
     pub batch_max: usize,
-    /// The longest that a watermark waits for others.
+    /// How long a watermark may wait to share a commit with others.
     pub mark_interval: Duration,
-    /// The longest that a member's row follows the journal.
+    /// How long a watermark may stay in the journal before it is written to the member's row.
     pub journal_delay: Duration,
     /// A group with more members than this becomes large, permanently.
     pub fanout_limit: u64,
     pub conversations: tertulia_runtime::config::ConversationsConfig,
 }
 
-/// A command that was decided together with the batch: what it is told is true once that is committed.
+/// A decided command whose reply is valid only once the batch is committed.
 struct Awaiting {
     command: Command,
     pending: PendingReply,
@@ -77,7 +77,7 @@ fn without(commands: Vec<(Command, ())>) -> Vec<Command> {
     commands.into_iter().map(|(command, ())| command).collect()
 }
 
-/// The commit was a part of each of these steps.
+/// Adds a `commit` span to the trace of each sampled command.
 fn record_commit(awaiting: &[Awaiting], events: usize, took: Duration) {
     for Awaiting { command, .. } in awaiting.iter().filter(|it| it.command.step.is_recorded()) {
         let mut commit = command.step.part_since("commit", SystemTime::now() - took);
@@ -90,25 +90,25 @@ struct Committer {
     log: Log,
     backlog: Backlog,
     parked: Parked<Command>,
-    /// For the parked commands; one at a time.
+    /// The task that loads the parked commands' conversations. At most one runs.
     loads: JoinSet<look_up::Loaded>,
     batch_max: usize,
     marks: WaitingMarks<Command>,
     cursors: Cursors,
     journal: Journal,
-    /// The journal's times count from here.
+    /// The origin of the times that are passed to the journal.
     started: Instant,
-    /// For the cluster's level and moves.
+    /// Used to read the cluster's level, and whether slots are moving out of this store.
     peers: Peers,
     settler: Settler,
     cursors_due: Instant,
     outputs: LaneOutputs,
-    /// Until then it is looked up first whether a command was carried out before. To find that by the commit fails whatever is committed
-    /// along with it, and has all of its conversations loaded anew.
+    /// Until this time, commands are checked for duplicates before they are decided. A duplicate that reaches the
+    /// commit fails the whole batch, and all its conversations must be reloaded.
     retries_until: Instant,
 }
 
-/// Runs until `stop`, or until this process is found deposed, which is an error: another incarnation of the node runs.
+/// Runs the lane until `stop`. Fails if a newer incarnation of this node has replaced the process.
 pub async fn run(
     lane: LaneConnection,
     settings: LaneSettings,
@@ -148,7 +148,7 @@ pub async fn run(
             committer.parked.forget_loaded();
             let marks_due = committer.marks.due_at().into_iter().chain(committer.journal_due()).min();
             tokio::select! {
-                // A slot is opened before its first command.
+                // Control messages come first, so that a slot is open before its first command is taken.
                 biased;
                 () = stop.cancelled() => break Ok(()),
                 Some(message) = control.recv() => committer.on_control(message, &cursors_waiting),
@@ -177,7 +177,7 @@ pub async fn run(
         {
             committer.lane.close();
         }
-        // All that waits: in the channel, a crowded room's commands would be ahead of the others'.
+        // Drain the whole channel into the fair queue. In the channel, a busy conversation delays all others.
         let waiting = (0..queue.len()).map_while(|_| queue.try_recv().ok());
         for queued in received.drain(..).chain(waiting) {
             committer.accept(queued);
@@ -193,7 +193,7 @@ pub async fn run(
             break Err(deposed);
         }
     };
-    // Whoever waits is told at once to look for another owner.
+    // Refuse the waiting commands now, so that their routers retry with the new owner.
     queue.close();
     while let Some(queued) = queue.recv().await {
         committer.accept(queued);
@@ -211,7 +211,8 @@ impl Committer {
         self.journal.due_at().map(|at| self.started + at)
     }
 
-    /// A seal applies all of this node's journal in the store, and has no time for a full one.
+    /// The journal is off while slots move out of the store: sealing a slot applies this node's whole journal, which
+    /// would pause writes for too long.
     fn journal_intake(&self) -> Intake {
         let may_add = self.peers.level() >= WRITE_BEHIND && !self.peers.is_moving_out_of(self.lane.store_id());
         if may_add { Intake::Open } else { Intake::Closed }
@@ -269,7 +270,7 @@ impl Committer {
         self.settler.answer(command, result);
     }
 
-    /// One commit: of the oldest commands, up to the bounds.
+    /// Takes the next batch of commands, decides them and commits the result.
     async fn cycle(&mut self, stop: &CancellationToken) -> anyhow::Result<()> {
         let cursors_go = self.cursors.is_urgent() || Instant::now() >= self.cursors_due;
         if cursors_go {
@@ -303,7 +304,7 @@ impl Committer {
         }
         self.journal.go_with(&mut draft.batch, self.started.elapsed(), |slot| self.log.epoch(slot));
 
-        // What the conversations have no part in is answered at once; what must wait goes back to the front.
+        // Answer the commands that do not depend on the commit now, and requeue those that need a later batch.
         let mut awaiting = Vec::with_capacity(commands.len());
         let mut later = Vec::new();
         for (command, decision) in commands.drain(..).zip(decisions) {
@@ -344,7 +345,7 @@ impl Committer {
         self.commit(draft, previous, awaiting, stop).await
     }
 
-    /// Ephemeral: where there is no room it is forgotten.
+    /// Passes a typing indicator to fan-out, or drops it if the channel is full.
     fn forward_typing(&self, command: Command, typing: DeliverTyping) {
         let _ = self.outputs.typing.try_send(typing);
         self.answer(command, Ok(Answer::Typing));
@@ -373,8 +374,9 @@ impl Committer {
         let mut outcome = self.lane.append(batch).await;
         let was_known = !matches!(outcome, Err(StoreError::Unavailable(_) | StoreError::LaneFenced));
         while let Err(StoreError::Unavailable(_) | StoreError::LaneFenced) = outcome {
-            // The outcome is unknown. Nothing else of this lane may commit before that is settled: the old connection is
-            // fenced off, and the very same batch is tried again. If it was committed, its duplicates say so.
+            // The outcome is unknown. Nothing else of this lane may commit before that is settled: the old connection
+            // is fenced off, and the very same batch is tried again. If it was committed, the retry fails as a
+            // duplicate.
             if !self.reopen(stop).await? {
                 for Awaiting { command, .. } in awaiting {
                     self.answer(command, Err(Refusal::NotServing));
@@ -390,12 +392,12 @@ impl Committer {
                     }
                     return Ok(());
                 }
-                // As long as that cannot be told, nothing is written.
+                // Write nothing until it is known whether the store has lost commits.
                 Err(_) => sleep(LOSS_CHECK_RETRY_DELAY).await,
             }
         }
         self.lane.store().meter().appended(batch.events.len(), started.elapsed());
-        // Whatever the outcome: an earlier attempt may have been committed.
+        // Do this even after an error, because an earlier attempt may have been committed.
         batch.events.iter().for_each(|event| self.lane.store().feed_ends().written(event.slot));
         batch.expiries.iter().for_each(|expiry| self.outputs.expiring.note(expiry.slot));
         let error = match outcome {
@@ -410,7 +412,7 @@ impl Committer {
             }
             Err(error) => error,
         };
-        // None of what was decided holds: not what was to be written, nor what was known or refused beside it.
+        // The commit failed, so all decisions are void, including refusals: they may depend on the batch's writes.
         let commands = awaiting.into_iter().map(|it| it.command).collect();
         if was_known {
             if !KnownFault::StaleSeq.is_on() {
@@ -437,7 +439,7 @@ impl Committer {
         Ok(())
     }
 
-    /// The batch is committed, or there was nothing to commit: everybody is told, and fan-out has the entries.
+    /// Answers the commands of a committed or empty batch, and passes its entries to fan-out.
     async fn hand_over(&mut self, draft: Draft, previous: &BTreeMap<Slot, EventId>, awaiting: Vec<Awaiting>) {
         let refused = self.answer_committed(&draft.batch, awaiting);
         let Draft { batch, mut entries, .. } = draft;
@@ -449,7 +451,7 @@ impl Committer {
         self.settler.settle(refused).await;
     }
 
-    /// Answers what is committed or known. What is to be refused may be in the store already.
+    /// Answers the successful commands. Returns the refused ones, which may still be retries of committed events.
     fn answer_committed(&self, batch: &AppendBatch, awaiting: Vec<Awaiting>) -> Vec<RefusedCommand> {
         let mut refused = Vec::new();
         for Awaiting { command, pending } in awaiting {

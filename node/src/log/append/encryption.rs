@@ -19,7 +19,8 @@ impl Conversation {
         if author != APP && self.requires_encryption() { Err(Refusal::not_encrypted()) } else { Ok(()) }
     }
 
-    /// For a message or an edit. An imported one may be older than the setting.
+    /// Refuses a plain-text message or edit if encryption is required. Imports are exempt: they may predate the
+    /// setting.
     pub fn allow_body(&self, append: &Append, author: UserId, body: &[u8]) -> Result<(), Refusal> {
         self.allow_plain_text(author).or_else(|refusal| {
             let is_encrypted = decode_message(body).is_ok_and(|body| body.is_fully_encrypted());
@@ -28,7 +29,7 @@ impl Conversation {
     }
 }
 
-/// Refuses an encrypted group for which clients could not encrypt.
+/// Refuses an encrypted group with more members than clients can encrypt for.
 pub(super) fn allow_members(count: u64) -> Result<(), Refusal> {
     if count > ENCRYPTED_MEMBERS_MAX {
         return Err(Refusal::LimitReached(format!(

@@ -27,7 +27,7 @@ pub(super) fn decide(
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
     let deletes = matches!(append.action, Action::Delete { .. });
-    // One's own words may be taken back from somebody who is blocked.
+    // A block does not stop users from deleting their own messages.
     if !deletes && append.authority == Authority::Member && context.conversation.is_blocked() {
         context.conversation.require_open()?;
         return Err(Refusal::Blocked);
@@ -54,7 +54,7 @@ pub(super) fn decide(
             }
             NewEvent { kind: EventKind::Message, body: body.clone(), target, changing: Vec::new(), audience }
         }
-        // An imported edit says what it said then.
+        // An imported edit is stored with its original body.
         Action::Edit { message, body } if append.is_imported() => edit(context, append, *message, body.clone())?,
         Action::Edit { message, body } => {
             let author = context.details.target(context.id, *message).map_or(append.sender, |it| it.sender);
@@ -84,7 +84,7 @@ pub(super) fn decide(
             context.draft.forget_reactions(context.id, seq);
             new
         }
-        // It is not counted among the message's reactions.
+        // A shadowed reaction gets an event, but is not added to the message's reactions.
         Action::React { message, emoji, change } if is_shadowed => {
             let body = encode_reaction(&ReactionBody { emoji: emoji.clone(), change: *change });
             about(EventKind::Reaction, body, *message, target(context, append, *message)?)
@@ -117,7 +117,8 @@ pub(super) fn decide(
     Ok(commit(context, append, payload_hash, new))
 }
 
-/// Whatever refers to a shadowed message is shadowed too. What takes back something that others have seen never is.
+/// Whether the event is hidden from all but its sender. Events that refer to a shadowed message are. Deleting a message
+/// or reaction that others have seen never is.
 fn is_shadowed(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let by_sanction = append.is(Treatment::Shadowed);
     let target = append.action.message().or(append.thread()).and_then(|id| context.details.target(context.id, id));
@@ -144,7 +145,7 @@ fn check_condition(context: &CommandContext<'_, '_>, append: &Append) -> Result<
     }
 }
 
-/// Slow mode holds up neither the back end nor what a moderator has released.
+/// How long slow mode still blocks the sender. The back end and messages released by a moderator are exempt.
 fn wait_ms(context: &CommandContext<'_, '_>, append: &Append) -> Option<u64> {
     if context.conversation.settings.is_empty()
         || append.authority == Authority::App
@@ -155,7 +156,8 @@ fn wait_ms(context: &CommandContext<'_, '_>, append: &Append) -> Option<u64> {
     context.conversation.slow_mode_left_ms(append.sender, context.moment.now_ms)
 }
 
-/// An edit that was held keeps the time at which it was written, and does not replace one that was written later.
+/// An edit that was held for moderation keeps the time at which it was written, and does not replace one that was
+/// written later.
 fn edit(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
@@ -175,7 +177,8 @@ fn edit(
     Ok(about(EventKind::Edit, body, message, target))
 }
 
-/// A thread goes on without its first message, which may be deleted, expired, or from before the sender joined.
+/// Finds a thread's first message. An existing thread accepts replies even if that message is deleted, expired, or
+/// older than the sender's membership.
 fn thread(context: &mut CommandContext<'_, '_>, append: &Append, id: EventId) -> Result<Target, Refusal> {
     if let Some(first) = context
         .details
@@ -239,7 +242,8 @@ fn react(
     Ok(new)
 }
 
-/// The emoji as it is in the first of these that has it: with and without U+FE0F, which asks for its picture, it is one.
+/// Returns the spelling of `emoji` that the first matching set already uses. Emojis that differ only in the variation
+/// selector U+FE0F count as equal.
 fn as_there(emoji: &str, among: [&BTreeSet<String>; 2]) -> String {
     fn shape(emoji: &str) -> impl Iterator<Item = char> {
         emoji.chars().filter(|letter| *letter != '\u{fe0f}')
@@ -277,7 +281,7 @@ fn found<'a>(
     let deleted_seq = context.conversation.deleted_seq;
     let found =
         context.details.target(context.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
-    // One's own words can be deleted also after clearing them, and if they were shadowed under a former id.
+    // Users can delete their own messages even after clearing their history, or if shadowed under a former user id.
     let deletes_own = matches!(append.action, Action::Delete { .. }) && append.is_by(found.sender);
     let first = member.map(|(first, granted)| if deletes_own { granted } else { first });
     let is_visible = append.authority == Authority::App || first.is_some_and(|first| first <= found.seq);

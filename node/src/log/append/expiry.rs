@@ -1,6 +1,6 @@
-//! What a command means for retention: the timer of a new message, and when its conversation has to be looked at. Pure.
+//! Computes a command's effect on retention: a new message's timer, and when the conversation is next swept. Pure.
 //!
-//! A conversation whose settings have no rule adds nothing to a batch.
+//! A conversation without retention settings adds nothing to a batch.
 
 use tertulia_wire::client::{ConversationSettings, Timer, TimerStart};
 
@@ -8,7 +8,7 @@ use super::{conversation::Conversation, log::CommandContext};
 use crate::store::WrittenExpiry;
 
 const DAY_MS: i64 = 86_400_000;
-/// Messages beyond a conversation's own number wait so long, to go together.
+/// The delay before messages beyond `retention_messages` are removed, so that one sweep removes several.
 const SURPLUS_WAITS_MS: i64 = 2_000;
 
 impl Conversation {
@@ -47,7 +47,8 @@ pub(super) fn note(context: &mut CommandContext<'_, '_>, cause: Cause) {
             by_age.into_iter().chain(has_surplus.then_some(now_ms + SURPLUS_WAITS_MS)).min()
         }
     };
-    // An event may be the leaving of the last member who has not read, or make the group large, where no timer waits for readers.
+    // Any event can start read timers: the last member who has not read may leave, or the group may become large, and
+    // large groups do not wait for readers.
     let may_start_timers = settings.had_read_timers && !(conversation.is_large() && cause == Cause::Reading);
     let read_at_ms = may_start_timers.then_some(now_ms);
     if due_at_ms.or(read_at_ms).is_some() || timer.is_some() {
@@ -56,7 +57,7 @@ pub(super) fn note(context: &mut CommandContext<'_, '_>, cause: Cause) {
     }
 }
 
-/// For how long, and how many messages.
+/// The conversation's retention limits: the age in milliseconds, and the number of messages.
 pub(super) fn rules(settings: &ConversationSettings) -> (Option<i64>, Option<i64>) {
     let unless_zero = |number: u32| (number > 0).then_some(i64::from(number));
     (unless_zero(settings.retention_days).map(|days| days * DAY_MS), unless_zero(settings.retention_messages))

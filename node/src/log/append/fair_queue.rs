@@ -23,7 +23,7 @@ pub(super) struct FairQueue<T: Keyed> {
     share: usize,
 }
 
-/// What one key has queued. `aside` is empty unless its share is in line.
+/// One key's queued items. `aside` holds those beyond the key's share of the line.
 struct KeyLoad<T> {
     in_line: usize,
     aside: VecDeque<T>,
@@ -55,7 +55,7 @@ impl<T: Keyed> FairQueue<T> {
         }
     }
 
-    /// Returns an item that was taken. It may exceed its key's share.
+    /// Puts a popped item back at the front, even if that exceeds its key's share.
     pub fn push_front(&mut self, item: T) {
         self.count(&item).in_line += 1;
         self.line.push_front(item);
@@ -87,7 +87,7 @@ impl<T: Keyed> FairQueue<T> {
         Some(item)
     }
 
-    /// Removes the items that match. Each key's stay in order.
+    /// Removes and returns the matching items, preserving the order within each key.
     pub fn extract_if(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
         let aside = mem::take(&mut self.keys).into_values().flat_map(|load| load.aside);
         let (gone, kept): (Vec<T>, Vec<T>) = mem::take(&mut self.line).into_iter().chain(aside).partition(matches);
@@ -102,7 +102,7 @@ mod tests {
 
     use super::*;
 
-    /// A key, and a number that grows.
+    /// A test item is a key and a sequence number.
     impl Keyed for (u8, usize) {
         type Key = u8;
 

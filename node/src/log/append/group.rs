@@ -25,7 +25,7 @@ use crate::store::{MemberPast, MemberSeniority, WrittenMember};
 /// Why a change is not made now.
 pub(super) enum NotApplied {
     Refused(Refusal),
-    /// Who is senior has to be looked up first.
+    /// The group's most senior members have to be looked up first.
     NeedsSeniority,
 }
 
@@ -61,7 +61,7 @@ pub(super) fn decide(
         Err(NotApplied::Refused(refusal)) => return Err(refusal),
         Err(NotApplied::NeedsSeniority) => return Ok(Decision::Later),
     };
-    // The number of members, the name and the size are the conversation's; a role is not.
+    // The conversation's row holds the member count, name and size. A role change affects none of them.
     if new.kind != EventKind::RoleChanged {
         context.draft.conversation(context.conversation.written(context.id));
     }
@@ -87,7 +87,7 @@ fn create(
     let members: Vec<GroupMember> = everybody
         .into_iter()
         .enumerate()
-        // A group of the app's has the first of its members for an owner.
+        // The first member becomes the owner, also when the app creates the group.
         .map(|(index, user)| GroupMember { user, role: if index == 0 { Role::Owner } else { Role::Member } })
         .collect();
     if members.is_empty() {
@@ -136,7 +136,7 @@ fn is_willing(append: &Append, user: UserId) -> bool {
     append.terms.get().is_none_or(|terms| !terms.unwilling.contains(&user))
 }
 
-/// Adds a sender whom the group admits.
+/// Adds the sender to a group that is open or has invited them.
 fn enter(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<NewEvent, Refusal> {
     if context.conversation.member(append.sender).is_some() {
         return Err(Refusal::NoChange("you are already a member".into()));
@@ -161,7 +161,7 @@ fn grow(context: &mut CommandContext<'_, '_>, members: Vec<GroupMember>) -> Resu
     Ok(join(context, EventKind::Joined, GroupBody { members, settings_seq, first_seq, ..GroupBody::default() }))
 }
 
-/// Makes members of them, with the next event.
+/// Adds `body.members` to the group as of the next seq, and returns the event.
 fn join(context: &mut CommandContext<'_, '_>, kind: EventKind, mut body: GroupBody) -> NewEvent {
     let joined_seq = context.conversation.last_seq.next();
     let past = MemberPast { reads_all: body.first_seq.is_some(), ..MemberPast::default() };
@@ -172,7 +172,7 @@ fn join(context: &mut CommandContext<'_, '_>, kind: EventKind, mut body: GroupBo
     context.conversation.member_count += body.members.len() as u64;
     let mut audience = Audience::Usual;
     if !context.conversation.is_large() && context.conversation.member_count > context.fanout_limit {
-        // All members are remembered here, perhaps for the last time.
+        // The member cache is still complete, so this event can go to everybody.
         context.conversation.become_large();
         body.became_large = true;
         audience = Audience::Everybody;
@@ -210,7 +210,7 @@ fn leave(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<NewEve
     part(context, &[(append.sender, own)])
 }
 
-/// They are no longer members after the next event. Where no owner would be left, the most senior member becomes one.
+/// Removes the members in `gone` as of the next seq. If no owner is left, the most senior member becomes one.
 fn part(context: &mut CommandContext<'_, '_>, gone: &[(UserId, Member)]) -> Result<NewEvent, NotApplied> {
     let left_seq = context.conversation.last_seq.next();
     let successor = successor(context, gone)?;
@@ -230,7 +230,7 @@ fn part(context: &mut CommandContext<'_, '_>, gone: &[(UserId, Member)]) -> Resu
     Ok(change(EventKind::Left, &GroupBody { members, ..GroupBody::default() }, leaving, Audience::Usual))
 }
 
-/// Who becomes the owner when these go: nobody where there is another owner, or nobody left.
+/// The member who becomes owner when the members in `gone` leave. `None` if another owner stays, or nobody does.
 fn successor(context: &CommandContext<'_, '_>, gone: &[(UserId, Member)]) -> Result<Option<(UserId, Seq)>, NotApplied> {
     if gone.iter().all(|(_, member)| member.role != Role::Owner) {
         return Ok(None);
@@ -273,7 +273,7 @@ fn set_role(
 }
 
 fn has_another_owner(context: &CommandContext<'_, '_>, append: &Append, than: UserId) -> Result<bool, NotApplied> {
-    // Who may give roles is one.
+    // Only owners may assign roles, so the sender is another owner.
     if append.authority == Authority::Member && append.sender != than {
         return Ok(true);
     }

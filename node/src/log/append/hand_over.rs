@@ -1,7 +1,7 @@
-//! Decides the step of a merge that gives one user's place in a conversation to another (ADR 36).
+//! Decides the step of an account merge that transfers one user's membership to the other (ADR 36).
 //!
-//! It uses only kinds of events that every client knows. A group gets `Joined` and `Left`, in one commit. A direct conversation
-//! gets `Updated`, and is closed: its id belongs to the old pair.
+//! It uses only kinds of events that every client knows. A group gets `Joined` and `Left`, in one commit. A direct
+//! conversation gets `Updated`, and is closed: its id belongs to the old pair.
 
 use tertulia_shard_map::{MessageNo, Seq, UserId};
 use tertulia_wire::{
@@ -63,7 +63,8 @@ pub(super) fn decide(
 fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> Result<Member, Refusal> {
     let conversation = &*context.conversation;
     let own = conversation.member(it.into).unwrap_or(gone);
-    // In a group a row has read at least its user's joining. If these have not, they lag, and what was read is not known.
+    // In a group, an inbox row's read mark is at least its user's `joined_seq`. A lower mark means that the rows lag
+    // behind the log, and the true mark is unknown.
     let lags = !context.id.is_direct() && it.read < gone.joined_seq.max(own.joined_seq);
     let by_rows: (Seq, MessageNo) = if lags || it.read > conversation.last_seq {
         (conversation.last_seq, conversation.message_no)
@@ -82,7 +83,7 @@ fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> 
     })
 }
 
-/// In a group.
+/// Transfers a group membership, with a `Joined` and a `Left` event.
 fn replace(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
@@ -105,7 +106,7 @@ fn replace(
     commit(context, append, payload_hash, left)
 }
 
-/// In a direct conversation.
+/// Closes a direct conversation of the merged user, and records where it continues.
 fn close(
     context: &mut CommandContext<'_, '_>,
     append: &Append,
@@ -114,7 +115,7 @@ fn close(
 ) -> Decision {
     let Succession { from, into, .. } = succession;
     part(context, from, gone);
-    // There is no other in the conversation of the two merged users, or in a user's notes.
+    // Falls back to `into` for a conversation between the two merged users, or of a user with themselves.
     let peer = context.conversation.present().map(|(user, _)| user).find(|user| *user != into).unwrap_or(into);
     let seq = context.conversation.last_seq.next();
     context
@@ -131,7 +132,7 @@ fn close(
     commit(context, append, payload_hash, updated)
 }
 
-/// The next event is the user's last.
+/// Ends the user's membership at the next seq.
 fn part(context: &mut CommandContext<'_, '_>, user: UserId, member: &Member) {
     let left_seq = context.conversation.last_seq.next();
     context.conversation.set_member(user, None);

@@ -12,17 +12,17 @@ use tokio::sync::mpsc;
 
 use crate::store::{Consumer, TakenSlot};
 
-/// Commands that wait in a lane's channel; beyond, or beyond its bytes, senders are told `Overloaded`.
+/// The capacity of a lane's channel. Above this or the byte limit, commands are refused as `Overloaded`.
 const CHANNEL_COMMANDS: usize = 16 * 1024;
 /// Typing is dropped while more commands than this wait.
 const TYPING_COMMANDS_MAX: usize = 256;
-/// Cursors that wait in a lane's control channel.
+/// The most cursor updates that may wait in a lane's control channel.
 const CURSORS_WAITING_MAX: usize = 64 * 1024;
-/// What an overloaded lane asks senders to wait.
+/// The retry delay that an overloaded lane suggests to senders.
 pub(super) const RETRY_AFTER_MS: u64 = 250;
 /// What a queued command costs beyond its content, in bytes.
 const COMMAND_BYTES: usize = 256;
-/// What a user in a command's list costs, in bytes: a row here, and one in a mailbox.
+/// The queue cost of each user that a command lists, for the member row and the inbox row that it causes.
 const USER_BYTES: usize = 256;
 
 /// What a lane is asked to do.
@@ -33,7 +33,7 @@ pub enum Request {
     Block(Block),
     /// Writes nothing; in here because the lane knows who the members are.
     Typing(Typing),
-    /// Writes nothing either.
+    /// A signal or a part of a streamed message. Writes nothing.
     Live(Box<LiveCall>),
     /// Has at least one entry.
     Import(Box<Import>),
@@ -52,7 +52,7 @@ impl Request {
         }
     }
 
-    /// Of an import, that of its first entry.
+    /// The request's conversation. For an import, that of the first entry.
     pub fn conversation(&self) -> ConversationId {
         match self {
             Self::Append(append) => append.conversation,
@@ -64,7 +64,7 @@ impl Request {
         }
     }
 
-    /// On whose behalf.
+    /// The user who makes the request. For an import, that of the first entry.
     pub fn user(&self) -> UserId {
         match self {
             Self::Append(append) => append.sender,
@@ -76,7 +76,7 @@ impl Request {
         }
     }
 
-    /// A mark that clears no history. It can wait, and be overtaken.
+    /// Whether this is a watermark that clears no history. Those may be delayed, and overtaken by other commands.
     pub(super) fn is_plain_mark(&self) -> bool {
         matches!(self, Self::Mark(mark) if mark.cleared == Seq::ZERO)
     }
@@ -102,15 +102,15 @@ pub(super) struct Queued {
     pub reply: Responder,
 }
 
-/// What the node itself tells a lane. Has a channel of its own, so that it never waits behind clients while the store is
-/// away; as long as the map changes and cursors move, no longer.
+/// The node's own messages to a lane. They have a separate channel, so that they never wait behind clients' commands
+/// while the store is down. Map changes and [`CURSORS_WAITING_MAX`] bound its length.
 pub(super) enum Control {
     Open { taken: TakenSlot, new_consumers: Vec<Consumer> },
     Close(Slot),
     Cursor { slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId },
 }
 
-/// A lane. Cheap to clone.
+/// Sends requests to a lane. Cheap to clone.
 #[derive(Clone)]
 pub struct LaneHandle {
     queue: mpsc::Sender<Queued>,
@@ -144,7 +144,7 @@ impl LaneHandle {
         (Self { queue: sender, control, cursors_waiting, queued_bytes, max_bytes }, inputs)
     }
 
-    /// Queues a request, or refuses it at once where the queue is full. Typing is then forgotten.
+    /// Queues a request. If the queue is full, the request is refused, or dropped silently if it is a typing indicator.
     pub fn request(&self, slot: Slot, request: Request, mut step: Step, reply: Responder) {
         if matches!(request, Request::Typing(_)) && self.waiting() > TYPING_COMMANDS_MAX {
             return reply.send(Answer::Typing);
@@ -174,7 +174,7 @@ impl LaneHandle {
         }
     }
 
-    /// What waits, or is being committed.
+    /// The bytes of the commands that are queued or being committed.
     pub fn queued_bytes(&self) -> usize {
         self.queued_bytes.load(Ordering::Relaxed)
     }
@@ -185,7 +185,7 @@ impl LaneHandle {
 
     /// From now on the lane writes the slot. The new consumers begin at its log's end, which the lane's next commit records.
     pub fn open(&self, taken: TakenSlot, new_consumers: Vec<Consumer>) {
-        // A lane that has ended takes its process down with it: nobody is left to be told.
+        // The receiver is gone only during shutdown.
         let _ = self.control.send(Control::Open { taken, new_consumers });
     }
 

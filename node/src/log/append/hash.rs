@@ -9,11 +9,11 @@ use tertulia_wire::{
 };
 use xxhash_rust::xxh3::Xxh3;
 
-/// Stored with the event, for ever: a retry under the same `temp_id` is one only with the same payload.
+/// The hash that distinguishes a retry from a reused `temp_id`. It is stored with the event, so it must never change.
 pub fn payload_hash(append: &Append) -> i64 {
     let mut hash = Xxh3::new();
-    // Placeholders, media and link cards do not count: they are dropped below their level, which can rise between two
-    // attempts. A message that has them names that level in its terms, so one without terms is not searched.
+    // Placeholders, media and link cards are not hashed: they are dropped while the cluster's level is too low, and the
+    // level can rise between two attempts. A message that has them always has `terms`, so others need no decoding.
     let bare = match &append.action {
         Action::Message { body } | Action::Edit { body, .. } if append.terms.get().is_some() => {
             without_hints(append.written().unwrap_or(body))
@@ -39,8 +39,7 @@ pub fn payload_hash(append: &Append) -> i64 {
     hash.digest() as i64
 }
 
-/// What the store could not hold, or no router would send, is refused before it reaches a batch, where it would fail its
-/// neighbours.
+/// Refuses a command that is malformed or that the store cannot hold, before it can fail a whole batch.
 pub fn check(append: &Append) -> Result<(), Refusal> {
     let invalid = |what: &str| Err(Refusal::Invalid(what.to_owned()));
     if append.temp_id.is_empty() || append.temp_id.len() > TEMP_ID_BYTES {

@@ -1,7 +1,7 @@
-//! Decides which marks go to the store's journal, and when their members' rows follow (ADR 59). Pure.
+//! Decides which watermarks go to the store's journal, and when they are copied to their members' rows (ADR 59). Pure.
 //!
-//! A journal row is deleted in the commit that writes the last of its marks to `member`. Whenever this memory may differ from
-//! the journal, the store is asked to apply the journal itself.
+//! A journal row is deleted in the commit that writes the last of its marks to `member`. Whenever the state in memory
+//! may differ from the journal, the store is asked to apply the journal itself.
 
 #[cfg(test)]
 mod tests;
@@ -15,18 +15,19 @@ use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot};
 
 use crate::store::{AppendBatch, JOURNAL_ROW_MARKS, JournalStep, MemberKey, UnwrittenMarks, WrittenStanding};
 
-/// Rows that are due wait so long for a batch that has standings anyway. A failed step is repeated after this time too.
+/// How long due rows wait for a batch that writes standings anyway. Also the retry delay after a failed step.
 const SLACK: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Clone, Copy)]
 pub struct JournalSettings {
-    /// How long a member's first mark waits for later ones. Zero turns the journal off.
+    /// How long a member's first watermark stays in the journal, so that later ones share its write. Zero turns the
+    /// journal off.
     pub delay: Duration,
     /// A batch with fewer marks writes them to `member` at once.
     pub marks_min: usize,
-    /// The members that one commit writes, give or take a row.
+    /// The most members that one commit updates. Journal rows are not split, so the last one can exceed this.
     pub step_members: usize,
-    /// Beyond either, the oldest rows are due at once. They bound what the next owner has to apply before it serves.
+    /// Above either limit, the oldest rows are due at once. This bounds what a new owner must apply before it serves.
     pub members_max: usize,
     pub rows_max: usize,
 }
@@ -41,7 +42,7 @@ impl JournalSettings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Intake {
     Open,
-    /// It takes none, and all its rows are due.
+    /// No watermarks are added, and all existing rows are due.
     Closed,
 }
 
@@ -49,7 +50,8 @@ pub enum Intake {
 struct Row {
     key: EventId,
     due: Duration,
-    /// Those whose first unwritten mark is here, with its id. The other marks are written with an earlier row's.
+    /// The members whose oldest unwritten watermark is in this row, with that mark's id. Other members are written when
+    /// an earlier row is due.
     members: Vec<(MemberKey, EventId)>,
 }
 
@@ -59,7 +61,7 @@ pub struct Journal {
     intake: Intake,
     unwritten: UnwrittenMarks,
     rows: VecDeque<Row>,
-    /// In all `rows`.
+    /// The total of `members` over all `rows`.
     members: usize,
     last_key: EventId,
     /// The store's journal may have marks that are not in `unwritten`.
@@ -85,7 +87,7 @@ impl Journal {
         self.intake = intake;
     }
 
-    /// When it needs a commit, even one without commands.
+    /// When the journal next needs a commit, even if there are no commands.
     pub fn due_at(&self) -> Option<Duration> {
         if self.is_in_doubt || self.is_over(self.rows.len(), self.members) {
             return Some(self.not_before);
@@ -105,7 +107,7 @@ impl Journal {
         self.is_in_doubt |= self.unwritten.remove_slot(slot);
     }
 
-    /// Adds the journal's step to a batch that is decided. `epoch` has those of the open slots.
+    /// Adds the journal's writes to a decided batch. `epoch` returns the epoch of an open slot.
     pub fn go_with(&mut self, batch: &mut AppendBatch, now: Duration, epoch: impl Fn(Slot) -> Option<Epoch>) {
         if batch.standings.is_empty() && self.due_at().is_none_or(|at| at > now) {
             return;
@@ -143,7 +145,7 @@ impl Journal {
         }
     }
 
-    /// Returns the keys of the rows that go, and collects what must be written for that.
+    /// Returns the keys of the due journal rows, and adds the standings that must be written first to `written`.
     fn take_due(&self, now: Duration, written: &mut BTreeMap<MemberKey, WrittenStanding>) -> Vec<EventId> {
         let (mut keys, mut members) = (Vec::new(), self.members);
         for row in &self.rows {
@@ -152,7 +154,7 @@ impl Journal {
                 break;
             }
             for &(key, first) in &row.members {
-                // Otherwise it was written meanwhile.
+                // Skip a member whose row has been written since.
                 if let Some((_, newest)) = self.unwritten.get(key).filter(|(since, _)| *since == first) {
                     written.insert(key, newest);
                 }
@@ -163,7 +165,7 @@ impl Journal {
         keys
     }
 
-    /// The batch is committed.
+    /// Updates the state in memory after the batch was committed.
     pub fn confirm(&mut self, batch: &AppendBatch, now: Duration) {
         let Some(step) = &batch.journal else { return };
         self.not_before = Duration::ZERO;
@@ -184,13 +186,14 @@ impl Journal {
         }
     }
 
-    /// The batch has failed, but an earlier attempt of it may be committed.
+    /// Records that the batch's outcome is unknown, so the store's journal may differ from memory.
     pub const fn doubt(&mut self, batch: &AppendBatch) {
         self.is_in_doubt |= batch.journal.is_some();
     }
 }
 
-/// The conversations whose standings cannot wait: SQL reads their blocks, or their marks for timers, merges and cleared histories.
+/// The conversations whose standings must bypass the journal, because SQL reads them from `member`: for blocks, read
+/// timers, account merges and cleared histories.
 fn urgent(batch: &AppendBatch) -> HashSet<ConversationId> {
     let members = batch.members.iter().map(|it| it.conversation);
     let pasts = batch.pasts.iter().map(|it| it.conversation);

@@ -64,7 +64,7 @@ fn append(
     part: &StreamPart,
 ) -> Result<Decision, Refusal> {
     let conversation = &*context.conversation;
-    // The message has overtaken this part.
+    // The final message is already committed, so ignore this late part of its stream.
     if conversation.recent(call.user, &part.temp_id).is_some() {
         return Ok(Decision::Known(Answer::Live));
     }
@@ -78,7 +78,7 @@ fn append(
     Ok(deliver(call, LivePush::Delta(delta), readers(conversation, stream)))
 }
 
-/// Refuses as a message of this sender would be refused.
+/// Applies the same permission checks as for a message from this sender.
 fn allow_writing(conversation: &Conversation, sender: UserId, authority: Authority) -> Result<(), Refusal> {
     conversation.require_open()?;
     if authority == Authority::App {
@@ -96,7 +96,7 @@ fn allow_writing(conversation: &Conversation, sender: UserId, authority: Authori
     }
 }
 
-/// With a stream that stays open, such a member could write without a pause.
+/// Whether slow mode applies to the sender, who could bypass it by keeping a stream open.
 fn is_slowed(conversation: &Conversation, call: &LiveCall) -> bool {
     call.authority == Authority::Member
         && conversation.settings.get().is_some_and(|settings| settings.slow_mode_s > 0)

@@ -32,23 +32,23 @@ use super::{
 };
 use crate::store::{AppendBatch, ConversationKey, StoredConversation, StoredEvent, TakenSlot};
 
-/// Conversations that a lane remembers, per generation of its cache; groups count for more.
+/// The capacity of each generation of a lane's conversation cache. Groups weigh more than one.
 const CONVERSATIONS: usize = 32 * 1024;
 
-/// What becomes of a command.
+/// The outcome of deciding a command.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Decision {
     /// Nothing is to be written: it was committed before, or changes nothing.
     Known(Answer),
-    /// Unless the store has an event under its key: then that is the answer.
+    /// Refused, unless the store shows that the command is a retry. A retry gets its original answer.
     Refuse(Refusal),
-    /// Whatever the conversation is like.
+    /// Refused at once, for a reason that does not depend on the conversation's state.
     Reject(Refusal),
-    /// It is in the batch: answered so once that is committed.
+    /// Added to the batch, and answered after the commit.
     Commit(Due),
     /// It has to wait until the batch is committed, and be decided again.
     Later,
-    /// Nothing is to be written: these are to be told.
+    /// A typing indicator to forward. Nothing is written.
     Typing(DeliverTyping),
     /// Nothing is to be written: a signal or a delta is passed on.
     Deliver(Box<DeliverLive>),
@@ -56,7 +56,7 @@ pub enum Decision {
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum Due {
-    /// By the batch's event at this place.
+    /// The answer is built from the batch's event at this index.
     Event(usize),
     Answer(Answer),
 }
@@ -72,20 +72,20 @@ struct OwnedSlot {
 pub struct Log {
     slots: HashMap<Slot, OwnedSlot>,
     conversations: Generations<ConversationId, Conversation>,
-    /// A group with more members than this is a large one, for good.
+    /// A group with more members than this becomes large, permanently.
     fanout_limit: u64,
-    /// The events of the batch under way whose bodies are not what their senders wrote.
+    /// The events of the current batch whose text moderation has masked.
     masked: Vec<EventId>,
-    /// Whether a conversation with a key was ever here. Until then no command is looked at for its pair.
+    /// Whether a keyed direct conversation was ever cached. Until then, [`Log::missing_pairs`] has nothing to check.
     has_keyed: bool,
     config: ConversationsConfig,
     streams: Streams,
 }
 
-/// The clock and the dice, handed in by the driver.
+/// The current time and a random number generator, supplied by the driver.
 pub struct Moment<'a> {
     pub now_ms: i64,
-    /// 80 random bits in the low end.
+    /// Returns random bits, of which the low 80 are used.
     pub entropy: &'a mut dyn FnMut() -> u128,
 }
 
@@ -97,7 +97,7 @@ pub(super) struct CommandContext<'a, 'm> {
     pub draft: &'a mut Draft,
     pub details: &'a mut Details,
     pub moment: &'a mut Moment<'m>,
-    /// The time of its event: now, unless it is imported.
+    /// The event's timestamp: the current time, unless it is imported.
     pub at_ms: i64,
     pub fanout_limit: u64,
     pub config: ConversationsConfig,
@@ -146,7 +146,7 @@ impl Log {
     }
 
     pub fn close_slot(&mut self, slot: Slot) {
-        // Of a slot that is not open nothing is remembered.
+        // Only open slots have cached state, so skip the scan otherwise.
         if self.slots.remove(&slot).is_some() {
             self.conversations.retain(|_, conversation| conversation.slot != slot);
             self.streams.close_slot(slot);
@@ -161,7 +161,7 @@ impl Log {
         self.slots.get(&slot).map(|owned| owned.last_entry)
     }
 
-    /// When a conversation that is loaded began. `None` if it has no event.
+    /// The creation time of a cached conversation. `None` if it has no event.
     pub(super) fn created_at_ms(&self, id: ConversationId) -> Option<i64> {
         self.conversations.peek(&id).filter(|it| it.last_seq.get() > 0).map(|it| it.created_at_ms)
     }
@@ -170,7 +170,7 @@ impl Log {
         self.slots.keys().copied().collect()
     }
 
-    /// A slot whose log ends before what was committed there: the store has lost that.
+    /// Finds a slot whose stored log ends before its last known commit, which means that the store has lost data.
     pub fn lost(&self, ends: &[(Slot, EventId)]) -> Option<Slot> {
         let is_lost = |(slot, end): &&(Slot, EventId)| self.slots.get(slot).is_some_and(|owned| owned.committed > *end);
         ends.iter().find(is_lost).map(|(slot, _)| *slot)
@@ -182,7 +182,7 @@ impl Log {
 
     /// Which conversations must be loaded before these commands can be decided.
     ///
-    /// What is here counts as used now, and stays until the commands are decided.
+    /// Cached ones are marked as used, so they are not evicted before the commands are decided.
     pub fn missing<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
         self.conversations.make_room();
         let mut seen = HashSet::new();
@@ -204,8 +204,8 @@ impl Log {
         self.conversations.insert_weighed(id, conversation, weight);
     }
 
-    /// Decides all commands, in order, and drafts the batch of those to commit. What is remembered moves at once: the batch
-    /// must be [`confirm`](Self::confirm)ed or [`forget`](Self::forget)ten before the next.
+    /// Decides all commands, in order, and drafts the batch of those to commit. The cache is updated at once, so the
+    /// batch must be [`confirm`](Self::confirm)ed or [`forget`](Self::forget)ten before the next.
     pub fn assign(
         &mut self,
         commands: &[(Slot, &Request)],
@@ -283,7 +283,7 @@ impl Log {
             Request::Live(call) => live::decide(&context, &mut self.streams, call),
             Request::Import(_) => Err(Refusal::Internal),
         };
-        // What nothing came of was never there.
+        // Drop the provisional conversation if the command did not create it.
         if is_new && !(matches!(decision, Ok(Decision::Commit(_))) && draft.creates(id)) {
             self.conversations.remove(&id);
         }
@@ -297,7 +297,7 @@ impl Log {
         decision
     }
 
-    /// The batch is committed.
+    /// Updates the cache after the batch was committed.
     pub fn confirm(&mut self, batch: &AppendBatch) {
         let events = batch.events.iter().map(|event| (event.slot, event.record.id));
         for (slot, id) in events.chain(batch.standings.iter().map(|standing| (standing.slot, standing.id))) {
@@ -329,7 +329,7 @@ impl Log {
         }
     }
 
-    /// The batch is known not to be committed: its ids were never there.
+    /// Rolls back a batch that is known to have failed, including the ids that it took.
     pub fn take_back(&mut self, batch: &AppendBatch, previous: &BTreeMap<Slot, EventId>) {
         self.forget(batch);
         for (slot, owned) in &mut self.slots {
@@ -363,10 +363,10 @@ impl CommandContext<'_, '_> {
         direct::allow_start(self.config, self.conversation, append)?;
         let may_create = self.conversation.existence == Existence::Provisional && self.conversation.last_seq.get() == 0;
         match &append.action {
-            // The id is taken, unless the store knows this very command.
+            // The conversation exists. That is a conflict, unless the store shows that this command is a retry.
             Action::Create { .. } if !may_create => return Err(Refusal::Conflict),
             Action::Create { .. } | Action::OpenDirect(_) => {}
-            // That it is there because of a block is nobody's business.
+            // Do not reveal a conversation that exists only because of a block.
             _ if self.id.is_direct() && self.conversation.last_seq.get() == 0 && append.direct_peer.is_none() => {
                 return Err(Refusal::NotFound);
             }
@@ -379,7 +379,8 @@ impl CommandContext<'_, '_> {
             return Err(Refusal::NotAllowed("the conversation is closed".into()));
         }
         match &append.action {
-            // Messages and edits are withheld last, when all their rights are checked: a held one is sent later.
+            // Messages and edits are withheld only after all permission checks, because a moderator may release them
+            // later.
             action
                 if append.is(Treatment::Withheld)
                     && !matches!(action, Action::Message { .. } | Action::Edit { .. }) =>
@@ -388,7 +389,7 @@ impl CommandContext<'_, '_> {
             }
             Action::OpenDirect(it) => direct::decide(self, append, it, payload_hash),
             Action::DeleteConversation => deletion::decide(self, append, payload_hash),
-            // The place is given up, so that a merge does not undo a ban.
+            // Drop the membership instead of transferring it, so that an account merge cannot evade a ban.
             Action::HandOver(it) if bans::is_banned(self, it.into) => group::decide(self, append, payload_hash),
             Action::HandOver(it) => hand_over::decide(self, append, it, payload_hash),
             Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
@@ -399,7 +400,7 @@ impl CommandContext<'_, '_> {
     }
 }
 
-/// What a command makes of a conversation that does not exist: `None` where it cannot make one.
+/// The kind of conversation that the request creates if none exists. `None` if it cannot create one.
 fn provisional(request: &Request) -> Result<Option<Kind>, Refusal> {
     match request {
         Request::Append(append) => match (&append.action, append.direct_peer) {
@@ -456,7 +457,7 @@ pub fn appended(record: &EventRecord) -> Appended {
     }
 }
 
-/// The answer for a masked message, whose body the sender lacks.
+/// The answer for a message that moderation has masked. It includes the stored body, which the sender lacks.
 fn appended_whole(record: &EventRecord) -> Appended {
     Appended { record: Some(as_its_sender_sees_it(record)), ..appended(record) }
 }
@@ -467,7 +468,7 @@ fn as_its_sender_sees_it(record: &EventRecord) -> Box<EventRecord> {
     own
 }
 
-/// A ULID of now, or the successor of the slot's last one where the clock has not moved past it: ids of a slot only grow.
+/// A ULID for the current time, or `last + 1` if that is greater, so that a slot's ids always increase.
 fn next_id(last: EventId, moment: &mut Moment<'_>) -> EventId {
     const ENTROPY: u128 = (1 << 80) - 1;
     let now = u128::from(moment.now_ms.max(0).unsigned_abs()) << 80 | ((moment.entropy)() & ENTROPY);

@@ -65,7 +65,7 @@ use crate::{
 #[derive(Clone)]
 pub struct LaneOutputs {
     pub committed: tokio::sync::mpsc::Sender<Committed>,
-    /// Ephemeral: dropped where it is full.
+    /// Typing indicators are dropped if this channel is full.
     pub typing: tokio::sync::mpsc::Sender<DeliverTyping>,
     pub live: tokio::sync::mpsc::Sender<Box<DeliverLive>>,
     pub meter: Meter,

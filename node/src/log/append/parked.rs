@@ -21,9 +21,9 @@ struct Waiting<T> {
 
 pub(super) struct Parked<T> {
     waiting: HashMap<ConversationKey, Waiting<T>>,
-    /// Oldest first.
+    /// The conversations that wait to be loaded, oldest first.
     not_started: VecDeque<ConversationKey>,
-    /// For the released commands. `None` where the store has no such conversation.
+    /// The conversations loaded for released commands. `None` if the store has no such conversation.
     loaded: HashMap<ConversationKey, Option<StoredConversation>>,
 }
 
@@ -60,7 +60,7 @@ impl<T> Parked<T> {
             stored.map(|all| all.into_iter().map(|it| (it.id, it)).collect());
         let mut released = Vec::new();
         for key in keys {
-            // Its slot was closed, and perhaps opened again.
+            // The conversation's slot was closed during the load, and perhaps reopened.
             if self.waiting.get(key).is_none_or(|it| it.load == Load::NotStarted) {
                 continue;
             }
@@ -88,12 +88,12 @@ impl<T> Parked<T> {
         (found, rest)
     }
 
-    /// Drops what was loaded for commands that were answered without it.
+    /// Drops loaded conversations that no command has used.
     pub fn forget_loaded(&mut self) {
         self.loaded.clear();
     }
 
-    /// Returns the commands of the slots that `is_closed`, and forgets their conversations.
+    /// Removes and returns the commands of closed slots, and drops their loaded conversations.
     pub fn close(&mut self, is_closed: impl Fn(Slot) -> bool) -> Vec<T> {
         self.loaded.retain(|key, _| !is_closed(key.slot));
         self.not_started.retain(|key| !is_closed(key.slot));

@@ -10,25 +10,25 @@ use super::{
 use crate::store::{MemberPast, PastChange, WrittenPast};
 
 impl Member {
-    /// The first event that the membership gives a right to.
+    /// The first seq that the member is allowed to read.
     pub const fn granted_seq(&self) -> Seq {
         if self.past.reads_all { Seq::new(1) } else { self.joined_seq }
     }
 
-    /// The first event that the member gets.
+    /// The first seq that the member sees, taking cleared history into account.
     pub fn first_seq(&self) -> Seq {
         self.granted_seq().max(self.past.cleared_seq.next())
     }
 }
 
 impl Conversation {
-    /// The first event that a newcomer may read, if that is not their joining.
+    /// The first seq that new members may read. `None` if their history starts when they join.
     pub(super) fn first_seq_of_newcomers(&self) -> Option<Seq> {
         (self.settings.get()?.history == HistoryAccess::All).then_some(Seq::new(1))
     }
 }
 
-/// Remembers a member, and drafts what they may read unless that is the usual.
+/// Caches a member, and adds their history access to the batch unless it is the default.
 pub(super) fn set_member(context: &mut CommandContext<'_, '_>, user: UserId, member: Member) {
     context.conversation.set_member(user, Some(member));
     if member.past != MemberPast::default() {
@@ -36,7 +36,7 @@ pub(super) fn set_member(context: &mut CommandContext<'_, '_>, user: UserId, mem
     }
 }
 
-/// Returns whether the mark has cleared anything.
+/// Clears the member's history up to the mark. Returns whether that changed anything.
 pub(super) fn clear(context: &mut CommandContext<'_, '_>, mark: &Mark) -> bool {
     let cleared_seq = mark.cleared.min(mark.read);
     let Some(&member) = context.conversation.member(mark.user).filter(|it| it.past.cleared_seq < cleared_seq) else {

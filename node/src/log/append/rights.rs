@@ -12,7 +12,7 @@ use super::conversation::{Conversation, Kind};
 /// The sender id of the app's own messages.
 pub const APP: UserId = UserId::from_u128(0);
 
-/// What the settings give to a role and to those above it.
+/// A permission that the settings grant to a role and all higher ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Right {
     Write,
@@ -27,7 +27,7 @@ impl Conversation {
             Right::Write => settings.who_writes.into(),
             Right::Add => settings.who_adds.into(),
             Right::Change => settings.who_changes.into(),
-            // There it writes to every member's mailbox, which nothing else does.
+            // Only admins may mention everybody in a large group, because that writes to every member's mailbox.
             Right::MentionAll if self.is_large() => Role::Admin.max(settings.who_mentions_all.into()),
             Right::MentionAll => settings.who_mentions_all.into(),
         };
@@ -46,7 +46,7 @@ impl Conversation {
         }
     }
 
-    /// For a change of the name or the settings.
+    /// Refuses a member's change of the name or settings if the app has locked them.
     pub fn require_unlocked(&self, append: &Append) -> Result<(), Refusal> {
         if append.authority == Authority::Member && self.settings.get().is_some_and(|settings| settings.locked) {
             return Err(Refusal::NotAllowed("the app has locked the conversation's name and settings".into()));
@@ -54,7 +54,7 @@ impl Conversation {
         Ok(())
     }
 
-    /// The sender's role; refused where it is below.
+    /// Returns the sender's role, or a refusal if it is below `lowest`.
     pub fn require(&self, append: &Append, lowest: Role) -> Result<Role, Refusal> {
         if append.authority == Authority::App {
             return Ok(Role::Owner);
@@ -67,20 +67,21 @@ impl Conversation {
         Ok(role)
     }
 
-    /// Whether it still holds or not.
+    /// Finds the invitation with this code, even if it has expired.
     pub fn invitation(&self, id: ConversationId, code: Option<&str>) -> Option<&Invitation> {
         let wanted = Invitation::id_of(id, code?);
         self.settings.get()?.invitations.iter().find(|invitation| invitation.id == wanted)
     }
 
-    /// Whether a stranger may join. An invitation ends with its maker's right to add: who is removed does not come back by their own.
+    /// Whether a non-member may join. An invitation is valid only while its creator may add members, so a removed user
+    /// cannot return with their own invitation.
     pub fn admits(&self, append: &Append, code: Option<&str>, now_ms: i64) -> bool {
         let may_add = |user| user == APP || self.member(user).is_some_and(|it| it.role >= self.lowest_role(Right::Add));
         let code = code.filter(|_| append.terms.get().is_none_or(|terms| !terms.inviter_is_barred));
         let is_invited = self
             .invitation(append.conversation, code)
             .is_some_and(|it| it.expires_at_ms > now_ms && may_add(it.created_by));
-        // A group that all have left would have no owner.
+        // Nobody may join an empty group, because it would have no owner.
         self.member_count > 0 && (is_invited || self.settings.get().is_some_and(|settings| settings.open))
     }
 }

@@ -20,10 +20,10 @@ use crate::{
     store::{DuplicateKey, Store, StoreError},
 };
 
-/// Look-ups of one lane at the same time; with one more the lane waits.
+/// The most concurrent look-ups per lane. At the limit the lane waits.
 const LOOK_UPS_MAX: usize = 4;
 
-/// A command that was refused from what the lane of this epoch remembered.
+/// A command that was refused based on the lane's cache at `epoch`.
 pub(super) struct RefusedCommand {
     pub command: Command,
     pub epoch: Epoch,
@@ -71,7 +71,7 @@ fn answer(queued_bytes: &AtomicUsize, mut command: Command, result: Result<Answe
     command.reply.send(result.unwrap_or_else(Answer::Refused));
 }
 
-/// What became of a command, for logs and traces.
+/// Records a command's result in the log and in its trace.
 fn note(command: &mut Command, result: &Result<Answer, Refusal>) {
     let (step, conversation) = (&mut command.step, command.request.conversation());
     match result {
@@ -105,7 +105,7 @@ async fn look_up(store: &Store, queued_bytes: &AtomicUsize, refused: Vec<Refused
         Ok(open) => open,
         Err((open, error)) => return unavailable(store, &error, open, respond),
     };
-    // Afterwards: who owns a slot now owned it when the refusal was decided, and knew all there was.
+    // Check ownership last: if this node still owns the slot, its cache was current when it refused the command.
     match store.owned(&slots.into_iter().collect::<Vec<_>>()).await {
         Ok(owned) => {
             for (command, refusal) in open {
@@ -129,7 +129,7 @@ fn unavailable(
     }
 }
 
-/// Answers those commands under whose keys the store has an event, and gives back the others.
+/// Answers the commands that are retries of stored events, and returns the others.
 pub(super) async fn answer_known<T>(
     store: &Store,
     commands: Vec<(Command, T)>,

@@ -7,7 +7,8 @@ use tertulia_wire::Role;
 
 use super::conversation::Conversation;
 
-/// When those who wrote in the last `wait_ms` did so. It is read from the log when first needed, so it outlasts a take-over.
+/// The last send time of each user who wrote within `wait_ms`. Loaded from the log when first needed, so slow mode
+/// survives a take-over.
 pub struct LastMessages {
     wait_ms: i64,
     sent_at_ms: HashMap<UserId, i64>,
@@ -37,7 +38,7 @@ impl Conversation {
         let Some(LastMessages { wait_ms, sent_at_ms }) = self.last_messages.as_deref_mut() else { return };
         if sent_at_ms.len() == sent_at_ms.capacity() {
             sent_at_ms.retain(|_, at_ms| *at_ms + *wait_ms > now_ms);
-            // Leaves room, so that the next pass is as many messages away as it costs.
+            // Leave spare capacity, so that the cost of pruning is amortised over the following messages.
             sent_at_ms.reserve(sent_at_ms.len());
         }
         sent_at_ms.insert(sender, now_ms);

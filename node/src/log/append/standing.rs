@@ -21,7 +21,7 @@ use crate::store::entry::{LogEntry, Reach, staying};
 pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
     let conversation = &mut *context.conversation;
     let old = conversation.member(mark.user).ok_or(Refusal::NotFound)?.standing;
-    // That it exists because of a block is nobody's business.
+    // Do not reveal a conversation that exists only because of a block.
     if conversation.last_seq.get() == 0 {
         return Err(Refusal::NotFound);
     }
@@ -65,7 +65,7 @@ pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Resu
     if !is_pair {
         return Err(Refusal::Invalid("the id does not match the direct conversation of these two users".into()));
     }
-    // Its blocks have moved to the conversation that continues it.
+    // After an account merge, blocks belong to the conversation that continues this one.
     if context.conversation.continuation().is_some() && block.change == BlockChange::Unblock {
         return Ok(Decision::Known(Answer::Block));
     }
@@ -74,7 +74,7 @@ pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Resu
     let (mut own, peer) = (standing(block.user)?, standing(block.peer)?);
     let blocks = block.change == BlockChange::Block;
     if own.blocks_peer == blocks {
-        // True only as long as this is the owner: the commit says so.
+        // Nothing changes, but the commit must still check that this node owns the slot and its cache is current.
         context.touch();
         return Ok(Decision::Commit(Due::Answer(Answer::Block)));
     }
@@ -84,14 +84,14 @@ pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Resu
     let both = context.conversation.everybody();
     stamp(context, own, both, block.origin);
     if !blocks {
-        // What was hidden meanwhile is told now. The peer knows its own, and is not told that anything happened.
+        // Send the user the peer's watermarks, which the block has hidden. The peer is not notified.
         stamp(context, peer, staying([block.user]), None);
     }
     begin(context);
     Ok(Decision::Commit(Due::Answer(Answer::Block)))
 }
 
-/// Drafts a member's standing as it is from now on, and remembers it.
+/// Adds a member's new standing to the batch and to the cache.
 pub(super) fn stamp(
     context: &mut CommandContext<'_, '_>,
     standing: Standing,
@@ -105,7 +105,7 @@ pub(super) fn stamp(
     context.draft.standing(context.slot, LogEntry { entry, recipients, reach: Reach::Recipients });
 }
 
-/// Told to the other members of a conversation that is not blocked, closed or large.
+/// Forwards a typing indicator to the other members, unless the conversation is blocked, closed or large.
 pub(super) fn typing(context: &mut CommandContext<'_, '_>, typing: &Typing) -> Decision {
     let conversation = &mut *context.conversation;
     let is_forwarded = conversation.last_seq.get() > 0

@@ -9,9 +9,10 @@ use tertulia_wire::{
     limits::{CONTENT_BYTES, STREAM_EXPIRES_MS, STREAMS_MAX, STREAMS_PER_USER_MAX},
 };
 
-/// Users' streams grow only while less than half is used, so that they cannot crowd out the back end's.
+/// The memory limit for a lane's streams. Users' streams may grow only while less than half is used, which leaves room
+/// for the back end's.
 const LANE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// What a stream costs beyond its text.
+/// The overhead that is counted for each stream in addition to its text.
 const STREAM_BYTES: usize = 512;
 const SWEEP_EVERY_MS: u64 = 1000;
 
@@ -26,7 +27,7 @@ pub(super) struct Streams {
 pub(super) struct Stream {
     pub sender: UserId,
     pub authority: Authority,
-    /// Only its sender sees it. This never ends, because others would see the text from before.
+    /// Only the sender sees the stream. Never reset, because that would reveal the earlier text.
     pub is_private: bool,
     slot: Slot,
     temp_id: String,
@@ -60,12 +61,12 @@ impl Stream {
 }
 
 impl Streams {
-    /// Oldest first.
+    /// The conversation's unexpired streams, oldest first.
     pub fn of(&self, id: ConversationId, now_ms: i64) -> impl Iterator<Item = &Stream> {
         self.open.get(&id).into_iter().flatten().filter(move |it| it.expires_in_ms(now_ms) > 0)
     }
 
-    /// Returns the stream, and what is new in it.
+    /// Appends a part to its stream, opening it if needed. Returns the stream and the added text.
     pub fn append(
         &mut self,
         slot: Slot,

@@ -97,7 +97,7 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
     let ConversationChange { name, settings, invite, withdraw, pin: _, unpin: _ } = change;
     let settings = settings.clone().unwrap_or_default();
     let mut others = SettingsChange { custom: None, disappear_after_s: None, disappear_from: None, ..settings };
-    // Neither of the two may remove what the other has written before.
+    // Only the app may set these in a direct conversation. With retention, one user could delete the other's messages.
     if append.authority == Authority::App {
         (others.retention_days, others.retention_messages) = (None, None);
         (others.r#type, others.closed, others.closed_reason) = (None, None, None);

@@ -7,13 +7,13 @@ use std::{mem, time::Duration};
 
 use tokio::time::Instant;
 
-/// Commits that follow each other without a wait, after a quiet time.
+/// How many commits may run without delay after a quiet period.
 const BURST: u32 = 16;
 
 pub(super) struct WaitingMarks<T> {
     marks: Vec<T>,
     interval: Duration,
-    /// So many fill a commit, and wait no longer.
+    /// This many watermarks fill a batch, and are committed without delay.
     batch_max: usize,
     not_before: Instant,
 }
@@ -27,7 +27,7 @@ impl<T> WaitingMarks<T> {
         self.marks.push(mark);
     }
 
-    /// When those that wait are due.
+    /// When the waiting watermarks must be committed.
     pub fn due_at(&self) -> Option<Instant> {
         (!self.marks.is_empty()).then_some(self.not_before)
     }

@@ -21,9 +21,9 @@ pub(super) struct Changes {
     pub profiles: BTreeMap<UserId, (Slot, ChangedProfile)>,
     /// Direct conversations that have begun, or were closed, deleted or opened again.
     pub begun: Vec<(Slot, WatchPair)>,
-    /// What notifications are to know, in order.
+    /// Changes to report to the push notification tracker, in order.
     pub facts: Vec<Fact>,
-    /// Rows of which the kept state is another one.
+    /// The rows in which the user's own state (pinned, draft and so on) has changed.
     pub kept: HashSet<RowKey>,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct BlockSeen {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ProfileOrigin {
-    /// The user was never here before.
+    /// The user had no stored profile.
     New,
     Known,
 }
@@ -60,9 +60,9 @@ pub(super) struct ChangedProfile {
 }
 
 impl Changes {
-    /// The commit, with the rows taken out of here, each with the next rev of its mailbox; and the slots of which something
-    /// is missing, because memory has lost it meanwhile. It is fenced for all that it acknowledges, also where that changes
-    /// nothing: an owner that was deposed acknowledges nothing.
+    /// Moves the changed rows into a batch, giving each its mailbox's next rev. Also returns the slots that cannot be
+    /// committed because cached state was evicted. The batch checks the fence of every acknowledged slot, even an
+    /// unchanged one, so that a replaced owner acknowledges nothing.
     pub fn batch(
         &mut self,
         acknowledged: impl IntoIterator<Item = Slot>,

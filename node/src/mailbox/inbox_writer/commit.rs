@@ -15,7 +15,7 @@ use crate::{
     store::{FoldBatch, Recovery},
 };
 
-/// A commit that takes longer, and is without a lane then, holds nothing up but itself.
+/// If a commit is still reconnecting after this time, new jobs are refused instead of queuing behind it.
 const REFUSE_AFTER: Duration = Duration::from_millis(500);
 
 enum Committed {
@@ -25,7 +25,7 @@ enum Committed {
 }
 
 impl InboxWriter {
-    /// The slots of which nothing is committed; everything of the others is, and enters memory.
+    /// Commits the batch and updates the cache. Returns the slots that failed; the others are fully committed.
     pub(super) async fn commit(
         &mut self,
         batch: FoldBatch,
@@ -53,7 +53,7 @@ impl InboxWriter {
                     }
                     waiting.push(batch);
                 }
-                // Slot by slot, so that what is bad fails alone.
+                // Retry each slot separately, to isolate the rejected data.
                 Committed::Refused if batch.slots.len() > 1 => {
                     while let Some(&(slot, _)) = batch.slots.first() {
                         waiting.push(take_slot(&mut batch, slot));
@@ -104,11 +104,12 @@ impl InboxWriter {
         Ok(Committed::Yes)
     }
 
-    /// Another machine may have the store now, and lack rows that were committed: what the batch makes of them is not to be written there.
+    /// Finds a slot whose committed rows are missing, as after a fail-over to a lagging standby. The batch builds on
+    /// those rows, and must not be written then.
     async fn find_loss(&mut self, batch: &FoldBatch) -> Option<(Slot, Epoch)> {
         let mailboxes: BTreeSet<(Slot, UserId)> = batch.rows.iter().map(|(slot, user, _)| (*slot, *user)).collect();
         let mailboxes = Vec::from_iter(mailboxes);
-        // Where this cannot be answered, the batch cannot be committed either.
+        // The error can be ignored: if this query fails, so will the commit.
         let heads = self.lane.store().load_mailboxes(&mailboxes).await.ok()?;
         let lost = mailboxes
             .into_iter()

@@ -19,7 +19,7 @@ use crate::{
     store::WatchPair,
 };
 
-/// Questions about missing events that one round asks, and how long each may take.
+/// The most requests for missing events per round, and the timeout of each.
 const GAPS_PER_ROUND: u32 = 4;
 const GAP_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -49,7 +49,7 @@ impl InboxWriter {
         round.folds = kept;
     }
 
-    /// The row as this round has left it. `None` where it is not known.
+    /// The row including uncommitted changes. `None` if it is not cached, `Some(None)` if it does not exist.
     fn row<'a>(&'a mut self, changes: &'a Changes, key: &RowKey) -> Option<Option<&'a InboxRow>> {
         match changes.rows.get(key).or_else(|| self.unwritten.row(key)) {
             Some((_, row)) => Some(Some(row)),
@@ -57,7 +57,7 @@ impl InboxWriter {
         }
     }
 
-    /// False where the event cannot be folded now.
+    /// Folds an event into one recipient's row. Returns false if it has to be redelivered.
     async fn fold_event(
         &mut self,
         (slot, user, membership): (Slot, UserId, Membership),
@@ -81,7 +81,7 @@ impl InboxWriter {
                 }
             }
         };
-        // Of a large group's messages only those come here that mention the user.
+        // A large group delivers only the messages that mention the user, so no filter is needed here.
         if self.notify.is_on() && !event.is_imported {
             let item = Item { slot, user, conversation: event.conversation, seq: event.seq };
             if event.sender == user {
@@ -108,8 +108,8 @@ impl InboxWriter {
         whole
     }
 
-    /// What is acknowledged is committed, and a stream is in order: so the store has lost something, as after a fail-over to
-    /// a standby that was behind. The conversation's owner has it all the same.
+    /// Fetches missing events from the conversation's owner. Streams are ordered and acknowledged after the commit, so
+    /// a gap means that the mailbox's store has lost data, as after a fail-over to a lagging standby.
     async fn fill_gap(
         &self,
         mut row: Option<InboxRow>,
@@ -123,7 +123,7 @@ impl InboxWriter {
         while let Folded::Gap { after } = fold(row.as_ref(), user, membership, event) {
             if *fetches_left == 0 {
                 return match row {
-                    // What was found is kept: the next round needs to ask for less.
+                    // Keep the progress, so that the next round fetches less.
                     Some(row) if answered => Filled::InPart(row),
                     _ => Filled::Not,
                 };
@@ -172,7 +172,7 @@ impl InboxWriter {
         if !is_own && peer_of(&update.view, item.user) != Some(update.standing.user) {
             return true;
         }
-        // A conversation with a key has no blocks of its own. Its id is derived only where that matters.
+        // Only the pair's conversation without a key can lift a block. Its id is computed only if there is a block.
         let blocks = if is_own { change.now.by_user } else { change.now.by_other };
         if blocks && !DirectPair::new(key.user, key.other).owns(update.conversation, None) {
             return true;
@@ -194,7 +194,7 @@ impl InboxWriter {
     }
 }
 
-/// What presence depends on in a direct conversation's row.
+/// The fields of a direct conversation's row that decide whether the peer sees the user's presence.
 fn visibility_of(row: &InboxRow) -> [bool; 3] {
     let (has_key, hides_presence) = row.fields.get().map_or((false, false), |it| (it.has_key, it.hides_presence));
     [row.left_seq.is_some(), has_key, hides_presence]

@@ -20,7 +20,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, slot: Slot, kee
 }
 
 impl InboxWriter {
-    /// After the commit: tells the user's other sessions, and makes the answer.
+    /// After the commit, notifies the user's other sessions and builds the answer.
     pub(super) async fn kept(&mut self, changes: &Changes, slot: Slot, keep: &Keep) -> Result<Answer, Refusal> {
         let Keep { user, conversation, origin, .. } = *keep;
         let row = self.memory.row(&(user, conversation)).ok_or(Refusal::StoreUnavailable)?.ok_or(Refusal::NotFound)?;

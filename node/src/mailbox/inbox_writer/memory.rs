@@ -16,13 +16,14 @@ use crate::{
     store::{BlockKey, FoldBatch, InboxKey, MailboxHead, Store, StoreError, StoredBlock, StoredProfile, SyncPlan},
 };
 
-/// What is remembered, per generation of each cache.
+/// The capacity of each generation of each cache.
 const REMEMBERED: usize = 64 * 1024;
-/// So many bytes of open fields count as one more entry.
+/// This many bytes of a row's or profile's extensible fields count as one more cache entry.
 const FIELD_BYTES_PER_WEIGHT: usize = 2048;
-/// A mailbox with so many rows gets a [`RevIndex`] at its first sync. The store reads a smaller one in about a millisecond.
+/// A mailbox with at least this many rows gets a [`RevIndex`] at its first sync. The store reads a smaller one in about
+/// a millisecond.
 const INDEXED_ROWS_MIN: u64 = 256;
-/// The rows of all indexes, per generation.
+/// The most rows in all [`RevIndex`]es, per cache generation.
 const INDEXED_ROWS_MAX: usize = 256 * 1024;
 
 pub(super) struct Memory {
@@ -33,7 +34,8 @@ pub(super) struct Memory {
     profiles: Generations<UserId, (Slot, Option<StoredProfile>)>,
 }
 
-/// The block that a standing tells the mailbox of a recipient of: its key there.
+/// The key of the recipient's block record that this item can change. `None` unless it is a direct conversation's
+/// standing.
 pub(super) fn block_key(slot: Slot, item: &FoldItem) -> Option<BlockKey> {
     let FoldEntry::Standing(update) = &*item.entry else { return None };
     let ConversationView::Direct { .. } = &update.view else { return None };
@@ -60,7 +62,7 @@ impl Memory {
         self.profiles.retain(|_, (of, _)| *of != slot);
     }
 
-    /// `None` where it is not known whether there is one.
+    /// `None` if the row is not cached, `Some(None)` if it is known not to exist.
     pub fn row(&mut self, key: &RowKey) -> Option<Option<&InboxRow>> {
         self.rows.get_mut(key).map(|(_, row)| row.as_ref())
     }
@@ -96,14 +98,14 @@ impl Memory {
         }
     }
 
-    /// `None` where it is not known whether there is one.
+    /// `None` if the profile is not cached, `Some(None)` if it is known not to exist.
     pub fn profile(&mut self, user: UserId) -> Option<Option<&StoredProfile>> {
         self.profiles.get_mut(&user).map(|(_, profile)| profile.as_ref())
     }
 
-    /// What the round and these users' syncs touch and is not here.
+    /// Loads the uncached state that the round and these users' syncs need.
     ///
-    /// What is here counts as used now, so that loading the others does not push it out.
+    /// Cached entries are marked as used first, so that loading does not evict them.
     pub async fn load(&mut self, store: &Store, round: &Round, syncs: &[(Slot, UserId)]) -> Result<(), StoreError> {
         let mut wanted = MissingRows::default();
         for &(slot, user) in syncs {
@@ -199,7 +201,7 @@ impl Memory {
         }
     }
 
-    /// What a batch holds is committed.
+    /// Applies a committed batch to the cache.
     pub fn committed(&mut self, batch: FoldBatch) {
         for (slot, user, stored) in batch.rows {
             if let Some((_, index)) = self.indexes.get_mut(&user) {
@@ -255,7 +257,7 @@ mod tests {
     const ANA: UserId = UserId::from_u128(1);
     const BEA: UserId = UserId::from_u128(2);
 
-    /// Ana's mailbox is told where Bea stands.
+    /// A standing of user `by`, as delivered to Ana's mailbox.
     fn update(by: UserId, blocks_peer: bool) -> FoldItem {
         let pair = DirectPair::new(ANA, BEA);
         let seq = Seq::new(1);

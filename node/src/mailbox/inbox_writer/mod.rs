@@ -2,8 +2,8 @@
 //! missing state, folds, commits in one round trip and acknowledges.
 //!
 //! The cache holds only committed state. A round collects its results in [`Changes`], which enter the cache after the
-//! commit. Rows whose positions alone have changed can wait in [`Unwritten`] for a later round, and so do all acknowledgements.
-//! Whoever reads positions from the store must [flush](InboxWriterHandle::flush) first.
+//! commit. Rows whose positions alone have changed can wait in [`Unwritten`] for a later round, and so do all
+//! acknowledgements. A caller that reads positions from the store must [flush](InboxWriterHandle::flush) first.
 
 mod changes;
 mod commit;
@@ -50,13 +50,13 @@ pub use sign_out::{SignOutJob, SignOutTarget};
 
 #[derive(Debug, Clone, Copy)]
 pub struct InboxWriterSettings {
-    /// Shortest time between two rounds, unless somebody waits for one, or a block begins or ends.
+    /// The shortest time between two rounds. It does not apply if a request is waiting or a block changes.
     pub interval: Duration,
     /// The longest that a busy writer keeps a folded row in memory.
     pub delay: Duration,
 }
 
-/// What an inbox writer works with.
+/// The dependencies of an inbox writer.
 pub struct InboxWriterParts {
     pub lane: LaneConnection,
     pub peers: Peers,
@@ -83,11 +83,12 @@ struct InboxWriter {
     slots: HashMap<Slot, Epoch>,
     memory: Memory,
     unwritten: Unwritten,
-    /// Streams of which a job was given back: what follows on it has a hole, until the stream starts afresh.
+    /// The streams, as (source, mailbox) slots, that have a gap because a job was dropped. Their jobs are refused until
+    /// the sender restarts the stream.
     broken: HashSet<(Slot, Slot)>,
 }
 
-/// Runs until `stop`, or until this process is found deposed, which is an error: another incarnation of the node runs.
+/// Runs the writer until `stop`. Fails if a newer incarnation of this node has replaced the process.
 pub async fn run(
     parts: InboxWriterParts,
     mut inputs: InboxWriterInputs,
@@ -122,7 +123,8 @@ pub async fn run(
             Next::Urgent(round) => {
                 let given_back = inputs.given_back;
                 inbox_writer.cycle(round, &mut inputs, &stop).await?;
-                // These are older than what was given back: one that starts afresh must not close the hole behind it.
+                // Newer jobs were dropped, so drop these too. One that restarts its stream would otherwise hide the gap
+                // after it.
                 if inputs.given_back != given_back {
                     inbox_writer
                         .broken
@@ -175,7 +177,7 @@ impl InboxWriter {
         }
         let mut changes = Changes::default();
         self.fold(&mut round, &mut changes).await;
-        // The sender of a dropped stream learns of it only with the answer to its whole call.
+        // If a stream was dropped, write everything now: its sender retries only once the whole call is answered.
         round.writes_all |= round.folds.len() < received;
         let deliveries = self.choose_rows(&mut round, &mut changes);
         let first_seen_ms = self.map.borrow().as_ref().is_some_and(|map| map.level() >= SAFETY).then(clock::unix_ms);
@@ -184,7 +186,7 @@ impl InboxWriter {
         for person in refused {
             self.refuse(person).await;
         }
-        // An attachment tells what was loaded, and so acknowledges it.
+        // Users' requests are answered from loaded state, so the commit must check their slots' fences too.
         let acknowledged = deliveries.iter().map(|it| it.slot).chain(round.people.iter().map(|person| person.slot));
         let (batch, lost) = changes.batch(acknowledged, &mut self.memory, &self.slots);
         let mut failed = self.commit(batch, inputs, stop).await?;
@@ -209,7 +211,8 @@ impl InboxWriter {
         Ok(())
     }
 
-    /// Dropping a ticket unmarked sends its stream again; dropping a responder would be an internal error.
+    /// Removes jobs of old epochs and broken streams. Dropped deliveries are resent automatically, but users' requests
+    /// need an explicit refusal.
     fn drop_stale(&mut self, round: &mut Round) {
         round.folds.retain(|fold| {
             let stream = (fold.from, fold.slot);
@@ -262,7 +265,8 @@ impl InboxWriter {
         }
     }
 
-    /// Publishes the round's results. The sessions never wait for an inbox writer, so that it can wait for them.
+    /// Publishes the round's results. Waiting for the sessions task cannot deadlock, because it never waits for a
+    /// writer.
     async fn publish(&mut self, changes: Changes) {
         self.notify.facts(changes.facts);
         for (_, watch_pair) in changes.begun {
@@ -292,7 +296,7 @@ impl InboxWriter {
     }
 
     async fn send(&self, update: SessionUpdate) {
-        // Sessions that have ended take their process down with them: nobody is left to be told.
+        // The receiver is gone only during shutdown.
         let _ = self.updates.send(update).await;
     }
 }

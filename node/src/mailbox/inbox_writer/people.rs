@@ -20,13 +20,13 @@ use crate::{
     store::{NameFrom, StoredProfile},
 };
 
-/// Adds to the changes what the job asks for. False where the user may not sign in.
+/// Applies the job to `changes`. Returns false if the user may not sign in.
 ///
 /// A new profile records `first_seen_ms`, unless it is imported.
 pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, first_seen_ms: Option<i64>) -> bool {
     let committed = match memory.profile(job.user) {
         Some(committed) => committed.cloned(),
-        // Not known any more: its answer will be that the store is not available.
+        // The profile was evicted from the cache. The job will be answered with `StoreUnavailable`.
         None => return true,
     };
     let changed = changes.profiles.get(&job.user).map(|(_, changed)| &changed.profile);
@@ -34,7 +34,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
     let before_shared = committed.as_ref().is_none_or(|profile| profile.record.shares_presence);
     let (mut next, origin) = match &job.what {
         PersonWork::Attach { .. } if known.as_ref().is_some_and(|profile| profile.record.disabled) => return false,
-        // Its token no longer names the user.
+        // The session's token is signed out, so it must not change the user's name.
         PersonWork::Attach { sign_in: Some(sign_in), .. }
             if known.as_ref().is_some_and(|profile| profile.record.has_signed_out(sign_in)) =>
         {
@@ -90,7 +90,8 @@ fn new_profile(user: UserId) -> StoredProfile {
     StoredProfile { record, name_from: NameFrom::Token }
 }
 
-/// Keeps the sign-outs, so that no old token works if the app enables the user again; and the ids of merges, which the erasure follows.
+/// The profile of an erased user. It keeps the sign-outs, so that old tokens stay invalid if the user is enabled again,
+/// and the ids of merged accounts, which must be erased too.
 fn erased(known: Option<&StoredProfile>, user: UserId, at_ms: i64) -> StoredProfile {
     let ProfileFields { mut sign_outs, merged_into, former_ids, .. } =
         known.map(|it| it.record.fields.value()).unwrap_or_default();
@@ -187,7 +188,7 @@ impl InboxWriter {
                 let Some(head) = self.memory.head(user) else { return reply.refuse(Refusal::StoreUnavailable) };
                 let rev = self.map.borrow().as_ref().map_or(head.rev, |map| map.client_rev(head.rev));
                 let large = head.large.clone();
-                // The router reads the same from the profile, and closes the session.
+                // The router makes the same check on the returned profile, and closes a signed-out session.
                 let is_signed_out = sign_in.is_some_and(|sign_in| profile.has_signed_out(&sign_in));
                 let attached = Attached { rev, in_large_group: !large.is_empty(), profile, epoch };
                 let update = if is_signed_out {
@@ -195,7 +196,8 @@ impl InboxWriter {
                 } else {
                     SessionUpdate::Attached { slot, epoch, user, session, large }
                 };
-                // Before the answer: whoever is told of being attached is pushed what happens in large groups.
+                // Update the sessions task before replying, so that an attached session already gets large groups'
+                // events.
                 self.send(update).await;
                 reply.send(Answer::Attach(attached));
             }

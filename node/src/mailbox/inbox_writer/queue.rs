@@ -26,10 +26,9 @@ use super::{
 };
 use crate::store::SyncPlan;
 
-/// Jobs that wait; beyond, deliveries are to be sent again and sessions are told `Overloaded`. What deliveries hold in bytes
-/// is bounded by their tickets.
+/// The most queued jobs. When full, deliveries must be resent and sessions get `Overloaded`. Tickets bound the bytes.
 const CHANNEL: usize = 16 * 1024;
-/// A commit waits for no further jobs once it has so many items: under load the commits come closer together.
+/// A round with this many items is committed without waiting for the interval.
 const ITEMS_MAX: usize = 8192;
 
 pub enum Job {
@@ -62,7 +61,7 @@ pub enum FlushScope {
 
 #[derive(Debug)]
 pub struct Flushed {
-    /// For the sync of a large mailbox.
+    /// The rows of the sync's page, if the mailbox is large enough to have an index.
     pub plan: Option<SyncPlan>,
 }
 
@@ -80,7 +79,7 @@ pub struct FoldJob {
     pub start: Start,
     pub items: Few<FoldItem>,
     pub ticket: Arc<Ticket>,
-    /// Which stream of the ticket.
+    /// The index of this stream in `ticket`.
     pub stream: usize,
 }
 
@@ -91,10 +90,10 @@ impl FoldJob {
     }
 }
 
-/// Whether a job follows on what its stream brought before.
+/// Whether a job restarts its stream or continues it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
-    /// All that was sent before is acknowledged.
+    /// The sender has no earlier unacknowledged entries on this stream.
     Afresh,
     Following,
 }
@@ -106,13 +105,13 @@ pub struct FoldItem {
     pub entry: Arc<FoldEntry>,
 }
 
-/// What the recipients of an entry share.
+/// The part of a log entry that is the same for all its recipients.
 pub enum FoldEntry {
     Event(EventFacts),
     Standing(DeliverStanding),
 }
 
-/// What a user asks of the mailbox, and waits for.
+/// A user's request to their mailbox, answered after the commit.
 pub struct PersonJob {
     pub slot: Slot,
     pub epoch: Epoch,
@@ -121,7 +120,7 @@ pub struct PersonJob {
     pub reply: PersonReply,
 }
 
-/// Who waits for a [`PersonJob`].
+/// Where to send the answer to a [`PersonJob`].
 pub enum PersonReply {
     Router(Responder),
     Local(oneshot::Sender<Answer>),
@@ -131,7 +130,7 @@ impl PersonReply {
     pub fn send(self, answer: Answer) {
         match self {
             Self::Router(responder) => responder.send(answer),
-            // It may have stopped waiting.
+            // The caller may have stopped waiting.
             Self::Local(sender) => drop(sender.send(answer)),
         }
     }
@@ -142,7 +141,7 @@ impl PersonReply {
 }
 
 pub enum PersonWork {
-    /// A session that wants to know its mailbox, with the display name of its token.
+    /// Loads the mailbox for a new session. `name` is the display name in its token.
     Attach {
         session: SessionId,
         name: Option<String>,
@@ -151,11 +150,11 @@ pub enum PersonWork {
     SetProfile(SetProfile),
     ImportProfile(Box<ImportProfile>),
     Keep(Box<Keep>),
-    /// Empties and disables the profile, and signs out what began until this time.
+    /// Empties and disables the profile, and revokes all sign-ins up to `at_ms`.
     Erase {
         at_ms: i64,
     },
-    /// If it retires the user, it signs out what began until this time.
+    /// Applies an account merge. If this account is the retired one, revokes all its sign-ins up to `at_ms`.
     Merge {
         change: Box<MergedProfile>,
         at_ms: i64,
@@ -175,7 +174,7 @@ pub struct InboxWriterHandle {
 pub struct InboxWriterInputs {
     pub(super) jobs: mpsc::Receiver<Job>,
     pub(super) control: mpsc::UnboundedReceiver<Control>,
-    /// Deliveries that were given back while the store was away.
+    /// How many deliveries were dropped, to be resent, while the store was unreachable.
     pub(super) given_back: u64,
 }
 
@@ -189,12 +188,12 @@ impl InboxWriterHandle {
         )
     }
 
-    /// For a delivery to this store of so many bytes. `None` at the limit.
+    /// Reserves bytes for a delivery to this store. `None` if the budget is exhausted.
     pub(in super::super) fn reserve(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         self.budget.take(bytes)
     }
 
-    /// Whether deliveries hold so many bytes that they should wait no longer.
+    /// Whether half of the byte budget is used. Writes should then not be delayed any longer.
     pub(in super::super) fn is_half_full(&self) -> bool {
         self.budget.is_half_used()
     }
@@ -204,7 +203,7 @@ impl InboxWriterHandle {
         let _ = self.jobs.try_send(Job::WriteSoon);
     }
 
-    /// False where the queue is full: the job is dropped, and its stream sent again.
+    /// Queues a delivery. Returns false if the queue is full; its stream must then be resent.
     pub(in super::super) fn fold(&self, job: FoldJob) -> bool {
         self.jobs.try_send(Job::Fold(job)).is_ok()
     }
@@ -218,7 +217,7 @@ impl InboxWriterHandle {
     }
 
     pub(in super::super) fn open(&self, slot: Slot, epoch: Epoch) {
-        // An inbox writer that has ended takes its process down with it: nobody is left to be told.
+        // The receiver is gone only during shutdown.
         let _ = self.control.send(Control::Open(slot, epoch));
     }
 
@@ -226,8 +225,7 @@ impl InboxWriterHandle {
         let _ = self.control.send(Control::Close(slot));
     }
 
-    /// Returns once all that was delivered before is committed to these rows, or given back to its sender. `None` if the store is
-    /// away.
+    /// Waits until all earlier deliveries to these rows are committed or dropped. `None` if the store is unreachable.
     pub async fn flush(&self, slot: Slot, scope: FlushScope) -> Option<Flushed> {
         let (done, flushed) = oneshot::channel();
         self.jobs.send(Job::Flush(FlushJob { slot, scope, done })).await.ok()?;
@@ -243,7 +241,7 @@ pub(super) struct Round {
     pub flushes: Vec<FlushJob>,
     pub writes_all: bool,
     items: usize,
-    /// The slots for which somebody waits, or in which a block begins or ends.
+    /// The slots that need a commit now, because a request is waiting or a block changes.
     urgent: HashSet<Slot>,
 }
 
@@ -270,7 +268,7 @@ impl Round {
         }
     }
 
-    /// Promises nothing: streams are sent again, and sessions attached elsewhere or later.
+    /// Fails all jobs: users' requests are refused, and deliveries are dropped, so that they are resent.
     pub fn refuse(self, refusal: &Refusal) {
         self.people.into_iter().for_each(|person| person.reply.refuse(refusal.clone()));
     }
@@ -288,15 +286,14 @@ impl Round {
 
 pub(super) enum Next {
     Round(Round),
-    /// A part of the round, ahead of the rest. It is empty if only the unwritten rows are due.
+    /// The urgent slots' jobs, to commit before the rest of the round. Empty if only delayed rows are due.
     Urgent(Round),
     Control(Control),
     Stopped,
 }
 
 impl InboxWriterInputs {
-    /// Adds to the round until it is the next commit: what comes until the interval is over, somebody waits for it, or it
-    /// is large enough. What is said of slots comes first.
+    /// Collects jobs until the interval has passed, a job is urgent, or the round is full. Control messages come first.
     pub(super) async fn next(
         &mut self,
         round: &mut Round,
@@ -329,8 +326,8 @@ impl InboxWriterInputs {
         }
     }
 
-    /// Gives back what comes until `waiting` is over, but not before `refuse_after`: what would wait for a store that is away
-    /// is better where it came from. Of the streams, what follows has a hole.
+    /// Awaits `waiting`, and from `refuse_after` on refuses incoming jobs, so that they do not pile up behind an
+    /// unreachable store. The streams of refused deliveries are added to `broken`.
     pub(super) async fn give_back_during<T>(
         &mut self,
         waiting: impl Future<Output = T>,
@@ -359,7 +356,7 @@ impl InboxWriterInputs {
         }
     }
 
-    /// Whoever waits is told at once to look for another owner.
+    /// Refuses all queued jobs at shutdown, so that their senders retry with the new owner.
     pub(super) async fn refuse_all(mut self, mut rest: Round, memory: &Memory) {
         self.jobs.close();
         while let Some(job) = self.jobs.recv().await {

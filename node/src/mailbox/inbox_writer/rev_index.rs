@@ -11,7 +11,7 @@ use tertulia_shard_map::{ConversationId, Rev};
 
 use crate::store::{MailboxHead, RowSummary, SyncPlan};
 
-/// It has committed rows only, and none of the user's large groups.
+/// Indexes a mailbox's committed rows by rev, except those of the user's large groups.
 #[derive(Debug, Default)]
 pub(super) struct RevIndex {
     rows: HashMap<ConversationId, RowSummary>,

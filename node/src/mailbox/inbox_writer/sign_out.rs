@@ -20,15 +20,15 @@ pub enum SignOutTarget {
 }
 
 impl SignOutJob {
-    /// A caller that is signed out changes nothing, although its router may not know yet. It could otherwise spare
-    /// itself.
+    /// Applies the sign-out, unless the caller is already signed out. Its router may not know that yet, and the caller
+    /// could otherwise exempt itself.
     pub(super) fn decide(&self, sign_outs: &mut SignOuts) {
         if self.refuses_caller(sign_outs) {
             return;
         }
         let mut changed = sign_outs.clone();
         self.apply(&mut changed);
-        // A full list raises the cutoff, which would refuse all later tokens of an issuer that sets no time.
+        // An overflowing list raises the cutoff time, which would reject all future tokens that have no `iat`.
         if !(self.has_timeless_caller() && changed.cuts_off(None)) {
             *sign_outs = changed;
         }

@@ -15,10 +15,11 @@ use super::{
 };
 use crate::mailbox::delivery::Ticket;
 
-/// With so many rows or deliveries, all are written at once.
+/// At either limit, all rows are written at once.
 const ROWS_MAX: usize = 16 * 1024;
 const DELIVERIES_MAX: usize = 64 * 1024;
-/// A writer with at most so many items in the last one or two delays is quiet. It has little to save, and delays nothing.
+/// With at most this many items in the last one or two delay periods, batching saves little, so rows are written
+/// without delay.
 const QUIET_ITEMS_MAX: usize = 128;
 
 /// One stream of a delivery, folded and not yet acknowledged.
@@ -54,12 +55,12 @@ impl Unwritten {
         self.rows.get(key)
     }
 
-    /// When all must be written.
+    /// When the buffered rows must be written.
     pub const fn due_at(&self) -> Option<Instant> {
         self.due_at
     }
 
-    /// Takes the folded jobs, and those of the `changed` rows that can wait.
+    /// Buffers the folded jobs, and moves the rows whose write can wait out of `changed`.
     pub fn add(
         &mut self,
         jobs: Vec<FoldJob>,
@@ -95,7 +96,7 @@ impl Unwritten {
         self.items.iter().sum()
     }
 
-    /// Makes all that waits due by then.
+    /// Makes the buffered rows and deliveries due no later than `at`.
     pub fn write_by(&mut self, at: Instant) {
         let is_empty = self.rows.is_empty() && self.deliveries.is_empty();
         self.due_at = (!is_empty).then(|| self.due_at.map_or(at, |due_at| due_at.min(at)));
@@ -119,8 +120,8 @@ impl Unwritten {
         changed.extend(self.rows.extract_if(.., |_, (of, _)| *of == slot));
     }
 
-    /// Drops a slot's rows, and returns its deliveries. Their senders learn of it only with the answer to their whole call, so
-    /// the rest is due now.
+    /// Drops a slot's rows, and returns its deliveries. The other slots become due now, because senders retry only once
+    /// their whole call is answered.
     pub fn forget_slot(&mut self, slot: Slot, now: Instant) -> Vec<FoldedDelivery> {
         self.rows.retain(|_, (of, _)| *of != slot);
         let dropped: Vec<_> = self.deliveries.extract_if(.., |it| it.slot == slot).collect();

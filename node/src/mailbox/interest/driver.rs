@@ -1,4 +1,5 @@
-//! Periodically tells the owners of large groups that members are attached here, and polls the groups' newest events.
+//! Periodically notifies the nodes that own large groups that members are attached here, and polls the groups' newest
+//! events.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -17,17 +18,17 @@ use tokio_util::sync::CancellationToken;
 use super::super::updates::SessionUpdate;
 use crate::cluster::peers::Peers;
 
-/// An interest survives two refreshes that fail.
+/// How often interest is renewed. A declaration lasts for three periods, so it survives failed renewals.
 const REFRESH: Duration = Duration::from_millis(INTEREST_MS / 3);
-/// What is announced at the time of an answer is given so long to arrive here, before it counts as missed.
+/// After polling a group's newest event, how long to wait for its announcement before it counts as missed.
 const SETTLE: Duration = Duration::from_millis(300);
 const ASK_TIMEOUT: Duration = Duration::from_secs(3);
-/// Groups in one question.
+/// The most groups in one request.
 const GROUPS_AT_ONCE: usize = 1000;
 const COMMANDS_AT_ONCE: usize = 1024;
-/// Questions under way; a refresh that finds so many waits for its next turn.
+/// A refresh is skipped if this many requests are in flight.
 const REQUESTS_MAX: usize = 256;
-/// Fetches of newest events under way; the others wait. At most one is asked for per group.
+/// The most concurrent fetches of newest events. Each group has at most one.
 const FETCHES_MAX: usize = 32;
 
 enum Command {
@@ -52,7 +53,7 @@ impl InterestHandle {
         (Self(sender), InterestParts { commands, peers, updates })
     }
 
-    /// That reaches nobody.
+    /// A handle without a receiver, for tests.
     #[cfg(test)]
     pub(in super::super) fn disconnected() -> Self {
         Self(mpsc::unbounded_channel().0)
@@ -71,7 +72,7 @@ impl InterestHandle {
     }
 
     fn send(&self, command: Command) {
-        // At the stop of the process nobody is left to be told.
+        // The receiver is gone only during shutdown.
         let _ = self.0.send(command);
     }
 }
@@ -83,7 +84,7 @@ struct Declared {
 }
 
 impl Declared {
-    /// The groups that another owner has now, or the same one anew.
+    /// Updates the owners, and returns the groups whose owner or epoch has changed.
     fn moved(&mut self, owner: impl Fn(ConversationId) -> Option<Owner>) -> Vec<ConversationId> {
         let mut moved = Vec::new();
         for (&conversation, declared) in &mut self.owners {
@@ -137,7 +138,7 @@ pub async fn run(parts: InterestParts, stop: CancellationToken) -> anyhow::Resul
                 if let SessionUpdate::Newest(..) = answer {
                     fetches.in_flight -= 1;
                 }
-                // The sessions never wait for this task.
+                // This cannot deadlock, because the sessions task never waits for this one.
                 let _ = updates.send(answer).await;
             }
             _ = refresh.tick() => {
@@ -145,7 +146,7 @@ pub async fn run(parts: InterestParts, stop: CancellationToken) -> anyhow::Resul
                     asked.extend(groups.owners.keys());
                 }
             }
-            // Who owns a group now has not heard of the interest, and announces nothing here.
+            // A group's new owner announces nothing until this node declares its interest again.
             Ok(()) = map.changed() => {
                 if let Some(map) = &*map.borrow_and_update() {
                     asked = groups.moved(|conversation| owner(map, conversation));

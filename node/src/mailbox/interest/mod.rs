@@ -15,7 +15,7 @@ use tertulia_wire::cluster::Head;
 
 pub(super) use driver::{InterestHandle, run};
 
-/// An event that is so much older than the interest in its group was sent before it, whatever the clocks say.
+/// The clock skew that is allowed for when deciding whether an event predates this node's interest in its group.
 const CLOCKS_DIFFER_MS: i64 = 5_000;
 
 #[derive(Default)]
@@ -25,9 +25,9 @@ pub(super) struct Interest {
 }
 
 struct Group {
-    /// Since which event.
+    /// The attached members, each with the first seq to push to them.
     members: HashMap<UserId, Seq>,
-    /// The newest event that was announced here. `None` until the owner has said where the group is.
+    /// The newest seq announced to this node. `None` until the owner first reports one.
     announced: Option<Seq>,
     new_at_ms: i64,
     fetching: bool,
@@ -36,10 +36,10 @@ struct Group {
 #[derive(Clone, Copy)]
 enum GroupMembership {
     Member {
-        /// Unknown between the user's own event and the reading of the rows.
+        /// `None` if the membership was inferred from the user's own event, until the inbox rows are read.
         joined_seq: Option<Seq>,
     },
-    /// Kept while the user is attached: the rows may not say so yet.
+    /// The user left at this seq. Kept while the user is attached, because the inbox rows may lag behind.
     Gone { at: Seq },
 }
 
@@ -74,7 +74,7 @@ impl Interest {
         }
     }
 
-    /// The user's stream brought an event of a group that the user is in.
+    /// Records that the user is a member as of `seq`. Returns the group if it is new on this node.
     pub fn joins(
         &mut self,
         user: UserId,
@@ -85,7 +85,7 @@ impl Interest {
         self.enter(user, conversation, seq, now_ms).then_some(conversation)
     }
 
-    /// Whether the group is new here.
+    /// Adds an attached user to a group. Returns whether the group is new on this node.
     fn enter(&mut self, user: UserId, conversation: ConversationId, since: Seq, now_ms: i64) -> bool {
         let Some(memberships) = self.users.get_mut(&user) else { return false };
         match memberships.get(&conversation) {
@@ -160,7 +160,8 @@ impl Interest {
     pub fn is_behind(&mut self, conversation: ConversationId, head: &Head) -> bool {
         let Some(group) = self.groups.get_mut(&conversation) else { return false };
         let announced = *group.announced.get_or_insert_with(|| {
-            // What came between the reading of the rows and the interest was announced to nobody.
+            // A recent event may have been committed after the rows were read but before interest was declared, so
+            // treat it as missed.
             let is_recent = head.last_at_ms + CLOCKS_DIFFER_MS >= group.new_at_ms;
             if is_recent { Seq::new(head.last_seq.get().saturating_sub(1)) } else { head.last_seq }
         });

@@ -27,7 +27,7 @@ use crate::{
 const TICK: Duration = Duration::from_millis(250);
 const FACTS_AT_ONCE: usize = 1024;
 const REQUESTS_AT_ONCE: usize = 256;
-/// Pushes that busy connections did not take, until the next tick; beyond, they are lost.
+/// The most dropped pushes that are retried at the next tick. Further ones are lost.
 const MISSED_MAX: usize = 64 * 1024;
 const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -43,7 +43,7 @@ struct Driver {
     replies: HashMap<Ticket, Responder>,
     next_ticket: Ticket,
     redis: RedisHandle,
-    /// Sessions that do not know how it is with a user.
+    /// The sessions that missed a push of this user's presence.
     missed: HashSet<(ConnectionId, SessionId, UserId)>,
 }
 
@@ -95,7 +95,7 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
             in_flight.push(look_up(store, load).boxed());
         }
     }
-    // Whoever waits is told at once to look for another owner.
+    // Refuse the waiting requests now, so that their routers retry with the new owner.
     for (_, reply) in driver.replies {
         reply.refuse(Refusal::NotServing);
     }

@@ -9,7 +9,7 @@ use tertulia_shard_map::{Slot, StoreId};
 
 use super::board::Load;
 
-/// Look-ups of one store under way, and what one asks for.
+/// The most concurrent look-ups per store, and the most pairs in each.
 const LOADS_MAX: usize = 2;
 const PAIRS_AT_ONCE: usize = 1000;
 
@@ -21,7 +21,7 @@ pub(super) struct Loads {
 #[derive(Default)]
 struct OfStore {
     waiting: HashMap<Slot, Load>,
-    /// Each slot of `waiting`, once.
+    /// The keys of `waiting`, in the order in which they are served.
     order: VecDeque<Slot>,
     in_flight: usize,
 }
@@ -31,7 +31,7 @@ impl Loads {
         let of_store = self.stores.entry(load.store).or_default();
         match of_store.waiting.get_mut(&load.slot) {
             Some(waiting) if waiting.epoch == load.epoch => waiting.watch_pairs.extend(load.watch_pairs),
-            // Of the slot as it was before, nobody wants to know any more.
+            // Replace the queued look-up, which belongs to an earlier epoch.
             Some(waiting) => *waiting = load,
             None => {
                 of_store.order.push_back(load.slot);

@@ -26,10 +26,10 @@ pub(super) use self::{
     redis::{RedisHandle, run as run_redis},
 };
 
-/// Watches that wait; beyond, routers are told `Overloaded`.
+/// The most queued watch requests. Further ones are refused as `Overloaded`.
 const WATCHES_WAITING: usize = 4096;
 
-/// What presence depends on.
+/// A change that can affect presence.
 enum Fact {
     Open {
         slot: Slot,
@@ -46,9 +46,9 @@ enum Fact {
         slot: Slot,
         user: UserId,
     },
-    /// A first event in the conversation of two users, or a block between them: committed.
+    /// A commit has changed whether the watcher may see the user, for example their first message or a block.
     VisibilityChanged(WatchPair),
-    /// Whether the user shares presence: committed.
+    /// A commit has changed the user's `shares_presence` setting.
     UserChanged(UserId),
 }
 
@@ -59,13 +59,13 @@ enum Request {
         reply: Responder,
         _waits: OwnedSemaphorePermit,
     },
-    /// Never refused: nobody would say it again.
+    /// Never refused, because routers do not retry it.
     Unwatch {
         unwatch: UnwatchPresence,
         connection: ConnectionId,
     },
     ConnectionClosed(ConnectionId),
-    /// Bounded by the node's reads.
+    /// Asks which of the users are online. The node's limit on concurrent reads bounds these requests.
     Online {
         users: Vec<UserId>,
         reply: oneshot::Sender<Vec<UserId>>,
@@ -119,7 +119,7 @@ impl PresenceHandle {
     }
 
     fn send_fact(&self, fact: Fact) {
-        // At the stop of the process nobody is left to be told.
+        // The receiver is gone only during shutdown.
         let _ = self.facts.send(fact);
     }
 
@@ -136,14 +136,14 @@ impl PresenceHandle {
 
     pub(super) async fn online(&self, users: Vec<UserId>) -> Vec<UserId> {
         let (reply, online) = oneshot::channel();
-        // Nobody is online at a node that stops.
+        // This fails only during shutdown. Everybody then counts as offline.
         let _ = self.requests.send(Request::Online { users, reply });
         online.await.unwrap_or_default()
     }
 
-    /// After the watches that were asked for before.
+    /// Ends watches. It uses the same queue as watch requests, so it cannot overtake them.
     pub(super) fn unwatch(&self, unwatch: UnwatchPresence, connection: ConnectionId) {
-        // At the stop of the process nothing is watched any more.
+        // The receiver is gone only during shutdown.
         let _ = self.requests.send(Request::Unwatch { unwatch, connection });
     }
 

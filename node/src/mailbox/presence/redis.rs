@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{clock, metrics as names};
 
-/// A key outlives its session by at most so much, where nobody was left to delete it.
+/// How long a key outlives its session if the node dies before deleting it.
 const TTL: Duration = Duration::from_secs(60);
 const REFRESH: Duration = Duration::from_secs(20);
 const TIMEOUT: Duration = Duration::from_millis(500);

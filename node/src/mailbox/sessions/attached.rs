@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{clock, metrics as names};
 
-/// Sessions of one user; the next one is refused.
+/// The most sessions per user. Further ones are refused.
 const SESSIONS_PER_USER_MAX: usize = 64;
 
 /// A router's connection, with the sessions that came over it.
@@ -33,7 +33,7 @@ impl Sessions {
         let fresh = MailboxSlot { epoch, store, users: HashMap::new(), streams: HashMap::new() };
         self.slots.insert(slot, fresh);
         self.presence.open(slot, epoch, store);
-        // Before the inbox writer, whose facts are of this epoch.
+        // Open the notification tracker first, so that it accepts the inbox writer's reports for this epoch.
         self.notify.open(slot, epoch, store);
         if let Some(inbox_writer) = self.inbox_writers.get(&store) {
             inbox_writer.open(slot, epoch);
@@ -74,7 +74,7 @@ impl Sessions {
         }
         let Attach { user, session, name, details } = attach;
         let sign_in = details.as_ref().map(|it| it.sign_in);
-        // The store could not hold it, and refusing it there would fail all that is folded along with it.
+        // Ignore a name that the store would reject, because it would fail the whole batch.
         let name = name.filter(|name| name.len() <= NAME_BYTES && !name.contains('\0'));
         let attached = mailboxes.users.entry(user).or_default();
         if let Some(index) = attached.iter().position(|other| other.session == session) {

@@ -1,7 +1,7 @@
-//! Collects the events of crowded rooms, so that a member's session is named and written to once for many of them. Pure.
+//! Batches the events of crowded rooms, so that each session gets one push for many events. Pure.
 //!
-//! A quiet room's event is due at once. The next ones wait the longer, the more members are attached here, which bounds the
-//! share of the cluster's time that one room can take.
+//! The first event in a quiet room is pushed at once. Later ones wait for an interval that grows with the number of
+//! attached members, which bounds the CPU time that one room can take.
 
 #[cfg(test)]
 mod tests;
@@ -21,16 +21,17 @@ use tokio::time::Instant;
 
 use super::super::{delivery::announcement_bytes, pushes::emptied};
 
-/// A room is crowded from so many attached members on.
+/// A room is crowded if at least this many of its members are attached to this node.
 const MEMBERS_MIN: usize = 100;
 const INTERVAL_PER_MEMBER: Duration = Duration::from_micros(100);
 const INTERVAL_MAX: Duration = Duration::from_secs(1);
-/// So much is due at once. It is a quarter of the default of `router.session_queue_bytes`.
+/// A room's events are pushed at once when they reach this size. It is a quarter of the default of
+/// `router.session_queue_bytes`.
 const WAITING_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Default)]
 pub(super) struct Crowds {
-    /// Those that were pushed to within their interval.
+    /// The rooms whose interval since the last push has not ended.
     rooms: HashMap<ConversationId, Room>,
     due: BTreeSet<(Instant, ConversationId)>,
 }
@@ -43,7 +44,7 @@ struct Room {
 }
 
 impl Crowds {
-    /// Keeps the event if its room is crowded, or was just now. Otherwise returns it.
+    /// Buffers the event if its room is, or has just been, crowded. Otherwise returns it, to be pushed now.
     pub fn offer(&mut self, announcement: Announcement, members: usize, now: Instant) -> Option<Announcement> {
         let id = announcement.event.record.conversation;
         if members < MEMBERS_MIN && !self.rooms.contains_key(&id) {
@@ -93,9 +94,9 @@ pub(super) struct Run {
     pub conversation: ConversationId,
     announcements: Vec<Announcement>,
     first_seq: Option<Seq>,
-    /// The places of the edits among them.
+    /// The indexes of the edits in `announcements`.
     edits: Vec<usize>,
-    /// Those who get one of them [by their own stream](with_own_stream).
+    /// The users who get at least one of the events [by their own stream](with_own_stream) instead.
     named: HashSet<UserId>,
 }
 
@@ -123,7 +124,7 @@ impl Run {
         whole.chain(edits.map(|event| (emptied(&event.record), event.trace)))
     }
 
-    /// For a member who is pushed the events from `since` on, and may read those from `joined_seq` on.
+    /// Selects the items for a member whose pushes start at `since`, and whose history starts at `joined_seq`.
     pub fn select(&self, user: UserId, since: Seq, joined_seq: impl FnOnce() -> Option<Seq>) -> Selection {
         let joined_seq = if self.edits.is_empty() { None } else { joined_seq() };
         let is_withheld =

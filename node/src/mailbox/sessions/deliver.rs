@@ -26,7 +26,7 @@ use crate::clock;
 impl Sessions {
     pub(super) fn deliver(&mut self, deliver: Deliver, reply: DeliverReply, bytes: usize, pushes: &mut Pushes) {
         let Deliver { mut entries, streams, mut may_wait } = deliver;
-        // Fan-out sends what is for one store.
+        // All streams of one delivery go to the same store, so any of them identifies the writer.
         let mailboxes = streams.iter().find_map(|stream| self.slots.get(&stream.to));
         let inbox_writer = mailboxes.and_then(|mailboxes| self.inbox_writers.get(&mailboxes.store));
         let Some((bytes, inbox_writer)) = inbox_writer.and_then(|it| Some((it.reserve(bytes)?, it))) else {
@@ -36,7 +36,7 @@ impl Sessions {
         let ticket = Ticket::new(streams.len(), reply, bytes, steps);
         let shared: Vec<Arc<FoldEntry>> = entries.iter().map(|entry| Arc::new(fold_entry(entry))).collect();
         for (index, stream) in streams.iter().enumerate() {
-            // A stream that is refused stands still until its sender has the answer.
+            // A refused stream stalls until the whole delivery is answered, so the answer must not be delayed.
             may_wait &= self.pass_on(stream, (&ticket, index), (&entries, &shared), pushes);
         }
         if !may_wait || inbox_writer.is_half_full() {
@@ -54,7 +54,7 @@ impl Sessions {
     ) -> bool {
         let (from, slot) = (stream.from, stream.to);
         let Some(mailboxes) = self.slots.get(&slot) else { return false };
-        // Out of order, because what was sent before was lost with a connection: the sender will start again there.
+        // An earlier send was lost with its connection. Refuse this one, so that the sender resends from there.
         if stream.previous.is_some() && mailboxes.streams.get(&from).copied() != stream.previous {
             return false;
         }
@@ -65,13 +65,13 @@ impl Sessions {
         let is_queued =
             inbox_writer.fold(FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: index });
         if !is_queued && let Some(mailboxes) = self.slots.get_mut(&slot) {
-            // Nothing is promised for this stream, so what follows on it must not be taken either.
+            // These entries were dropped, so refuse the stream's later ones too.
             mailboxes.streams.remove(&from);
         }
         is_queued
     }
 
-    /// The steps of those events that come straight from their commit, until the rows that they touch are committed.
+    /// Starts a trace step for each traced event. The steps last until the inbox rows are committed.
     fn follow(&self, entries: &mut [DeliverEntry]) -> Vec<Step> {
         let mut steps = Vec::new();
         for entry in entries {
@@ -90,7 +90,7 @@ impl Sessions {
         steps
     }
 
-    /// Pushes what a stream brought; what of it is to be folded.
+    /// Pushes a stream's entries to the attached sessions, and returns the items to fold into inbox rows.
     fn take(
         &mut self,
         stream: &DeliverStream,
@@ -125,7 +125,7 @@ impl Sessions {
 
     fn take_event(&mut self, slot: Slot, to: Recipient, event: &DeliverEvent, facts: &EventFacts, pushes: &mut Pushes) {
         let is_large = size_of(&event.view) == GroupSize::Large;
-        // A mention is for the fold: the user's sessions hear of the message as all members do, when it is announced.
+        // In a large group, a mention only updates the inbox row. Sessions get the message by its announcement.
         let is_mention = is_large && event.record.kind == EventKind::Message && event.record.sender != to.user;
         let is_pushed = !is_mention && !event.record.is_imported();
         let joined_seq = match to.membership {
@@ -148,7 +148,7 @@ impl Sessions {
             }
         }
         if is_large && to.membership != Membership::Leaves {
-            // Also the event with which the group became large, and the user's own, which prove a membership.
+            // Any event of a large group that is delivered to the user proves that the user is a member.
             let conversation = event.record.conversation;
             let added = self.large.joins(to.user, conversation, event.record.seq, clock::unix_ms());
             self.interest.add(added);

@@ -35,7 +35,7 @@ impl Sessions {
         }
     }
 
-    /// The user gets the room's waiting events now, because a former member cannot fetch them.
+    /// Removes a user from a large group. Buffered events are pushed first, because a former member cannot fetch them.
     pub(super) fn leave(&mut self, user: UserId, left: &EventRecord, pushes: &mut Pushes) {
         if let Some(since) = self.large.since(user, left.conversation) {
             for waiting in self.crowds.waiting(left.conversation) {
@@ -111,7 +111,7 @@ impl Sessions {
         }
     }
 
-    /// What the owners say: where they are ahead of what was announced here, something was missed.
+    /// Fetches the newest event of each group whose owner reports a higher seq than was announced here.
     pub(super) fn heads(&mut self, heads: Vec<(ConversationId, Option<Head>)>) {
         for (conversation, head) in heads {
             if let Some(head) = head
@@ -122,7 +122,7 @@ impl Sessions {
         }
     }
 
-    /// The newest event, for a group that is behind: members repair by its seq.
+    /// Pushes a group's newest event after announcements were missed. Clients see the gap in seqs and fetch the rest.
     pub(super) fn newest(
         &mut self,
         conversation: ConversationId,

@@ -51,20 +51,20 @@ pub(super) enum Input {
     ConnectionClosed(ConnectionId),
 }
 
-/// What promises nothing.
+/// A best-effort notice, which is dropped under load.
 pub(super) enum Ephemeral {
     Live(Box<DeliverLive>),
     Typing(DeliverTyping),
     KeysWaiting { slot: Slot, user: UserId, device: KeyDeviceId },
 }
 
-/// Which slots are here. As long as the map changes, no longer: nobody waits.
+/// Opens and closes slots. Senders never wait, because changes of the map bound this queue.
 pub(super) enum Control {
     Open { slot: Slot, epoch: Epoch, store: StoreId },
     Close(Slot),
 }
 
-/// What the sessions' task works with.
+/// The dependencies of the sessions task.
 pub struct SessionsParts {
     pub(super) inputs: mpsc::Receiver<Input>,
     pub(super) control: mpsc::UnboundedReceiver<Control>,
@@ -83,7 +83,7 @@ struct MailboxSlot {
     epoch: Epoch,
     store: StoreId,
     users: HashMap<UserId, Vec<AttachedSession>>,
-    /// Per conversation slot, the last entry of its stream to this slot that was taken.
+    /// The last entry accepted from each conversation slot.
     streams: HashMap<Slot, EventId>,
 }
 
@@ -104,7 +104,7 @@ struct Sessions {
     notify: NotifyHandle,
     large: Interest,
     crowds: Crowds,
-    /// The cluster's.
+    /// The cluster's feature level.
     level: Level,
     interest: InterestHandle,
     traces: Traces,
@@ -142,7 +142,7 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
             _ = updates.recv_many(&mut pending, INPUTS_AT_ONCE) => {}
             count = inputs.recv_many(&mut received, INPUTS_AT_ONCE) => if count == 0 { break },
             () = async { sleep_until(crowd_due.unwrap_or_else(Instant::now)).await }, if crowd_due.is_some() => {}
-            // Last: never ahead of a message.
+            // Polled last, so that ephemeral notices never delay messages.
             Some(notice) = ephemeral.recv() => sessions.on_ephemeral(notice, &mut ephemeral_pushes),
         }
         sessions.level = peers.level();
@@ -156,7 +156,7 @@ pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Resul
         sessions.push_ephemeral(ephemeral_pushes);
         sessions.push_to_crowds();
     }
-    // Whoever waits is told at once to look for another owner.
+    // Refuse the queued requests now, so that their senders retry with the new owner.
     inputs.close();
     while let Some(input) = inputs.recv().await {
         match input {
@@ -187,7 +187,7 @@ impl Sessions {
             }
             Input::List { slot, user, reply } => {
                 let details = self.sessions_of(slot, user).iter().filter_map(|it| it.details.as_deref().cloned());
-                // It may have stopped waiting.
+                // The caller may have stopped waiting.
                 let _ = reply.send(details.collect());
             }
             Input::ConnectionClosed(id) => self.connection_closed(id),
@@ -217,7 +217,7 @@ impl Sessions {
         }
     }
 
-    /// All sessions of the user but the one that knows.
+    /// Pushes an item to all of the user's sessions except `origin`, which caused it.
     fn push_to_user(&self, slot: Slot, user: UserId, origin: Option<SessionId>, item: PushItem, pushes: &mut Pushes) {
         let mut by_connection: BTreeMap<ConnectionId, Few<SessionId>> = BTreeMap::new();
         for attached in self.sessions_of(slot, user) {
@@ -254,7 +254,7 @@ impl Sessions {
         }
     }
 
-    /// Each router gets the content once.
+    /// Pushes a signal or stream delta, with one copy per router.
     fn live(&self, deliver: &DeliverLive, pushes: &mut Pushes) {
         let mut by_connection: BTreeMap<ConnectionId, Few<SessionId>> = BTreeMap::new();
         for user in &deliver.recipients {
@@ -274,7 +274,7 @@ impl Sessions {
         }
     }
 
-    /// Sends the notices, which have so many pushes to sessions.
+    /// Sends notices to a router. `pushes` is the number of session pushes in them, for metrics.
     fn notify_router(&self, id: ConnectionId, pushes: usize, notices: impl IntoIterator<Item = Notice>) {
         let Some(router) = self.routers.get(&id) else { return };
         metrics::counter!(names::PUSHES_TOTAL).increment(pushes as u64);
@@ -288,7 +288,7 @@ impl Sessions {
     fn push_ephemeral(&self, pushes: Pushes) {
         for (id, batch) in pushes.into_batches() {
             let Some(router) = self.routers.get(&id) else { continue };
-            // Nobody misses it.
+            // Ephemeral pushes may be dropped.
             let _ = super::notify_ephemeral(&router.connection, batch);
         }
     }

@@ -6,7 +6,7 @@ use super::{super::inbox_writer::InboxWriterInputs, *};
 const AWAY: StoreId = StoreId::new(1);
 const HERE: StoreId = StoreId::new(2);
 
-/// One slot of each store, and what waits to be folded.
+/// A sessions task with one slot in each of two stores, and the queues of their inbox writers.
 fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
     let [(away, of_away), (here, of_here)] = [InboxWriterHandle::new(), InboxWriterHandle::new()];
     let mut sessions = Sessions {

@@ -29,7 +29,7 @@ fn node(secret: JoinSecret, id: Option<u32>) -> Applicant {
     Applicant::Node(NodeApplicant { secret, id, address, home_store: None, weight: Weight::ONE })
 }
 
-/// Who the certificate is for and from which token, or `-`.
+/// Describes the admission as the process's name and token, or `-` if it is refused.
 fn outcome(applicant: &Applicant, from: Option<Holder>, token: Option<u8>) -> String {
     let (public_key, token) = (vec![4; PUBLIC_KEY_BYTES].into(), token.map(|id| JoinSecret([id; 32])));
     let by = |token: Option<JoinTokenId>| token.map_or_else(String::new, |id| format!(" by {id}"));

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Counts what was put there in this stretch of a time to live, and in the one before: nothing that is older is there still. What was
-/// overwritten meanwhile counts again, so there is less rather than more.
+/// Counts the bytes written in the current and the previous TTL period; older values have expired. Overwritten values
+/// count twice, so this is an upper bound.
 pub struct Budget {
     bytes_max: usize,
     ttl: Duration,
@@ -19,7 +19,7 @@ impl Budget {
         Self { bytes_max, ttl, since: now, now: 0, before: 0 }
     }
 
-    /// False where there is no room for so many more.
+    /// Reserves `bytes`. Returns false if that would exceed the budget.
     pub fn take(&mut self, bytes: usize, now: Instant) -> bool {
         let elapsed = now.duration_since(self.since);
         if elapsed >= self.ttl {

@@ -6,14 +6,14 @@
 use serde::{Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Values are laid down anew when it changes: those of another version are no values.
+/// The format's version. Values of another version are cache misses.
 const VERSION: u8 = 1;
 const CHECKSUM_BYTES: usize = size_of::<u64>();
 const HEADER_BYTES: usize = 1 + CHECKSUM_BYTES;
-/// What is larger is not kept: it would hold up others on the connection, and Redis has better use for its memory.
+/// Larger values are not cached, because they would delay other requests on the connection and use much memory.
 pub const VALUE_MAX_BYTES: usize = 128 * 1024;
 
-/// `None` where it would be too large.
+/// `None` if the result would exceed [`VALUE_MAX_BYTES`].
 pub fn encode<T: Serialize>(key: &str, value: &T) -> Option<Vec<u8>> {
     let mut bytes = vec![0; HEADER_BYTES];
     rmp_serde::encode::write(&mut bytes, &(key, value)).ok()?;
@@ -26,7 +26,7 @@ pub fn encode<T: Serialize>(key: &str, value: &T) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// `None` where the bytes are no value, or another key's.
+/// `None` if the bytes are corrupt, or belong to another version or key.
 pub fn decode<T: DeserializeOwned>(key: &str, bytes: &[u8]) -> Option<T> {
     let (version, rest) = bytes.split_first()?;
     let (checksum, body) = rest.split_first_chunk::<CHECKSUM_BYTES>()?;

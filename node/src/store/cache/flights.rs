@@ -12,7 +12,7 @@ use std::{
 
 use tokio::{sync::watch, time::timeout};
 
-/// The loads under way. As many as there are askers at most, each of which holds a permit to read.
+/// The loads in progress. Bounded, because each caller holds one of the node's read permits.
 pub struct Flights<K, V> {
     in_flight: Mutex<HashMap<K, watch::Receiver<Option<Arc<V>>>>>,
 }
@@ -22,7 +22,7 @@ pub enum Turn<'a, K: Eq + Hash, V> {
     Follow(Follow<V>),
 }
 
-/// The duty to load a value. Dropping it tells the waiting callers that no value will come.
+/// Held by the caller that loads a value. Dropping it wakes the waiting callers without a value.
 pub struct Lead<'a, K: Eq + Hash, V> {
     flights: &'a Flights<K, V>,
     key: K,
@@ -62,7 +62,7 @@ impl<K: Eq + Hash, V> Drop for Lead<'_, K, V> {
 }
 
 impl<V> Follow<V> {
-    /// `None` where nothing comes, or not in time.
+    /// Waits for the leader's value. `None` if its load fails or `max_wait` passes.
     pub async fn landed(mut self, max_wait: Duration) -> Option<Arc<V>> {
         let landed = timeout(max_wait, self.0.wait_for(Option::is_some)).await;
         landed.ok()?.ok()?.clone()

@@ -35,14 +35,14 @@ use crate::{
 
 pub use pages::At;
 
-/// Cheap to clone. Where a kind is switched off, reads go to the store alone.
+/// The read cache. Cheap to clone. A disabled part is `None`, and its reads go straight to the store.
 #[derive(Clone)]
 pub struct Cache {
     pages: Option<Arc<Pages>>,
     profiles: Option<Arc<Profiles>>,
 }
 
-/// Starts its task, where it is to have one.
+/// Creates the cache, and starts its Redis task if any part is enabled.
 pub fn start(config: CacheConfig, client: RedisClient, supervisor: &Supervisor) -> Cache {
     let has_pages = config.enabled && config.pages;
     let has_profiles = config.enabled && config.profiles;
@@ -74,7 +74,7 @@ impl Cache {
         }
     }
 
-    /// The batch is about to be committed: until it is known whether it was, its profiles are read from the store.
+    /// Call before committing a batch. Its profiles bypass the cache until the outcome is known.
     pub fn profiles_changing(&self, batch: &FoldBatch) {
         if let Some(profiles) = &self.profiles {
             profiles.changing(batch);

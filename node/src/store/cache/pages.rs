@@ -1,10 +1,10 @@
 //! Cached history pages.
 //!
-//! A page records the conversation's newest event at the time, and its count of emptyings. Every change to a
-//! conversation is one or the other, so the page is valid exactly as long as both stay, and needs no invalidation.
-//! Disappearing messages never go to Redis. One query returns, in one snapshot,
-//! the slot's owner, what the reader may see, the newest event and the reader's own reactions. The shared page has
-//! nothing specific to a reader.
+//! A page records the conversation's newest event at the time, and how often retention or erasure had emptied its
+//! messages. Every change to a conversation changes one of the two, so the page is valid exactly as long as both match,
+//! and needs no invalidation. Disappearing messages never go to Redis. One query returns, in one snapshot, the slot's
+//! owner, what the reader may see, the newest event and the reader's own reactions. The shared page has nothing
+//! specific to a reader.
 //!
 //! The page records the event's id, not its seq. Seqs repeat after a store loses commits, and in another cluster on the
 //! same Redis; ids do not.
@@ -25,7 +25,7 @@ use super::{
 };
 use crate::store::{FoundHistory, OwnReaction, ReaderView, Store, StoreError};
 
-/// How long a reader waits for another one's load. Longer than loads take where all is well.
+/// How long a reader waits for another reader's load of the same page. Longer than a normal load.
 const FLIGHT_TIMEOUT: Duration = Duration::from_millis(250);
 /// How often a reader waits for a load that turns out to be out of date.
 const FLIGHTS_MAX: u32 = 2;
@@ -37,7 +37,7 @@ struct PageKey {
     limit: u32,
 }
 
-/// What whoever may see all of the conversation is answered, without whose reactions are the reader's.
+/// A history page as seen by a reader with full access, without marking anybody's own reactions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Page {
     as_of: EventId,
@@ -52,13 +52,13 @@ const fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// What becomes of a page that somebody has.
+/// The result of checking a cached page for one reader.
 enum PageCheck {
     Answer(HistoryEvents),
     MayNotRead,
-    /// The conversation has gone on.
+    /// The conversation has changed since the page was cached.
     Stale,
-    /// The reader sees less than the page assumes, and where it would begin.
+    /// The reader's access is limited, so their page would start elsewhere.
     Unfit,
 }
 
@@ -119,7 +119,7 @@ impl Pages {
                     count(Kind::Page, CacheLookup::Hit);
                     return Ok(Some(answer));
                 }
-                // Others may: each is judged for itself.
+                // Still share the page: the waiting readers check their own access.
                 PageCheck::MayNotRead => {
                     lead.land(Arc::new(known));
                     return Ok(None);
@@ -174,8 +174,8 @@ impl PageKey {
     }
 }
 
-/// Whether whoever sees this sees a page of this range begin where it begins for all: what is beyond the page's other end only is
-/// to be cut off, then.
+/// Whether this reader's page starts at the same event as the shared page. If so, the shared page only needs trimming
+/// at its far end.
 fn begins_alike(range: HistoryRange, view: ReaderView) -> bool {
     let begins = match range {
         HistoryRange::After(seq) => seq.get().saturating_add(1) >= view.first_seq.get(),
@@ -185,7 +185,7 @@ fn begins_alike(range: HistoryRange, view: ReaderView) -> bool {
 }
 
 impl Page {
-    /// `None` where it is one of this reader's alone.
+    /// Makes a shared page from a reader's result. `None` if the reader's limited access has shaped it.
     fn of(found: &FoundHistory, range: HistoryRange) -> Option<Self> {
         let FoundHistory { page, view } = found;
         let ends_alike = match range {
@@ -202,7 +202,7 @@ impl Page {
         Some(Self { as_of: view.log_id, has_more: page.has_more, events, emptyings: view.emptyings })
     }
 
-    /// Whether it can be a page of this key at all.
+    /// Whether a page from Redis is consistent with the key's range and limit.
     fn is_sound(&self, key: &PageKey) -> bool {
         let is_within = |seq: Seq| match key.range {
             HistoryRange::Latest => true,
@@ -214,7 +214,7 @@ impl Page {
             && self.events.windows(2).all(|pair| pair[0].seq.get().checked_add(1) == Some(pair[1].seq.get()))
     }
 
-    /// The first and the last message with a reaction. Where there is none, a range that holds nothing.
+    /// The seqs of the first and last messages that have reactions, or an empty range if none has.
     fn reacted(&self) -> (Seq, Seq) {
         let has_some = |event: &&EventRecord| event.since.as_ref().is_some_and(|since| !since.reactions.is_empty());
         let mut with = self.events.iter().filter(has_some).map(|event| event.seq);
@@ -223,7 +223,7 @@ impl Page {
         first.zip(last).unwrap_or((Seq::new(1), Seq::ZERO))
     }
 
-    /// What of it a reader is answered.
+    /// Checks the page against the reader's view, and trims it to what the reader may see.
     fn seen(&self, range: HistoryRange, view: ReaderView, own: &[OwnReaction]) -> PageCheck {
         if (self.as_of, self.emptyings) != (view.log_id, view.emptyings) {
             return PageCheck::Stale;
@@ -235,7 +235,7 @@ impl Page {
             self.events.iter().filter(|event| event.seq >= view.first_seq).cloned().collect();
         let has_more = match range {
             HistoryRange::After(_) => self.has_more,
-            // Seqs have no holes: there is one below, and the reader may see it or not.
+            // Seqs are contiguous, so an older visible event exists if the page starts after `first_seq`.
             HistoryRange::Before(_) | HistoryRange::Latest => {
                 self.has_more && events.first().is_some_and(|event| event.seq > view.first_seq)
             }

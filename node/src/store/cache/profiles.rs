@@ -60,7 +60,7 @@ impl Profiles {
         }
     }
 
-    /// What Redis has of those that are known.
+    /// Fetches from Redis the profiles whose committed hash is known.
     async fn look_up(&self, at: At<'_>, users: &[UserId]) -> HashMap<UserId, ProfileRecord> {
         let asked: Vec<UserId> = {
             let mut versions = self.versions();
@@ -89,7 +89,7 @@ impl Profiles {
         kept
     }
 
-    /// Takes of what is kept what is committed, and everything else from the store.
+    /// Uses the profiles in `kept` that match their committed hash, and reads the rest from the store.
     async fn complete(
         &self,
         at: At<'_>,
@@ -98,7 +98,7 @@ impl Profiles {
         outcome: CacheLookup,
     ) -> Result<Vec<ProfileRecord>, StoreError> {
         let missing: Vec<UserId> = users.iter().copied().filter(|user| !kept.contains_key(user)).collect();
-        // Ownership first: what is known afterwards was committed by whoever was the owner then.
+        // Check ownership before comparing hashes: they are current only while this node owns the slot.
         let mut found = if missing.is_empty() {
             at.store.check_owner(at.slot, at.epoch).await?;
             Vec::new()

@@ -14,9 +14,9 @@ use crate::metrics as names;
 
 /// How long a reader waits for Redis.
 const READ_TIMEOUT: Duration = Duration::from_millis(20);
-/// How long a write may take, which nobody waits for.
+/// The timeout of a background write to Redis.
 const WRITE_TIMEOUT: Duration = Duration::from_millis(250);
-/// Writes that wait; beyond, they are dropped.
+/// The most queued writes. Further ones are dropped.
 const WRITES_MAX: usize = 128;
 const WRITES_PER_PIPELINE: usize = 16;
 
@@ -25,11 +25,11 @@ struct Write {
     value: Vec<u8>,
 }
 
-/// What lies under a key.
+/// The result of reading a key.
 pub enum CachedValue {
     Value(Vec<u8>),
     Nothing,
-    /// What is none of ours.
+    /// The key holds data that this cache did not write.
     Foreign,
 }
 
@@ -61,7 +61,7 @@ impl RemoteCache {
         if !self.0.link.is_connected() {
             return Err(RedisUnavailable);
         }
-        // Never more than a value can have, whatever lies there.
+        // GETRANGE bounds the reply's size, whatever is stored under the key.
         let mut command = redis::cmd("GETRANGE");
         command.arg(key).arg(0).arg(VALUE_MAX_BYTES);
         match self.0.link.command::<Vec<u8>>(&command, READ_TIMEOUT).await {
@@ -75,7 +75,7 @@ impl RemoteCache {
         }
     }
 
-    /// Soon, or never. Nobody waits for it.
+    /// Queues a best-effort write.
     pub fn put(&self, key: String, value: Vec<u8>) {
         if self.0.link.is_connected() && self.0.writes.try_send(Write { key, value }).is_err() {
             count_failure("dropped");

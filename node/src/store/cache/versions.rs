@@ -9,7 +9,7 @@ use tertulia_shard_map::{Epoch, Generations, Slot, UserId};
 use tertulia_wire::cluster::ProfileRecord;
 use xxhash_rust::xxh3::xxh3_128;
 
-/// Profiles that are known, per generation.
+/// The capacity of each generation of the cache of hashes.
 const KNOWN: usize = 64 * 1024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +22,7 @@ impl Version {
     }
 }
 
-/// When a read began.
+/// The change counter at the start of a read, used to detect concurrent changes.
 #[derive(Debug, Clone, Copy)]
 pub struct Ticket(u64);
 

@@ -1,4 +1,4 @@
-//! Remembers where the slots' feeds end, so that a consumer who is there causes no query.
+//! Caches where each slot's feed ends, so that polling by an up-to-date consumer needs no query.
 
 use std::{
     collections::HashMap,
@@ -11,7 +11,7 @@ use std::{
 use tertulia_shard_map::{Epoch, Slot, SlotCount};
 use tertulia_wire::cluster::FeedPosition;
 
-/// An end holds until the slot's next write or epoch.
+/// Changes with each write and epoch of a slot, which invalidates its cached end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct SlotVersion {
     epoch: Epoch,
@@ -19,7 +19,7 @@ pub(super) struct SlotVersion {
 }
 
 pub struct FeedEnds {
-    /// By slot.
+    /// The number of writes to each slot.
     writes: Box<[AtomicU32]>,
     ends: Mutex<HashMap<Slot, (SlotVersion, FeedPosition)>>,
 }
@@ -46,7 +46,7 @@ impl FeedEnds {
         SlotVersion { epoch, writes: self.writes[slot.index()].load(Ordering::Acquire) }
     }
 
-    /// `version` is from before the query that found the end.
+    /// Caches the feed's end. `version` must have been read before the query that found it.
     pub(super) fn found(&self, slot: Slot, version: SlotVersion, end: FeedPosition) {
         self.ends.lock().unwrap_or_else(PoisonError::into_inner).insert(slot, (version, end));
     }

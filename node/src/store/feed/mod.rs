@@ -21,7 +21,7 @@ use super::{
     user_from,
 };
 
-/// By the leaf's (id), by `expiry`'s (kind, due_at_ms), and by primary keys.
+/// Reads by the partition's index on (id), by `expiry`'s (kind, due_at_ms), and by primary keys.
 const EVENTS: &str = concat!(
     "SELECT ",
     owner!(),
@@ -37,10 +37,10 @@ const EVENTS: &str = concat!(
          SELECT x.*, sum(octet_length(x.body)) OVER (ORDER BY x.id ROWS UNBOUNDED PRECEDING) - octet_length(x.body) AS bytes_before \
          FROM event x WHERE x.slot = $1 AND x.id > $5 ORDER BY x.id LIMIT $6) e ON e.bytes_before <= $7 ORDER BY e.id"
 );
-/// The columns before a record.
+/// The number of columns of [`EVENTS`] that precede the event's own.
 const HEAD_COLUMNS: usize = 6;
 
-/// By `expiry`'s (kind, due_at_ms), and by primary keys.
+/// Reads by `expiry`'s (kind, due_at_ms), and by primary keys.
 const NOTES: &str = concat!(
     "SELECT ",
     owner!(),

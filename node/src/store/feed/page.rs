@@ -7,7 +7,7 @@ use tertulia_wire::{
     decode_group, encode_group,
 };
 
-/// A slot, in the snapshot in which its events were read.
+/// The state of a slot's feed, from the same snapshot as its events.
 #[derive(Clone, Copy)]
 pub(super) struct FeedHead {
     pub end: FeedPosition,
@@ -19,7 +19,7 @@ pub(super) struct FeedHead {
 
 pub(super) struct StoredNote {
     pub number: i64,
-    /// `None` if there is nothing to tell, as of a merge that has failed.
+    /// `None` if there is nothing to report, as for a failed account merge.
     pub note: Option<FeedNote>,
 }
 

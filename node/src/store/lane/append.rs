@@ -13,7 +13,7 @@ pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$
      CASE WHEN 0 < ANY ($54::smallint[]) THEN flag_events($23, $24, $25, $54) END, \
      CASE WHEN $55::bool IS NOT NULL THEN commit_journal($1, $2, $55, $56, $57, $58,$59,$60,$61,$62,$63,$64) END";
 
-/// New messages and nothing else, as most batches are. A unique index stops what is there already.
+/// The fast path for a batch of only new messages, as most are. A unique index rejects duplicates.
 pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
          temp_id, payload_hash, body, on_behalf) \
      SELECT e.* FROM check_fence($1, $2, $3, $4, $5, $6) fence, \
@@ -38,7 +38,7 @@ pub enum WrittenKind {
     Group { name: String, large: bool },
 }
 
-/// A membership as it is from now on.
+/// The new state of a membership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WrittenMember {
     pub slot: Slot,
@@ -59,7 +59,7 @@ pub struct NewEvent {
 }
 
 impl NewEvent {
-    /// As `flag_events` reads them.
+    /// The event's flags as the bit mask that the SQL function `flag_events` expects.
     fn flags(&self) -> i16 {
         i16::from(self.record.is_on_behalf())
             + 2 * i16::from(self.record.is_silent())
@@ -67,7 +67,7 @@ impl NewEvent {
     }
 }
 
-/// A reaction that came or went.
+/// A reaction that was added or removed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WrittenReaction {
     pub slot: Slot,
@@ -78,12 +78,12 @@ pub struct WrittenReaction {
     pub change: tertulia_wire::ReactionChange,
 }
 
-/// A member's standing as it is from now on.
+/// The new state of a member's watermarks and block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WrittenStanding {
     pub slot: Slot,
     pub conversation: ConversationId,
-    /// Its place in the slot's log.
+    /// The standing's id in the slot's log.
     pub id: EventId,
     pub standing: Standing,
 }
@@ -93,7 +93,7 @@ impl WrittenStanding {
         MemberKey { slot: self.slot, conversation: self.conversation, user: self.standing.user }
     }
 
-    /// With the marks of an older one where those are higher, as they are after a member has left and joined again.
+    /// Raises the watermarks to those of `older`, which can be higher if the member has left and rejoined.
     #[must_use]
     pub fn at_least(mut self, older: Self) -> Self {
         let (own, older) = (&mut self.standing, older.standing);
@@ -107,7 +107,7 @@ impl WrittenStanding {
 /// One group commit. At most one entry for each conversation, member and standing.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct AppendBatch {
-    /// Every slot that the batch touches, once, with the epoch under which it does.
+    /// The distinct slots that the batch touches, each with the epoch that the fence must have.
     pub slots: Vec<(Slot, Epoch)>,
     pub conversations: Vec<WrittenConversation>,
     pub members: Vec<WrittenMember>,
@@ -119,7 +119,7 @@ pub struct AppendBatch {
     pub journal: Option<JournalStep>,
     /// The positions of the consumers of slots' logs.
     pub cursors: Vec<(Slot, Consumer, EventId)>,
-    /// One for each conversation that has rules of its own, or an event with a timer.
+    /// One for each conversation that has its own retention rules, or an event with a timer.
     pub expiries: Vec<WrittenExpiry>,
     pub pasts: Vec<WrittenPast>,
 }
@@ -130,12 +130,12 @@ impl AppendBatch {
         self.slots.is_empty() && self.journal.is_none()
     }
 
-    /// The standings that go to `member`.
+    /// The standings to write to the `member` table rather than to the journal.
     pub fn written_standings(&self) -> &[WrittenStanding] {
         self.journal.as_ref().map_or(&self.standings, |step| &step.written)
     }
 
-    /// Whether [`MESSAGES`] writes all of it.
+    /// Whether the batch has only plain messages, so that [`MESSAGES`] can write it.
     fn has_messages_alone(&self) -> bool {
         let Self {
             slots: _,
@@ -256,7 +256,7 @@ impl LaneConnection {
             &collect(added, |s| column(s.standing.read_message_no.get())),
         ];
         if !batch.expiries.is_empty() || !batch.pasts.is_empty() {
-            // Boxed: the size of this future is paid for every batch.
+            // Boxed, so that this rare path does not enlarge the future of every batch.
             return Box::pin(self.append_expiring(batch, &params)).await;
         }
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
@@ -292,6 +292,6 @@ impl LaneConnection {
     }
 }
 
-/// `conversation.kind`.
+/// The values of the column `conversation.kind`.
 pub const DIRECT: i16 = 1;
 pub const GROUP: i16 = 2;

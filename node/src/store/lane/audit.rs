@@ -9,7 +9,8 @@ use crate::store::{StoreError, column};
 const APPEND: &str = "SELECT append_audit($1,$2,$3,$4,$5,$6, $7,$8,$9)";
 
 impl LaneConnection {
-    /// Takes ids with the JSON of their fields. Returns whether lines below `trim_before` are left.
+    /// Appends audit entries, given as id and JSON. Returns whether entries older than `trim_before` remain to be
+    /// deleted.
     pub async fn append_audit(
         &mut self,
         slots: &[(Slot, Epoch)],

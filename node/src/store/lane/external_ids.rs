@@ -1,4 +1,4 @@
-//! Commits the texts of user ids.
+//! Commits the app's own string ids of users.
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 
@@ -8,7 +8,7 @@ use crate::store::{StoreError, slot_column, user_column};
 const STORE: &str = "SELECT store_user_texts($1,$2,$3,$4,$5,$6, $7,$8,$9)";
 
 impl LaneConnection {
-    /// Texts that are stored already stay as they are.
+    /// Stores external ids. Existing ones are left unchanged.
     pub async fn store_external_ids(
         &mut self,
         slots: &[(Slot, Epoch)],

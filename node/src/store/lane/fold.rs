@@ -13,7 +13,8 @@ use crate::store::{
 pub(super) const STATEMENT: &str = "SELECT commit_mailboxes($1,$2,$3,$4,$5,$6, \
      $7,$8,$9,$10,$11,$12,$13,$14,$15,$16,$17,$18,$19,$20,$21,$22,$23, $24,$25,$26,$27,$28, $29,$30,$31,$32,$33,$34,$35, $36,$37)";
 
-/// Positions of existing rows and nothing else, by primary key. For shared tables only: it would lock every partition.
+/// Updates only the positions of existing inbox rows, by primary key. Not for partitioned tables, where it would lock
+/// every partition.
 const ADVANCE: &str = "UPDATE inbox i SET last_event_id = n.last_event_id, last_seq = n.last_seq, last_message_no = n.last_message_no, \
          last_at_ms = n.last_at_ms, read_seq = n.read_seq, read_message_no = n.read_message_no, \
          others_delivered_seq = n.others_delivered_seq, others_read_seq = n.others_read_seq, rev = n.rev \
@@ -23,14 +24,14 @@ const ADVANCE: &str = "UPDATE inbox i SET last_event_id = n.last_event_id, last_
          AS n (slot, user_id, conversation_id, last_event_id, last_seq, last_message_no, last_at_ms, read_seq, read_message_no, \
              others_delivered_seq, others_read_seq, rev) \
      WHERE i.slot = n.slot AND i.user_id = n.user_id AND i.conversation_id = n.conversation_id";
-/// [`ADVANCE`] is planned each time, because a plan that was made for a small table might scan it for each row. That pays off from
-/// so many rows.
+/// [`ADVANCE`] is planned each time, because a plan that was made for a small table might scan it for each row. The
+/// planning cost pays off only for at least this many rows.
 const ADVANCED_ROWS_MIN: usize = 100;
 
 /// One commit of folded mailboxes. At most one row of each key.
 #[derive(Debug, Default)]
 pub struct FoldBatch {
-    /// Every slot that the batch touches, once, with the epoch under which it does.
+    /// The distinct slots that the batch touches, each with the epoch that the fence must have.
     pub slots: Vec<(Slot, Epoch)>,
     pub rows: Vec<(Slot, UserId, StoredInboxRow)>,
     pub blocks: Vec<(BlockKey, StoredBlock)>,
@@ -46,7 +47,7 @@ impl LaneConnection {
             && batch.blocks.is_empty()
             && batch.profiles.is_empty()
             && self.store.layout() == Layout::Shared;
-        // Fewer rows are updated if the store has lost some.
+        // If the store has lost rows, fewer are updated. The full write below then recreates them.
         if is_narrow && self.advance_rows(batch).await? == batch.rows.len() as u64 {
             return Ok(());
         }

@@ -7,16 +7,16 @@ use super::WrittenStanding;
 /// The marks in one row of `mark_journal`, as `commit_journal` divides them.
 pub const JOURNAL_ROW_MARKS: usize = 100;
 
-/// Where a batch's standings go, and which earlier ones go to `member` with it.
+/// A batch's writes to the journal of watermarks and to the `member` table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct JournalStep {
-    /// To `member`, in place of the batch's own.
+    /// The standings to write to `member`, instead of [`AppendBatch::standings`](super::AppendBatch::standings).
     pub written: Vec<WrittenStanding>,
-    /// To the journal, in the order of their ids.
+    /// The standings to append to the journal, in id order.
     pub added: Vec<WrittenStanding>,
-    /// One for each [`JOURNAL_ROW_MARKS`] of `added`.
+    /// The keys of the new journal rows, one for every [`JOURNAL_ROW_MARKS`] of `added`.
     pub keys: Vec<EventId>,
-    /// The rows whose marks are all in `member` after this step.
+    /// The journal rows to delete, because all their watermarks are in `member` after this step.
     pub trimmed: Vec<EventId>,
     /// The store itself applies and deletes all earlier rows of the lane.
     pub applies_all: bool,

@@ -29,10 +29,10 @@ const ACKNOWLEDGE: &str = "SELECT * FROM acknowledge_key_messages($1,$2,$3,$4,$5
 const PUT_BACKUPS: &str = "SELECT * FROM put_key_backups($1,$2,$3,$4,$5,$6, $7,$8,$9, $10,$11,$12,$13,$14,$15)";
 const EMPTY_BACKUPS: &str = "SELECT * FROM empty_key_backups($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
-/// Entries of a backup that one commit empties.
+/// The most backup entries that one commit empties.
 const EMPTIED_AT_ONCE: i64 = 2_000;
 
-/// What became of one write.
+/// The result of one write.
 #[derive(Debug, PartialEq, Eq)]
 pub struct KeysKept {
     pub outcome: Result<KeysWritten, KeyWriteRefused>,
@@ -63,17 +63,17 @@ pub enum KeyLimit {
     BackupEntries,
 }
 
-/// Keys that somebody wants to begin sessions with.
+/// A request for devices' one-time keys, to start encrypted sessions with them.
 struct Claim<'a> {
-    /// Whom routers of level 0 do not name.
+    /// The requesting user. `None` from routers at level 0, which do not send it.
     claimer: Option<UserId>,
     devices: &'a [DeviceAddress],
-    /// Those of which it is to be the fallback key.
+    /// The devices that hand out their fallback key instead of a one-time key.
     spared: &'a [DeviceAddress],
 }
 
 impl LaneConnection {
-    /// Writes of one kind, in one commit; what became of each, in their order. Every slot is named once, with its epoch.
+    /// Commits writes of one kind, and returns their results in order. `slots` lists each slot once.
     pub async fn write_keys(
         &mut self,
         slots: &[(Slot, Epoch)],
@@ -269,7 +269,7 @@ impl LaneConnection {
         rows.iter().map(|row| KeysKept::if_there(row, KeysWritten::Acknowledge)).collect()
     }
 
-    /// What became of the entries.
+    /// Stores backup headers and entries. Returns a result for each of `requests`.
     async fn put_backups(
         &mut self,
         slots: &[(Slot, Epoch)],
@@ -349,7 +349,7 @@ impl KeysKept {
     }
 }
 
-/// `None` where the device has none.
+/// `None` if the device has no key to claim.
 fn claimed(row: &Row, address: DeviceAddress) -> Result<Option<ClaimedKey>, StoreError> {
     let Some(id) = row.try_get::<_, Option<String>>(0)? else { return Ok(None) };
     let key = SignedKey { id, key: row.try_get(1)?, signature: row.try_get(2)? };

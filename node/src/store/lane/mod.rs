@@ -1,5 +1,5 @@
-//! A lane: a connection that writes one batch at a time. Each batch is one autocommit statement in one round trip, so a
-//! frozen process holds no lock.
+//! A lane's fenced connection, which writes one batch at a time. Each batch is one autocommit statement in one round
+//! trip, so a frozen process holds no lock.
 
 mod append;
 mod audit;
@@ -40,19 +40,18 @@ pub use webhooks::{EndingJob, JobWebhooks};
 
 use crate::clock;
 
-/// Makes the lane's row where it is missing, in a transaction of its own: a taker that looks for the lanes of an old owner
-/// must see every one that could ever have a batch in flight.
+/// Creates the lane's row in its own transaction, so that a node that takes over sees every lane that could have a
+/// batch in flight.
 const MAKE: &str = "INSERT INTO lane (node, lane, incarnation, token) VALUES ($1, $2, 0, 0) ON CONFLICT DO NOTHING";
 const OPEN: &str = "SELECT open_lane($1, $2, $3, $4)";
 
-/// A lane's statements are the same for whatever they write. By its own rules Postgres would plan most of them anew each time: with the
-/// values of a small batch a plan seems cheaper by more than planning costs, which here is several times as long as writing. And it
-/// would look through the fences of all slots for those of a few.
+/// The settings that make Postgres plan each statement once. By default it would replan most of them for every batch,
+/// which takes several times as long as the write, and would scan all slots' fences.
 fn plan_once() -> String {
     PLANNING.map(|(name, value)| format!("SET {name} = {value};")).concat()
 }
 
-/// Which of a node's lanes in one store.
+/// Identifies one of a node's lanes in a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct LaneId(i16);
 
@@ -79,7 +78,7 @@ impl LaneId {
 
     /// The lane that keeps exports and erasures, and erases rows.
     pub const PERSONAL: Self = Self(1009);
-    /// The lane that keeps the texts of user ids.
+    /// The lane that stores users' external ids.
     pub const EXTERNAL_IDS: Self = Self(1004);
 
     /// The lane that appends to the audit log.
@@ -92,14 +91,14 @@ impl LaneId {
     pub const PERSONAL_WEBHOOKS: Self = Self(1007);
 }
 
-/// A lane of this process, opened and re-opened under a growing token.
+/// A lane's connection to its store. Each reconnect uses a higher token, which fences off the previous connection.
 pub struct LaneConnection {
     store: Store,
     id: LaneId,
     token: i64,
     open: Option<Open>,
     unreached: Recurring,
-    /// Before the next attempt to reach the store.
+    /// The delay between attempts to reconnect.
     backoff: Backoff,
 }
 
@@ -109,7 +108,7 @@ struct Open {
     messages: Statement,
     fold: Statement,
     notices: Statement,
-    /// Made when first needed, for most lanes never have them.
+    /// Statements that are prepared on first use, because most lanes never need them.
     others: HashMap<&'static str, Statement>,
 }
 
@@ -131,13 +130,13 @@ impl LaneConnection {
         self.token == 0
     }
 
-    /// Nothing is written until it is opened again.
+    /// Drops the connection. Writes fail until [`reopen`](Self::reopen).
     pub fn close(&mut self) {
         self.open = None;
     }
 
-    /// Opens the lane under a new token, on a new connection: waits for what the old one has in flight, after which that
-    /// one can commit nothing more.
+    /// Connects with a new token. This waits for the old connection's running statement, and prevents any later commit
+    /// from it.
     pub async fn reopen(&mut self) -> Result<(), StoreError> {
         let opened = self.open_connection().await;
         let store = self.store.id;
@@ -201,7 +200,7 @@ impl LaneConnection {
         Ok(outcome.inspect_err(|error| self.store.note_refusal(error))?)
     }
 
-    /// A statement that answers rows.
+    /// Runs a statement and returns its rows.
     async fn ask(&mut self, sql: &'static str, params: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>, StoreError> {
         let open = self.open.as_mut().ok_or(StoreError::Unavailable(None))?;
         let client = open.client.get()?;

@@ -16,14 +16,14 @@ use crate::store::{
 pub(super) const STATEMENT: &str = "SELECT commit_notifications($1,$2,$3,$4,$5,$6, \
      $7,$8,$9,$10,$11,$12,$13,$14, $15,$16,$17,$18,$19,$20,$21,$22, $23,$24,$25,$26,$27, $28,$29,$30,$31)";
 
-/// At most one row of each key.
+/// One commit of devices and notification state. Each row may appear only once.
 #[derive(Debug, Default)]
 pub struct NoticeBatch {
-    /// Every slot that the batch touches, once, with the epoch under which it does.
+    /// The distinct slots that the batch touches, each with the epoch that the fence must have.
     pub slots: Vec<(Slot, Epoch)>,
     pub devices: Vec<(Slot, StoredDevice)>,
     pub notices: Vec<(Slot, WrittenNotice)>,
-    /// Any number for a user, the oldest first.
+    /// Push attempts, oldest first. A user can have several.
     pub attempts: Vec<(Slot, UserId, PushAttempt)>,
 }
 

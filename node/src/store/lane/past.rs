@@ -1,4 +1,4 @@
-//! Commits what members may read of the past, bans, and deletions of conversations, in the statement of their batch.
+//! Commits members' history access, bans, and deletions of conversations, in the statement of their batch.
 
 use std::sync::OnceLock;
 
@@ -8,10 +8,10 @@ use tokio_postgres::types::ToSql;
 use super::{LaneConnection, collect};
 use crate::store::{StoreError, column, conversation_column, slot_column, user_column};
 
-/// How a member's history differs from the events since they joined.
+/// A member's history access, where it differs from the default of all events since joining.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct MemberPast {
-    /// They joined while the group's `history` was `all`.
+    /// The member joined while the group's `history` setting was `all`.
     pub reads_all: bool,
     pub cleared_seq: Seq,
 }
@@ -33,7 +33,8 @@ pub enum PastChange {
 }
 
 impl LaneConnection {
-    /// `of_batch` are the parameters of `statement`, which is the same in every call.
+    /// Commits a batch together with `changes`. `of_batch` are the parameters of `statement`, which must be the same in
+    /// every call.
     pub(super) async fn append_with_past(
         &mut self,
         changes: &[WrittenPast],
@@ -73,7 +74,7 @@ impl LaneConnection {
         ];
         let whole = WHOLE.get_or_init(|| {
             let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
-            // In this order, because a deletion lifts all bans.
+            // Bans are written first, because deleting a conversation must lift all of them.
             let (of_bans, of_past) = places.split_at(5);
             format!("{statement}, commit_bans({}), commit_past({})", of_bans.join(","), of_past.join(","))
         });

@@ -29,12 +29,12 @@ const REPEAT: &str = jobs_of!("repeat_erasures($1,$2,$3,$4,$5,$6,$7, $8,$9,$10)"
 const ERASE_OWN: &str = "SELECT * FROM erase_own_rows($1,$2,$3,$4,$5,$6,$7, $8)";
 const ERASE_OF_OTHERS: &str = "SELECT * FROM erase_rows_of_others($1,$2,$3,$4,$5,$6,$7, $8)";
 const ERASE_DERIVED: &str = "SELECT * FROM erase_derived_rows($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
-/// By the leaf's (conversation_id, seq).
+/// Uses the partition's index on (conversation_id, seq).
 const UPDATE_BODY: &str =
     "SELECT body FROM event WHERE slot = $1 AND conversation_id = $2 AND seq = $3 AND kind IN (5, 10)";
 const REWRITE_UPDATE: &str = "SELECT * FROM rewrite_update($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 
-/// The lease of a claim, until its router saves for the first time.
+/// How long a claimed job is leased to a router, until the router first saves its progress.
 const CLAIMED_MS: i64 = 10_000;
 
 /// What becomes of a user's merge when another is started.
@@ -85,7 +85,8 @@ impl LaneConnection {
         Ok(Answer::Personal(PersonalAnswer::Jobs(jobs)))
     }
 
-    /// A merge that is done begins again as committed, and collects what has come since. One that has failed is replaced.
+    /// Starts an account merge. A finished merge is rerun from its committed stage, to pick up newer data. A failed one
+    /// is replaced.
     async fn start_merge(
         &mut self,
         owned: (Slot, Epoch),

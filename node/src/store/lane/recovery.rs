@@ -11,7 +11,7 @@ use super::{LaneConnection, StoreError};
 
 pub(super) const BACKOFF: Backoff = Backoff::from_millis(50, 2_000);
 
-/// How a writer goes on.
+/// What a writer must do after a failed write.
 #[derive(Debug)]
 pub enum Recovery {
     /// The write may be committed or not, and the lane is open again: repeat it.
@@ -24,7 +24,7 @@ pub enum Recovery {
     Refused(StoreError),
 }
 
-/// This process must end.
+/// A newer incarnation of this node has opened the lane, so this process must exit.
 #[derive(Debug, thiserror::Error)]
 #[error("a newer incarnation of this node is running")]
 pub struct Superseded;
@@ -45,7 +45,7 @@ impl LaneConnection {
         }
     }
 
-    /// Twice as long each time, until the store is reached again.
+    /// Sleeps before the next attempt. The delay doubles until the store is reachable again.
     pub fn pause(&mut self) -> Sleep {
         sleep(self.backoff.next_delay())
     }

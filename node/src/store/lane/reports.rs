@@ -24,19 +24,19 @@ const SETTLE: &str = "SELECT settle_report($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11,$
 
 /// The most rows claimed at once from one slot.
 const CLAIMED_AT_ONCE: i64 = 8;
-/// A user's removals that run at the same time.
+/// The most concurrent bulk removals of one user's messages.
 const REMOVALS_RUNNING_MAX: i64 = 10;
-/// The bits of the column `unsent`.
+/// The bits of the column `untold`, which records the webhooks that are still to be sent.
 const FILED: i16 = 1;
 const ENDED: i16 = 2;
 
-/// A new row, in the slot of its `user`.
+/// A new report or removal, stored in the slot of `user`.
 #[derive(Debug)]
 pub struct Filing {
     pub id: ReportId,
     pub user: UserId,
     pub conversation: Option<ConversationId>,
-    /// A retry has the same.
+    /// Distinguishes a retry from another request with the same id.
     pub payload_hash: i64,
     pub what: Filed,
 }
@@ -59,14 +59,14 @@ pub struct NewReport {
     pub evidence: Evidence,
 }
 
-/// Some of a row's two webhooks.
+/// A flag for each of the two webhooks of a report or removal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Milestones {
     pub filed: bool,
     pub ended: bool,
 }
 
-/// A row that has work.
+/// A report or removal that was claimed because it has due work.
 #[derive(Debug)]
 pub struct Claimed {
     pub id: ReportId,
@@ -85,7 +85,7 @@ pub struct Settled {
     pub end: Option<WorkEnd>,
     /// A removal's count and cursor.
     pub progress: Option<(u64, RemovalCursor)>,
-    /// When what remains is tried.
+    /// When to retry the remaining work.
     pub next_ms: i64,
 }
 
@@ -153,7 +153,7 @@ impl LaneConnection {
         self.ask_of_slot(RESOLVE, owned, now_ms, &params).await.map(drop)
     }
 
-    /// Some rows that are due. What is not settled is due again at `again_ms`.
+    /// Claims a batch of due rows. Unless settled, they become due again at `again_ms`.
     pub async fn claim_reports(
         &mut self,
         owned: (Slot, Epoch),
@@ -163,7 +163,7 @@ impl LaneConnection {
         self.ask_of_slot(CLAIM, owned, now_ms, &[&again_ms, &CLAIMED_AT_ONCE]).await?.iter().map(claimed).collect()
     }
 
-    /// `again_ms` is that of the claim.
+    /// Stores the result for a claimed row. `again_ms` must be the value passed to the claim.
     pub async fn settle_report(
         &mut self,
         owned: (Slot, Epoch),

@@ -1,4 +1,4 @@
-//! Commits the steps of retention, one slot at a time, and what a batch of appends leaves for them.
+//! Commits the steps of retention, one slot at a time, and the timers and deadlines of appended events.
 
 use std::sync::LazyLock;
 
@@ -13,30 +13,30 @@ const EXPIRE: &str =
     "SELECT disappeared, expired, removed, next_ms FROM expire_slot($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
 const SETTLE: &str = "SELECT settle_files($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
-/// Postgres calls the functions in this order.
+/// The append statement followed by `commit_expiry`. Postgres calls the functions from left to right.
 static APPEND: LazyLock<String> =
     LazyLock::new(|| format!("{}, commit_expiry($65,$66,$67,$68,$69, $70,$71,$72,$73,$74,$75)", append::STATEMENT));
 
-/// About so many events go in one step. Meanwhile the slot's edits, reactions and disappearing messages wait.
+/// Roughly how many events one step expires. During a step, the slot's edits, reactions and disappearing messages wait.
 const STEP_EVENTS: i32 = 500;
 
-/// What a batch means for a conversation that has rules of its own.
+/// A batch's retention update for a conversation that has its own retention rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WrittenExpiry {
     pub slot: Slot,
     pub conversation: ConversationId,
     pub keep_ms: Option<i64>,
     pub keep_messages: Option<i64>,
-    /// It is to be looked at by then. `None` leaves its time and its rules as they are.
+    /// The latest time for the next sweep. `None` leaves the stored deadline and rules unchanged.
     pub due_at_ms: Option<i64>,
-    /// Timers that have waited for readers may start, at this time.
+    /// The time from which timers that wait for messages to be read may start.
     pub read_at_ms: Option<i64>,
 }
 
-/// The configured rules.
+/// The retention rules from the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RetentionRules {
-    /// For direct conversations, groups and large groups, as the next.
+    /// The limits for direct conversations, groups and large groups, in that order, as in `keep_messages`.
     pub keep_ms: [Option<i64>; 3],
     pub keep_messages: [Option<i64>; 3],
     pub retry_window_ms: i64,
@@ -46,12 +46,13 @@ pub struct RetentionRules {
 }
 
 impl RetentionRules {
-    /// Whether they apply to any conversation.
+    /// Whether any limit is set.
     pub fn are_on(&self) -> bool {
         self.keep_ms.iter().chain(&self.keep_messages).any(Option::is_some)
     }
 
-    /// The name of their cursor over a slot's log. Other rules have another, and so begin at the start.
+    /// The name of the log cursor for these rules. It includes the limits, so changing them rescans the log from its
+    /// start.
     fn cursor(&self) -> Option<String> {
         let numbers = self.keep_ms.iter().chain(&self.keep_messages).map(|it| format!(" {}", it.unwrap_or_default()));
         self.are_on().then(|| format!("retention{}", String::from_iter(numbers)))
@@ -61,13 +62,13 @@ impl RetentionRules {
 /// What one step has done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ExpiryStep {
-    /// Timers that ran out.
+    /// The messages whose timers ran out.
     pub disappeared: u64,
-    /// Events that floors have passed.
+    /// The events that fell below their conversation's retention floor.
     pub expired: u64,
     /// Rows that were deleted.
     pub removed: u64,
-    /// When there is more to do.
+    /// When the slot's next step is due.
     pub next_ms: Option<i64>,
 }
 

@@ -42,7 +42,7 @@ impl LaneConnection {
                     return Ok(Err(Refusal::Invalid("a scheduled message cannot be `silent`".into())));
                 };
                 let condition = if_last_message_no.map(|it| column(it.get()));
-                // Without a condition it is the hash that earlier releases have stored.
+                // Without a condition, the hash must equal the one that earlier releases stored.
                 let seed = thread.map_or(0, |id| id.to_u128() as u64) ^ condition.map_or(0, |it| !it as u64);
                 let hash = xxh3_64_with_seed(body, seed) as i64;
                 let params: [&(dyn ToSql + Sync); 12] = [
@@ -76,7 +76,7 @@ impl LaneConnection {
         })
     }
 
-    /// Some that are due, in order. What is not settled is due again at `again_ms`.
+    /// Claims a batch of due messages, in order. Unless settled, they become due again at `again_ms`.
     pub async fn claim_scheduled(
         &mut self,
         owned: (Slot, Epoch),
@@ -102,7 +102,7 @@ impl LaneConnection {
         self.ask_of_slot(SETTLE, owned, now_ms, &params).await.map(drop)
     }
 
-    /// Gives claimed messages a new time, until which they wait as before.
+    /// Reschedules claimed messages for the given times.
     pub async fn postpone_scheduled(
         &mut self,
         owned: (Slot, Epoch),

@@ -30,7 +30,7 @@ pub struct EndingJob {
 #[derive(Debug, Clone)]
 pub struct JobWebhooks {
     pub latest: PersonalJob,
-    /// The start of each webhook's job.
+    /// The start time of each webhook's job.
     pub started_at_ms: Vec<i64>,
 }
 

@@ -11,20 +11,20 @@ const SUBSCRIPTIONS: &str = "SELECT s.subname::text FROM pg_subscription s \
 const PUBLICATIONS: &str = "SELECT pubname::text FROM pg_publication WHERE starts_with(pubname, $1)";
 const REPLICATION_SLOTS: &str = "SELECT slot_name::text, active_pid FROM pg_replication_slots \
      WHERE database = current_database() AND starts_with(slot_name, $1)";
-/// The slots of single tables' copies, which a subscription that is dropped without its source leaves behind. Postgres names
-/// them `pg_SUBSCRIPTION_sync_TABLE_SYSTEM`.
+/// The replication slots for table synchronisation, which remain if a subscription is dropped while its source is
+/// unreachable. Postgres names them `pg_SUBSCRIPTION_sync_TABLE_SYSTEM`.
 const SYNC_SLOTS: &str = "SELECT slot_name::text, active_pid, NOT EXISTS (SELECT FROM pg_publication) \
      FROM pg_replication_slots WHERE database = current_database() AND slot_name ~ '^pg_[0-9]+_sync_[0-9]+_[0-9]+$'";
 /// Whether this server made the sync slot, for a subscription that is gone.
 const IS_ORPHANED: &str = "SELECT split_part($1, '_', 5) = system_identifier::text \
      AND NOT EXISTS (SELECT FROM pg_subscription WHERE oid::text = split_part($1, '_', 2)) FROM pg_control_system()";
-/// A detachment that was interrupted blocks every other of the same parent.
+/// Finds interrupted partition detaches, which block all other detaches from the same parent.
 const HALF_DETACHED: &str = "SELECT p.relname::text, c.relname::text FROM pg_inherits i \
      JOIN pg_class p ON p.oid = i.inhparent JOIN pg_class c ON c.oid = i.inhrelid \
      WHERE i.inhdetachpending AND pg_table_is_visible(p.oid)";
 const ATTACHED: &str = "SELECT p.relname::text FROM pg_inherits i \
      JOIN pg_class p ON p.oid = i.inhparent WHERE i.inhrelid = to_regclass($1)";
-/// The log first: `tertuliactl` locks it while it reads a slot.
+/// The slots' partitions. The log's come first, because `tertuliactl` locks those while it reads a slot.
 const LEAVES: &str = "SELECT leaf FROM slot_leaves($1) AS leaf WHERE to_regclass(leaf) IS NOT NULL \
      ORDER BY NOT starts_with(leaf, 'event_')";
 const FORGET_CHANGES: &str = "DELETE FROM changed_unit WHERE ctid = ANY (ARRAY( \
@@ -36,7 +36,7 @@ const LEFT_BEHIND: &str = "SELECT DISTINCT split_part(name, '_', 4) FROM (\
          UNION ALL SELECT pubname::text FROM pg_publication \
          UNION ALL SELECT s.subname::text FROM pg_subscription s \
              JOIN pg_database d ON d.oid = s.subdbid AND d.datname = current_database()) o WHERE starts_with(name, $1)";
-/// Unlike the store's owners, nobody waits for this: better late than in the way.
+/// Clean-up is not urgent, so it gives up on a lock rather than block live queries behind it.
 const SET_LOCK_TIMEOUT: &str = "SET lock_timeout = '2s'";
 
 impl Store {
@@ -53,7 +53,8 @@ impl Store {
 }
 
 impl MoveEnd {
-    /// No statement of a clean-up has much to do. One that takes long is stuck: it fails, so that operators see it, and is tried again.
+    /// Restores the short statement timeout. A slow clean-up statement is stuck, so it should fail visibly and be
+    /// retried.
     pub async fn for_clean_up(self) -> Result<Self, StoreError> {
         self.client.batch_execute("RESET statement_timeout").await?;
         Ok(self)
@@ -97,7 +98,7 @@ impl MoveEnd {
         Ok(())
     }
 
-    /// The row begins with the slot's name and its reader.
+    /// `row` starts with the replication slot's name and the pid of its reader.
     async fn drop_replication_slot(&self, row: &Row) -> Result<(), StoreError> {
         let (name, reader): (&str, Option<i32>) = (row.try_get(0)?, row.try_get(1)?);
         if let Some(reader) = reader {
@@ -121,8 +122,8 @@ impl MoveEnd {
         Ok(())
     }
 
-    /// Drops the partitions of a slot that was given up. Detached first, and concurrently: to drop what is attached locks
-    /// the parent, and with it every other slot.
+    /// Drops the partitions of a slot that was given up. They are first detached concurrently, because dropping an
+    /// attached partition locks the parent and blocks all other slots.
     pub async fn drop_partitions(&self, slot: Slot) -> Result<(), StoreError> {
         self.store.lock_schema(&self.client).await?;
         let dropped = self.drop_locked(slot).await;
@@ -130,7 +131,7 @@ impl MoveEnd {
         dropped
     }
 
-    /// Deletes what a slot that was given up has in shared tables, in short transactions.
+    /// Deletes an abandoned slot's rows from the shared tables, in short transactions.
     pub async fn delete_rows(&self, slot: Slot) -> Result<(), StoreError> {
         let params: [&(dyn ToSql + Sync); 2] = [&self.id_column(), &slot_column(slot)];
         while self.client.query_one("SELECT clear_slot($1, $2)", &params).await?.try_get(0)? {}
@@ -138,7 +139,7 @@ impl MoveEnd {
     }
 
     async fn drop_locked(&self, slot: Slot) -> Result<(), StoreError> {
-        // Under the lock, which who makes partitions for a newer move wants too: this driver may be late.
+        // Check again under the schema lock: a newer move may be filling this slot by now.
         if self.client.query_opt(IS_GIVEN_UP, &[&slot_column(slot), &self.id_column()]).await?.is_none() {
             return Ok(());
         }

@@ -14,7 +14,7 @@ const SOME: &str = "SELECT parent, slot, key, block, rows, hash::text FROM some_
 const CHANGED: &str = "SELECT parent, slot, key, block FROM changed_units($1, $2, $3)";
 const POSITIONS: &str = "SELECT slot, event, xid FROM slot_positions($1)";
 
-/// The rows of one table, slot and key; of events and reactions, of one block of 256 seqs.
+/// The unit of comparison: one table's rows for a slot and key. Events and reactions are split into blocks of 256 seqs.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Unit {
     parent: String,
@@ -34,11 +34,11 @@ pub struct Position {
     xid: i64,
 }
 
-/// Units that were not the same in both stores when they were read, one store after the other: what was on its way then
-/// differs as well.
+/// Units that differed between the stores. The stores are read one after the other, so this includes rows still being
+/// replicated.
 pub type Differing = HashSet<Unit>;
 
-/// In the source, with the target to compare with.
+/// Operations on a move's source, which compare it with the target.
 impl MoveEnd {
     pub async fn positions(&self, slots: &[Slot]) -> Result<Vec<Position>, StoreError> {
         let rows = self.client.query(POSITIONS, &[&columns(slots)]).await?;
@@ -54,7 +54,7 @@ impl MoveEnd {
         Ok(differing(here, there))
     }
 
-    /// Some units.
+    /// Compares the given units again, and returns those that still differ.
     pub async fn compare_some(&self, target: &Self, units: &Differing) -> Result<Differing, StoreError> {
         if units.is_empty() {
             return Ok(Differing::new());
@@ -69,7 +69,7 @@ impl MoveEnd {
         Ok(differing(here, there))
     }
 
-    /// The units that may have changed since.
+    /// The units that may have changed since `positions` were read.
     pub async fn changed_since(&self, positions: &[Position]) -> Result<Differing, StoreError> {
         let slots: Vec<i32> = positions.iter().map(|it| it.slot).collect();
         let events: Vec<Uuid> = positions.iter().map(|it| it.event).collect();

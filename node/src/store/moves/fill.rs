@@ -10,39 +10,40 @@ const FILLING: &str = "SELECT fill, bool_and(filling), min(source_timeline), min
 const TABLES: &str = "SELECT t.name, t.slot IS NOT NULL, t.bytes, t.rows, EXISTS (SELECT 1 FROM pg_publication_rel r \
          JOIN pg_publication p ON p.oid = r.prpubid WHERE p.pubname = $2 AND r.prrelid = to_regclass(t.name)) AS is_published \
      FROM move_tables($1) WITH ORDINALITY t ORDER BY is_published DESC, t.ordinality";
-/// Statistics that say "empty" give worse plans than none.
+/// The tables to analyse. Empty ones are skipped, because their statistics would give worse plans than none.
 const TO_ANALYZE: &str = "SELECT string_agg(format('%I', name), ', ') \
      FROM (SELECT slot_leaves($1) UNION SELECT unnest(slot_parents())) t (name) WHERE pg_relation_size(name::regclass) > 0";
 const SYNCED: &str = "SELECT count(*) FILTER (WHERE r.srsubstate <> 'r'), bool_or(NOT s.subenabled) \
      FROM pg_subscription s JOIN pg_subscription_rel r ON r.srsubid = s.oid WHERE s.subname = $1";
-/// Tables that are copied, and still to catch up by a replication slot of their own, which is named in the source as Postgres
-/// names it (`ReplicationSlotNameForTablesync` in its tablesync.c).
+/// The names of the source's replication slots for tables that are copied but still catching up. They follow
+/// `ReplicationSlotNameForTablesync` in Postgres's tablesync.c.
 const CATCHING_UP: &str = "SELECT format('pg_%s_sync_%s_%s', r.srsubid, r.srrelid, c.system_identifier) \
      FROM pg_subscription s JOIN pg_subscription_rel r ON r.srsubid = s.oid, pg_control_system() c \
      WHERE s.subname = $1 AND r.srsubstate = 'f'";
 const THERE: &str = "SELECT slot_name::text FROM pg_replication_slots WHERE slot_name = ANY ($1)";
 const IS_SUBSCRIBED: &str = "SELECT EXISTS (SELECT 1 FROM pg_subscription s JOIN pg_database d \
      ON d.oid = s.subdbid AND d.datname = current_database() WHERE s.subname = $1 AND s.subenabled)";
-/// Not if a node of 0.2.0 has begun: it publishes partitions.
+/// Whether the publication and its replication slot are usable. One made by release 0.2.0 is not, because it publishes
+/// single partitions.
 const IS_PUBLISHED: &str = "SELECT EXISTS (SELECT 1 FROM pg_publication WHERE pubname = $1 AND pubviaroot) \
      AND EXISTS (SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND wal_status <> 'lost')";
 const RECEIVED: &str = "SELECT pg_wal_lsn_diff(t.received_lsn, '0/0')::bigint FROM pg_stat_subscription t \
      WHERE t.subname = $1 AND t.relid IS NULL AND t.received_lsn IS NOT NULL";
 const WRITTEN: &str = "SELECT pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0')::bigint";
 
-/// The source's password is in no statement: it is a parameter, and an error does not quote the statement that it is put into. A server that
-/// logs parameters is told not to, which only a superuser may say.
+/// Passes the source's DSN as a parameter, so that its password appears in no statement or error. [`UNLOGGED`] turns
+/// off the logging of parameters, which only a superuser can do.
 const NAME_SOURCE: &str = "SELECT set_config('tertulia.source', $1, false)";
 const UNLOGGED: &str =
     "SELECT set_config('log_parameter_max_length', '0', false) FROM pg_roles WHERE rolname = current_user AND rolsuper";
 
-/// One filling of the target's partitions.
+/// One attempt to copy a move's slots to the target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Filling {
     number: i32,
 }
 
-/// What the target knows of the move.
+/// The move's state as recorded in the target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Mark {
     pub filling: Filling,
@@ -63,11 +64,11 @@ impl Copied {
     }
 }
 
-/// The log of one of a move's slots, or the rows of all of them in another table.
+/// A table that a move copies: one slot's log partition, or any other table for all of its slots.
 #[derive(Debug, Clone)]
 pub struct MoveTable {
     name: String,
-    /// As Postgres estimates it.
+    /// Estimated by Postgres.
     size: Copied,
     pub is_log: bool,
     pub is_published: bool,
@@ -76,16 +77,16 @@ pub struct MoveTable {
 /// Bytes of the source's WAL that have not come to the target.
 pub type ReplicationLag = u64;
 
-/// In the target.
+/// Operations on a move's target.
 impl MoveEnd {
-    /// Starts a new filling, which locks out the drivers of earlier ones.
+    /// Starts a new copy attempt, which fences off the drivers of earlier ones.
     pub async fn begin_fill(&self, source_timeline: i32) -> Result<Filling, StoreError> {
         let params: [&(dyn ToSql + Sync); 3] = [&self.id_column(), &self.slot_columns(), &source_timeline];
         let row = self.client.query_one("SELECT begin_fill($1, $2, $3)", &params).await?;
         Ok(Filling { number: row.try_get(0)? })
     }
 
-    /// `None` where the slots are not all marked for this move.
+    /// `None` if the slots are not all marked for this move.
     pub async fn mark(&self) -> Result<Option<Mark>, StoreError> {
         let rows = self.client.query(FILLING, &[&self.slot_columns(), &self.id_column()]).await?;
         let [row] = rows.as_slice() else { return Ok(None) };
@@ -155,9 +156,8 @@ impl MoveEnd {
         }
     }
 
-    /// Whether a table can never catch up. Postgres drops a table's replication slot in the source once it has noted in the
-    /// target that the table has caught up, which it does not make durable first: a crash of the target loses the note, and
-    /// whatever looks for the slot then fails for ever.
+    /// Whether a table can never catch up. Postgres drops the table's replication slot in the source before the target
+    /// has durably recorded that it caught up. If the target crashes in between, it looks for that slot forever.
     pub async fn is_stranded(&self, filling: Filling, source: &Self) -> Result<bool, StoreError> {
         let before = self.catching_up(filling).await?;
         if before.is_empty() {
@@ -165,7 +165,7 @@ impl MoveEnd {
         }
         let there: Vec<String> =
             source.client.query(THERE, &[&before]).await?.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?;
-        // Asked again, because a note that is made is there before the slot is gone.
+        // Read the state again: a table that has just caught up normally also has no replication slot.
         let after = self.catching_up(filling).await?;
         Ok(before.iter().any(|slot| !there.contains(slot) && after.contains(slot)))
     }
@@ -175,7 +175,7 @@ impl MoveEnd {
         rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
 
-    /// The statistics lack the new slots, and give no good plans for them.
+    /// Updates the planner's statistics, which do not cover the copied slots yet.
     pub async fn analyze(&self) -> Result<(), StoreError> {
         let tables: Option<String> = self.client.query_one(TO_ANALYZE, &[&self.slot_columns()]).await?.try_get(0)?;
         let Some(tables) = tables else { return Ok(()) };
@@ -192,9 +192,9 @@ impl MoveEnd {
         Ok(self.client.query_one(IS_SUBSCRIBED, &[&self.name(filling)]).await?.try_get(0)?)
     }
 
-    /// `None` where nothing arrives.
+    /// The replication lag in bytes. `None` if the subscription is not receiving.
     pub async fn lag(&self, filling: Filling, source: &Self) -> Result<Option<ReplicationLag>, StoreError> {
-        // In this order: what arrives meanwhile makes the lag look longer, never shorter.
+        // Read the target first, so that the lag is overestimated rather than underestimated.
         let Some(received) = self.client.query_opt(RECEIVED, &[&self.name(filling)]).await? else { return Ok(None) };
         let received: i64 = received.try_get(0)?;
         let written: i64 = source.client.query_one(WRITTEN, &[]).await?.try_get(0)?;
@@ -202,9 +202,10 @@ impl MoveEnd {
     }
 }
 
-/// In the source.
+/// Operations on a move's source.
 impl MoveEnd {
-    /// Publishes the move's marker, and keeps from now on what is written, until it has arrived.
+    /// Creates the publication, at first only of the move's marker, and a replication slot that retains all later
+    /// writes.
     pub async fn publish(&self, filling: Filling) -> Result<(), StoreError> {
         let (name, id) = (self.name(filling), self.id_column());
         self.client.execute("SELECT publish_move($1, $2, $3)", &[&name, &id, &self.slot_columns()]).await?;
@@ -213,7 +214,7 @@ impl MoveEnd {
         Ok(())
     }
 
-    /// Whether both are there that [`MoveEnd::publish`] makes.
+    /// Whether the publication and the replication slot of [`MoveEnd::publish`] both exist.
     pub async fn is_published(&self, filling: Filling) -> Result<bool, StoreError> {
         Ok(self.client.query_one(IS_PUBLISHED, &[&self.name(filling)]).await?.try_get(0)?)
     }

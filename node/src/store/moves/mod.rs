@@ -1,8 +1,9 @@
-//! A store as the source or target of a live move. `node/src/cluster/moves` calls these operations, which use the functions of
-//! `migrations/functions/moves.sql`.
+//! A store as the source or target of a live move. `node/src/cluster/moves` calls these operations, which use the
+//! functions of `migrations/functions/moves.sql`.
 //!
 //! Postgres's logical replication copies the rows, from a publication in the source to a subscription in the target.
-//! Both outlive this process, so they are named after the move and its filling, and the next driver finds them by name.
+//! Both outlive this process, so they are named after the move and its copy attempt (`Filling`), and the next driver
+//! finds them by name.
 
 mod clean_up;
 mod compare;
@@ -20,12 +21,12 @@ pub use self::{
     seal::Drained,
 };
 
-/// Statements of a move may take long, and nobody waits behind them. A commit in the target must be durable: it stands for all
-/// that replication brought before it.
+/// A move's statements may run long, because they block nobody. Commits are synchronous, because one in the target also
+/// makes all earlier replicated rows durable.
 const SETTINGS: &str = "SET statement_timeout = '10min'; SET synchronous_commit = on; SET plan_cache_mode = force_custom_plan; SET enable_hashjoin = off; \
      SET enable_mergejoin = off";
 
-/// A store, for one move. It has a connection of its own.
+/// A dedicated connection to the source or target of one move.
 pub struct MoveEnd {
     store: Store,
     client: Client,
@@ -45,7 +46,7 @@ impl Store {
 }
 
 impl Store {
-    /// All that moves of this cluster have left here.
+    /// A connection that matches the objects of all of `cluster`'s moves, for cleaning them up.
     pub(super) async fn moves_of(&self, cluster: ClusterId) -> Result<MoveEnd, StoreError> {
         let client = self.connect("move").await?;
         client.batch_execute(SETTINGS).await?;
@@ -55,7 +56,7 @@ impl Store {
 }
 
 impl MoveEnd {
-    /// Grows whenever a standby takes over.
+    /// The Postgres timeline, which increases whenever a standby is promoted.
     pub async fn timeline(&self) -> Result<i32, StoreError> {
         Ok(self.client.query_one("SELECT timeline()", &[]).await?.try_get(0)?)
     }
@@ -82,7 +83,8 @@ impl MoveEnd {
     }
 }
 
-/// Replication slots are of a whole Postgres, which may have stores of several clusters.
+/// The name prefix of a cluster's replication objects. Replication slots are server-wide, and clusters can share a
+/// server.
 fn cluster_prefix(cluster: ClusterId) -> String {
     let end = cluster.to_bytes()[12..].iter().fold(0, |bits: u32, byte| (bits << 8) | u32::from(*byte));
     format!("tertulia_move_{end:08x}_")

@@ -9,7 +9,7 @@ use uuid::Uuid;
 use super::{Filling, MoveEnd};
 use crate::store::{StoreError, column, slot_column, slot_from_column};
 
-/// The marker, by the subscription of this filling, which has none of its tables still to copy.
+/// Whether the move's marker row has been replicated, and the subscription has copied all its tables.
 const DRAINED: &str = "SELECT EXISTS (SELECT 1 FROM move_marker WHERE move_id = $2) \
      AND coalesce((SELECT bool_and(r.srsubstate = 'r') FROM pg_subscription s \
                    JOIN pg_subscription_rel r ON r.srsubid = s.oid WHERE s.subname = $1), false)";

@@ -7,11 +7,11 @@ use serde::Serialize;
 /// The bound of the last bucket.
 const INFINITE_US: u64 = u64::MAX;
 
-/// A histogram as a process shows it: by upper bound in microseconds, all observations up to that bound since the process started.
+/// A cumulative histogram since the process started: the number of observations up to each bound, in microseconds.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Buckets(BTreeMap<u64, u64>);
 
-/// The observations of a period: by upper bound in microseconds, those above the bound before.
+/// A non-cumulative histogram of one period: the observations in each bucket, by its upper bound in microseconds.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Distribution(BTreeMap<u64, u64>);
 
@@ -20,7 +20,7 @@ pub struct Percentiles {
     pub p50_ms: f64,
     pub p95_ms: f64,
     pub p99_ms: f64,
-    /// The number of observations behind them.
+    /// The number of observations.
     pub count: u64,
 }
 
@@ -61,7 +61,7 @@ impl Distribution {
         (count > 0).then(|| Percentiles { p50_ms: at(0.5), p95_ms: at(0.95), p99_ms: at(0.99), count })
     }
 
-    /// Beyond the last finite bound, that bound.
+    /// The interpolated value at `rank`, capped at the last finite bound.
     fn at_rank_us(&self, rank: f64) -> f64 {
         let (mut lower, mut below) = (0.0, 0.0);
         for (&bound, &count) in self.0.range(..INFINITE_US) {
@@ -79,7 +79,7 @@ impl Distribution {
 mod tests {
     use super::*;
 
-    /// Up to 10 ms, up to 100 ms, and all.
+    /// Builds a histogram from cumulative counts for 10 ms, 100 ms and infinity.
     fn buckets(counts: [u32; 3]) -> Buckets {
         let mut buckets = Buckets::default();
         for (le, count) in ["0.01", "0.1", "+Inf"].into_iter().zip(counts) {

@@ -33,7 +33,7 @@ pub struct Reading {
     pub data_bytes: Option<u64>,
     pub disk_free_bytes: Option<u64>,
     pub disk_size_bytes: Option<u64>,
-    /// Only the Raft leader has them.
+    /// The size of each store. Only the Raft leader reports them.
     pub store_bytes: BTreeMap<StoreId, u64>,
     pub sessions: u64,
     pub jobs_running: u64,

@@ -30,7 +30,7 @@ impl Targets {
         Self(all.iter().map(|(name, address)| (*name, Some(address.clone()).filter(is_unique))).collect())
     }
 
-    /// Adds what processes say of themselves, unless it is configured or somebody else's address.
+    /// Adds the addresses that processes report. Configured addresses take precedence, and duplicates are not used.
     pub fn with_reported(&self, reported: impl IntoIterator<Item = (PeerName, String)>) -> Self {
         let is_plain =
             |address: &str| address.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte));

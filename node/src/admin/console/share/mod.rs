@@ -119,7 +119,7 @@ impl<'a> Shares<'a> {
         }
     }
 
-    /// With the reason why the store holds more or fewer slots than others, if there is one.
+    /// The store's name, with its weight if the stores' weights differ.
     fn store(&self, store: StoreId) -> String {
         let name = store_name(self.map, store);
         let weights: BTreeSet<u32> = self.map.stores().map(|(_, entry)| entry.weight.thousandths()).collect();

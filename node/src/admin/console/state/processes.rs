@@ -22,7 +22,7 @@ pub struct ProcessLine {
     answers: bool,
     /// Where its metrics are read.
     http_address: Option<String>,
-    /// Whether they could be read; `None` if that was not tried yet.
+    /// Whether its metrics could be read; `None` before the first attempt.
     has_metrics: Option<bool>,
     not_ready: Vec<String>,
     version: Option<String>,
@@ -52,7 +52,7 @@ pub struct Latency {
     pub commit: Option<Percentiles>,
 }
 
-/// Who is there, and what each has measured.
+/// The known processes and their metrics.
 pub struct Processes<'a> {
     targets: &'a Targets,
     measured: &'a BTreeMap<PeerName, Option<Measured>>,

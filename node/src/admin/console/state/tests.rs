@@ -74,7 +74,7 @@ fn measured() -> BTreeMap<PeerName, Option<Measured>> {
     windows.measured()
 }
 
-/// Node 1 answers, and has all that goes on.
+/// The state when only node 1 answers, and has all the load.
 fn shown(map: Option<&ShardMap>) -> State {
     let process = |name: &str, version: Option<&str>, level| ProcessLevel {
         name: name.to_owned(),

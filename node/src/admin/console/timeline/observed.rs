@@ -9,23 +9,23 @@ use tertulia_wire::cluster::NodeStatus;
 use super::{ENTRIES_MAX, EntryKind, TimelineEntry};
 use crate::admin::console::look::connected;
 
-/// Everybody connects to a node that has just started. That is not news for this many views, one a second.
+/// For this many views after a start, one per second, new connections are expected and get no timeline entry.
 const WARM_UP_VIEWS: u64 = 10;
 
 /// What this node sees at one moment.
 #[derive(Debug, Clone, Default)]
 pub struct View {
     connected: BTreeSet<PeerName>,
-    /// Those that have closed a connection in order since the last view.
+    /// The processes that have disconnected gracefully since the last view.
     left: BTreeSet<PeerName>,
     leader: Option<NodeId>,
-    /// By name, whether it answers.
+    /// Whether each store answers, by its name.
     stores: BTreeMap<String, bool>,
 }
 
 #[derive(Debug, Default)]
 pub struct Observations {
-    /// Its leader is the last one that was known.
+    /// The previous view. Its `leader` is the last known one, even during an election.
     last: View,
     views: u64,
     /// Stores whose outage has an entry.
@@ -53,7 +53,7 @@ impl Observations {
         let is_warm = self.views > WARM_UP_VIEWS;
         let mut found = Vec::new();
         for name in self.last.connected.difference(&view.connected) {
-            // A process has several connections, and a view may come between their ends.
+            // Check the previous view too: a process has several connections, which may close in different views.
             found.push(match view.left.contains(name) || self.last.left.contains(name) {
                 true => (EntryKind::Process, format!("{name} stopped")),
                 false => (EntryKind::Outage, format!("{name} disconnected")),

@@ -13,7 +13,7 @@ const STORE: StoreId = StoreId::new(1);
 const ANA: UserId = UserId::from_u128(1);
 const BEA: UserId = UserId::from_u128(2);
 const TALK: ConversationId = ConversationId::from_u128(9);
-/// The grace after the take-over is over.
+/// A time after the grace period that follows a take-over.
 const LATER: i64 = 20_000;
 
 fn item(user: UserId, seq: u64) -> Item {

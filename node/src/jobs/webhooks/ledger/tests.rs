@@ -34,7 +34,7 @@ fn page(items: &[u128], read_to: u128, reach: PageReach) -> WebhookPage {
     WebhookPage { items: items.iter().copied().map(item).collect(), read_to: id(read_to), reach }
 }
 
-/// Handled up to 10, which is where the log ends.
+/// A ledger whose log ends at 10, with nothing pending.
 fn ledger() -> Ledger {
     let mut ledger = Ledger::new(SETTINGS);
     ledger.open(SLOT, EPOCH, STORE, id(10), id(10));
@@ -101,7 +101,7 @@ fn after_a_take_over_the_log_is_read_from_the_cursor_and_what_is_committed_meanw
     assert_eq!((due(&mut ledger, 0), to_read(&mut ledger, 0)), (vec![7], vec![id(8)]));
     ledger.not_read(SLOT, EPOCH, 100);
     assert_eq!((to_read(&mut ledger, 99), to_read(&mut ledger, 100)), (vec![], vec![id(8)]));
-    // This one after it, and after 12, of which nobody has told yet.
+    // This page was read after 11 and 12 were committed, but before 12 was reported.
     ledger.page(SLOT, EPOCH, page(&[9, 11, 12], 12, PageReach::End), 100);
     ledger.committed(batch(11, &[12], 12), 100);
     assert_eq!((due(&mut ledger, 100), to_read(&mut ledger, 100)), (vec![9, 11, 12], vec![]));
@@ -120,7 +120,7 @@ fn what_was_missed_is_read() {
     ledger.page(SLOT, EPOCH, page(&[], 13, PageReach::End), 0);
     ledger.missed(SLOT, Epoch::new(6));
     assert_eq!((due(&mut ledger, 0), to_read(&mut ledger, 0)), (vec![11, 13], vec![]));
-    // The lane found entries of its own of which nobody has told.
+    // An empty batch with an unknown predecessor, as a lane sends after a commit whose reply was lost.
     ledger.committed(batch(15, &[], 15), 0);
     assert_eq!(to_read(&mut ledger, 0), [id(13)]);
 }

@@ -22,14 +22,15 @@ impl Committer {
         }
     }
 
-    /// Something of the batch is in the store already: answers what is found, and queues the rest again.
+    /// Handles a batch that failed on a duplicate: answers the commands that the store already has, and requeues the
+    /// rest.
     pub(super) async fn settle_duplicates(&mut self, commands: Vec<Command>) {
         self.lane.store().meter().had_duplicates();
         self.retries_until = Instant::now() + RETRY_WINDOW;
         let (count, commands) = (commands.len(), with_nothing(commands));
         match answer_known(self.lane.store(), commands, |command, result| self.answer(command, result)).await {
             Ok(open) if open.len() < count => self.backlog.settle(without(open)),
-            // Nothing was found, so a seq or an id was stale: with what is loaded anew it should not be.
+            // No command was a retry, so a cached seq or id was stale. Try again with reloaded conversations.
             Ok(open) => {
                 let given_up = self.backlog.try_again(without(open));
                 self.give_up(given_up);
@@ -38,8 +39,8 @@ impl Committer {
         }
     }
 
-    /// Where entries of the batch are our own, committed before their reply was lost, nobody has told fan-out yet: an empty
-    /// group whose predecessor nobody has seen makes it read the log.
+    /// Makes fan-out read the log, because the batch may have been committed although the store's reply was lost.
+    /// Fan-out treats an empty commit with an unknown predecessor as a gap.
     pub(super) async fn have_log_read(&self, batch: &AppendBatch) {
         for &(slot, epoch) in &batch.slots {
             if let Some(previous) = self.log.last_entry(slot) {
@@ -48,7 +49,7 @@ impl Committer {
         }
     }
 
-    /// The store cannot take the batch now, or one command of it never: find out which.
+    /// Handles a failed commit. If the store rejected the data, retries each command alone to find the bad one.
     pub(super) fn refused(&mut self, commands: Vec<Command>, error: &StoreError) {
         tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(error), events = commands.len(), "the store rejected a commit");
         if commands.len() > 1 && matches!(error, StoreError::Rejected(_)) {
@@ -60,13 +61,15 @@ impl Committer {
         }
     }
 
-    /// Another machine may have the store now, and lack what was committed last: to write on would leave a hole.
+    /// Finds a slot whose newest commits are missing, as after a fail-over to a lagging standby. Writing on would leave
+    /// a gap in its log.
     pub(super) async fn find_loss(&self) -> Result<Option<Slot>, StoreError> {
         let ends = self.lane.store().log_ends(&self.log.open_slots()).await?;
         Ok(self.log.lost(&ends))
     }
 
-    /// Nothing that is remembered of the store is right. Its slots are opened again at new epochs, once the cluster knows.
+    /// Reports lost commits and closes all slots, whose cached state is now wrong. The cluster reopens them at new
+    /// epochs.
     pub(super) fn report_loss(&mut self, lost: Slot) {
         tracing::error!(store = %self.lane.store_id(), slot = %lost, "the store has lost messages that were acknowledged; check whether a lagging standby was promoted or a backup restored");
         if let Some(epoch) = self.log.epoch(lost) {
@@ -77,13 +80,13 @@ impl Committer {
         }
     }
 
-    /// With the first slots. A lane that opens reads the ends of all its logs: left to the first message, that takes seconds where there are
-    /// a thousand by then. Tried once, for a commit opens the lane too.
+    /// Connects as soon as the lane has its first slots. Connecting reads the end of every open slot's log, which with
+    /// a thousand slots would delay the first message by seconds. A failure is ignored: the next commit connects too.
     pub(super) async fn open_ahead(&mut self, control: &mut UnboundedReceiver<Control>, cursors_waiting: &AtomicUsize) {
         if self.lane.reopen().await.is_err() {
             return;
         }
-        // These may have been taken over on another machine of the store, too.
+        // Include the slots opened meanwhile in the check: they too may have been taken before the store failed over.
         while let Ok(message) = control.try_recv() {
             self.on_control(message, cursors_waiting);
         }
@@ -94,7 +97,7 @@ impl Committer {
         }
     }
 
-    /// After an unknown outcome. False when asked to stop meanwhile.
+    /// Reconnects after a commit with an unknown outcome. Returns false if `stop` is cancelled first.
     pub(super) async fn reopen(&mut self, stop: &CancellationToken) -> anyhow::Result<bool> {
         while let Recovery::Unreachable = self.lane.recover(StoreError::Unavailable(None)).await? {
             if stop.run_until_cancelled(self.lane.pause()).await.is_none() {

@@ -1,4 +1,4 @@
-//! Loads what a batch needs and the lane does not remember.
+//! Loads the state that a batch needs and the lane has not cached.
 
 use std::collections::HashMap;
 
@@ -13,7 +13,7 @@ use crate::{
     store::{ConversationKey, StoreError, StoredConversation, StoredMember, StoredTarget},
 };
 
-/// The end of a load for parked commands.
+/// The result of loading conversations for parked commands.
 pub(super) type Loaded = (Vec<ConversationKey>, Result<Vec<StoredConversation>, StoreError>);
 
 impl Committer {

@@ -21,12 +21,13 @@ struct Importer<'a, 'm> {
     draft: &'a mut Draft,
     details: &'a mut Details,
     moment: &'a mut Moment<'m>,
-    /// Set by a mention of all, which lists every member of its group: many of them would hold up live senders.
+    /// Ends the batch after a message that mentions everybody. Each lists all members, so more would delay live
+    /// senders.
     is_full: bool,
 }
 
 impl Log {
-    /// Stops before an entry that needs another look-up. The first never does.
+    /// Decides entries until one needs another look-up. At least the first entry is always decided.
     pub(in crate::log::append) fn import(
         &mut self,
         import: &Import,
@@ -34,7 +35,7 @@ impl Log {
         details: &mut Details,
         moment: &mut Moment<'_>,
     ) -> Result<Decision, Refusal> {
-        // Refusals are decided from memory, and hold only if this is still the owner: the commit says so.
+        // Refusals are decided from the cache, so the commit must check that this node still owns the slot.
         draft.touch(import.slot, self.epoch(import.slot).ok_or(Refusal::NotServing)?);
         let past = mem::take(&mut details.past);
         let mut importer = Importer { log: self, slot: import.slot, past, draft, details, moment, is_full: false };
@@ -58,7 +59,8 @@ impl Importer<'_, '_> {
         if let (Imported::Event { key, at_ms: then_ms, .. }, Request::Append(append)) = (&entry.what, &mut request) {
             at_ms = *then_ms;
             if let Some(found) = self.past.event(entry.conversation, key) {
-                // A link that could not be made then may be possible now, and is part of the hash.
+                // Hashes are not comparable if the entry refers to other messages: a reference that was missing in the
+                // first import may resolve now.
                 let is_comparable = found.kind == EventKind::Message && entry.names().next().is_none();
                 let differs = is_comparable && found.payload_hash.is_some_and(|hash| hash != payload_hash(append));
                 return Some(repeated(found.created_at_ms == at_ms && !differs));
@@ -102,14 +104,14 @@ impl Importer<'_, '_> {
         }
     }
 
-    /// A message's timer can end between its line and those about it.
+    /// Whether the request's target is a disappearing message that has expired since it was imported.
     fn has_disappeared(&mut self, request: &Request) -> bool {
         let Request::Append(append) = request else { return false };
         let target = append.action.message().and_then(|id| self.details.target(append.conversation, id));
         target.is_some_and(|it| it.deleted && it.timer.is_some())
     }
 
-    /// Lets the entries that follow find the event at this place of the batch.
+    /// Records the batch's event at this index, so that later entries can refer to it.
     fn drafted(&mut self, key: &ImportKey, event: usize) {
         let NewEvent { record, payload_hash, .. } = &self.draft.batch.events[event];
         let (slot, conversation, seq, kind) = (self.slot, record.conversation, record.seq, record.kind);

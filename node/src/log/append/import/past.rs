@@ -1,4 +1,4 @@
-//! What the store has of an import's entries, and of the messages that they name.
+//! Looks up which of an import's entries, and of the messages that they refer to, are already stored.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,17 +11,18 @@ use tertulia_wire::{
 
 use crate::store::{FoundEvent, SoughtEvent, SoughtReaction, Store, StoreError};
 
-/// Looked up for one batch, and kept up to date while the batch is decided.
+/// The stored state that an import depends on. Loaded for one batch, and updated while the batch is decided.
 #[derive(Debug, Default)]
 pub struct Past {
     events: HashMap<ConversationId, HashMap<ImportKey, FoundEvent>>,
     /// When a user last joined or left.
     memberships: HashMap<(ConversationId, UserId), i64>,
-    /// The places of the reactions that a later one has undone.
+    /// The indexes of the import's reactions that a later reaction has superseded.
     undone: HashSet<usize>,
-    /// The conversations that skip an export's start lines.
+    /// The conversations that have already started, so an export's entries for their initial state are skipped.
     pub(super) started: HashSet<ConversationId>,
-    /// If the first entry is a merge in a group: the later joining of its two users, up to which the heir has read.
+    /// If the first entry is an account merge in a group: the later `joined_seq` of the two users, which becomes the
+    /// remaining user's read mark.
     pub(super) merge_read: Option<Seq>,
 }
 
@@ -81,13 +82,13 @@ impl Past {
         self.event(conversation, &name.key).filter(|event| event.kind == EventKind::Message)
     }
 
-    /// An entry that changes nothing leaves no event, so a repeated import meets it again, after all that followed it.
-    /// It must not undo that.
+    /// Whether the user joined or left after `at_ms`. An entry that changed nothing left no event, so a repeated import
+    /// decides it again, and must not undo later changes.
     pub(super) fn has_later_membership(&self, conversation: ConversationId, user: UserId, at_ms: i64) -> bool {
         self.memberships.get(&(conversation, user)).is_some_and(|changed_ms| *changed_ms > at_ms)
     }
 
-    /// The same for the reaction at this place of the import.
+    /// Whether the reaction at this index of the import was superseded by a later one.
     pub(super) fn has_later_reaction(&self, index: usize) -> bool {
         self.undone.contains(&index)
     }
@@ -100,7 +101,7 @@ const fn opposite(change: ReactionChange) -> ReactionChange {
     }
 }
 
-/// The import's own events and those that it names, each once.
+/// The distinct events to look up: the import's own, and those that it refers to.
 fn sought(import: &Import) -> Vec<SoughtEvent<'_>> {
     let (mut sought, mut seen) = (Vec::with_capacity(import.entries.len()), HashSet::new());
     for entry in &import.entries {

@@ -1,4 +1,4 @@
-//! Makes an entry into the command that it stands for, with event ids in the place of the messages' names.
+//! Converts an import entry to a command, resolving its references to messages into event ids.
 
 use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, EventId, Seq};
@@ -15,13 +15,13 @@ use tertulia_wire::{
 use super::Past;
 use crate::log::append::Request;
 
-/// Finds the messages that one entry names.
+/// Resolves one entry's references to messages.
 pub(super) struct Names<'a> {
     past: &'a Past,
     conversation: ConversationId,
-    /// The id of a message that is missing, and without which the entry means nothing.
+    /// The id of a required message that was not found.
     pub missing: Option<String>,
-    /// A message that it replies to is missing.
+    /// Whether the entry replies to a message that was not found.
     pub is_unlinked: bool,
 }
 
@@ -30,7 +30,7 @@ impl<'a> Names<'a> {
         Self { past, conversation, missing: None, is_unlinked: false }
     }
 
-    /// Zeros for one that is missing.
+    /// Resolves a required reference. If the message is not found, sets `missing` and returns zeros.
     fn needed(&mut self, name: &MessageName) -> (EventId, Seq) {
         let found = self.past.message(self.conversation, name);
         if found.is_none() {
@@ -113,8 +113,8 @@ impl<'a> Names<'a> {
 }
 
 impl Past {
-    /// The import's commands as far as the store can tell them, for the look-ups that come before decisions. A message
-    /// of the import itself is not named yet, and needs no look-up.
+    /// Provisional commands for the import's new entries, used to plan the batch's look-ups. References to messages of
+    /// the same import stay unresolved, and need no look-up.
     pub fn requests(&self, import: &Import) -> Vec<Request> {
         let is_open = |entry: &&ImportEntry| match &entry.what {
             Imported::Event { key, .. } => self.event(entry.conversation, key).is_none(),

@@ -21,7 +21,7 @@ impl Lane {
         Self { journal: Journal::new(settings, UnwrittenMarks::default()), now: Duration::ZERO, last_id: 0 }
     }
 
-    /// Each of the users has read up to `seq`.
+    /// A batch in which each user has read up to `seq`.
     fn reads(&mut self, users: impl IntoIterator<Item = u128>, seq: u64) -> AppendBatch {
         let read = |user| {
             self.last_id += 1;
@@ -59,7 +59,7 @@ impl Lane {
     }
 }
 
-/// The users and reads that go to `member`.
+/// The (user, read seq) pairs that the batch writes to the `member` table.
 fn written(batch: &AppendBatch) -> Vec<(u128, u64)> {
     batch.written_standings().iter().map(|it| (it.standing.user.to_u128(), it.standing.read_seq.get())).collect()
 }

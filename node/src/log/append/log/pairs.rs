@@ -1,4 +1,5 @@
-//! A direct conversation with a key obeys the blocks of its pair's plain conversation, which is in the same slot.
+//! Two users can have several direct conversations, distinguished by a key. Their blocks are stored only in the plain
+//! one, which has no key and is in the same slot.
 
 use std::collections::HashMap;
 
@@ -14,7 +15,7 @@ use crate::{
 };
 
 impl Conversation {
-    /// Its two users, if it has a key.
+    /// The two users, if this is a keyed direct conversation.
     pub(super) fn keyed_pair(&self) -> Option<DirectPair> {
         let Kind::Direct(pair) = self.kind else { return None };
         self.settings.get()?.key.as_ref().map(|_| pair)
@@ -22,7 +23,8 @@ impl Conversation {
 }
 
 impl Log {
-    /// The plain conversations that must be loaded too, once the commands' own are.
+    /// The plain conversations to load for the blocks of keyed ones. Call it after the commands' conversations are
+    /// loaded.
     pub fn missing_pairs<'a>(
         &mut self,
         commands: impl Iterator<Item = (Slot, &'a Request)>,
@@ -42,7 +44,8 @@ impl Log {
         missing
     }
 
-    /// One that the store lacks is remembered as empty, so that the next message needs no look-up.
+    /// Caches the loaded plain conversations. A missing one is cached as empty, so that the next message needs no
+    /// look-up.
     pub fn load_pairs(&mut self, missing: HashMap<ConversationKey, DirectPair>, stored: Vec<StoredConversation>) {
         let mut stored: HashMap<_, _> = stored.into_iter().map(|it| (it.id, it)).collect();
         for (ConversationKey { slot, id }, pair) in missing {
@@ -54,7 +57,8 @@ impl Log {
     }
 }
 
-/// Gives a keyed conversation its pair's block. `None` if that is not loaded, because this batch has opened the conversation.
+/// Copies the block state from the pair's plain conversation to a keyed one. `None` if the plain one is not loaded,
+/// which happens when this batch has opened the keyed one.
 pub(super) fn with_block(
     conversations: &mut Generations<ConversationId, Conversation>,
     id: ConversationId,

@@ -72,8 +72,8 @@ impl Log {
         }
     }
 
-    /// The groups of which it must be known who is senior, because an owner may go; the members whom the commands are about
-    /// are known. Each once.
+    /// The distinct groups whose senior members must be loaded, because an owner may leave or be demoted. The members
+    /// that the commands refer to must be cached already.
     pub fn wanted_seniority<'a>(&self, commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
         let mut wanted = Vec::new();
         for (slot, request) in commands {
@@ -96,7 +96,7 @@ impl Log {
         wanted
     }
 
-    /// The groups whose bans must be known. Each once.
+    /// The distinct groups whose bans must be loaded.
     pub fn wanted_bans<'a>(commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
         let wanted = |(slot, request): (Slot, &Request)| {
             let Request::Append(append) = request else { return None };
@@ -114,7 +114,7 @@ impl Log {
         commands.filter_map(wanted).collect::<HashSet<_>>().into_iter().collect()
     }
 
-    /// The groups in slow mode of which it must be known who wrote when; the senders are known.
+    /// The groups in slow mode whose recent send times must be loaded. The senders' memberships must be cached already.
     pub fn wanted_last_messages<'a>(
         &self,
         commands: impl Iterator<Item = (Slot, &'a Request)>,
@@ -133,7 +133,8 @@ impl Log {
         }
     }
 
-    /// The large groups of which all members must be known, because all are mentioned; the senders are known. Each once.
+    /// The large groups whose full member list must be loaded, because a message mentions everybody. The senders'
+    /// memberships must be cached already.
     pub fn wanted_everybody<'a>(
         &self,
         commands: impl Iterator<Item = (Slot, &'a Request)>,
@@ -150,7 +151,7 @@ impl Log {
     }
 }
 
-/// The users of whom it must be known whether they are members, beside the sender.
+/// The users besides the sender whose membership the command depends on.
 fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
     match &append.action {
         Action::Message { body } => mentions(EventKind::Message, body).users,

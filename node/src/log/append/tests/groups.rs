@@ -1,4 +1,4 @@
-//! Groups: how they begin, who is in them, who may what.
+//! Tests of group creation, membership and permissions.
 
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
@@ -149,7 +149,7 @@ fn one_more_than_the_limit_makes_a_group_large_by_an_event_that_all_get() {
     assert!(body(crossing).became_large);
     assert_eq!((crossing.recipients.len(), crossing.reach), (6, Reach::Interested));
     assert!(matches!(draft.batch.conversations[0].kind, WrittenKind::Group { large: true, .. }));
-    // From then on mailboxes get what concerns their user; the others are told if they want to.
+    // In a large group, only the users concerned are recipients. Interested nodes get an announcement.
     let plain = lane.made(append(GROUP, BEA, "m", message("hello")));
     assert_eq!((recipients(&plain), plain.reach), (vec![(BEA, Membership::Stays)], Reach::Interested));
     let mentions = |users: &[UserId]| Action::Message {
@@ -209,7 +209,8 @@ fn the_last_owner_of_a_large_group_goes_when_it_is_known_who_follows() {
     let left = body(&draft.entries[&SLOT][1]);
     assert_eq!(left.members.last(), Some(&named(UserId::from_u128(10), Role::Owner)));
 
-    // Loaded anew it is not, and has to be looked up when the owner goes: not before a change of members, but after.
+    // After a reload the member list is partial, so an owner's successor must be looked up, and again after each change
+    // of members.
     let mut lane = Lane::new();
     let position =
         StoredPosition { seq: Seq::new(3), message_no: MessageNo::new(1), kind: EventKind::Message, sender: ANA };

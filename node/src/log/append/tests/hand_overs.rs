@@ -1,4 +1,4 @@
-//! A merge's step in one conversation, and the rows that are folded from it.
+//! Tests of an account merge in one conversation, and of the resulting inbox rows.
 
 use tertulia_wire::{
     Open, Role,

@@ -134,7 +134,7 @@ fn streams_are_bounded_and_expire() {
     let by = |user| call(user, LiveAction::List);
     assert_eq!(opened(20, &|_| by(ANA)), STREAMS_PER_USER_MAX);
     assert_eq!(opened(20, &|n| by(UserId::from_u128(100 + n))), STREAMS_MAX - STREAMS_PER_USER_MAX);
-    // Half of a lane has room for 496 of the longest.
+    // Users may fill half of the lane's byte limit, which holds 496 streams of maximum length.
     assert_eq!(opened(600, &|n| LiveCall { conversation: ConversationId::from_u128(100 + n), ..by(ANA) }), 480);
     assert_eq!(opened(20, &|_| by_app(by(EVE))), STREAMS_MAX);
 

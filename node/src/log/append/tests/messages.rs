@@ -122,7 +122,7 @@ fn a_known_conversation_is_not_pushed_out_by_loading_its_neighbours() {
         let pair = DirectPair::new(ANA, UserId::from_u128(1_000 + number));
         stored_direct(pair.conversation_id(), pair, 1)
     };
-    // Number 0 is in the older generation, the younger one is full.
+    // Fill both generations of the cache, so that conversation 0 is the next to be evicted.
     let turn = 32 * 1024;
     for number in 0..2 * turn {
         lane.log.load(SLOT, stored(number));
@@ -151,7 +151,7 @@ fn react(temp_id: &str, sender: UserId, emoji: &str, change: ReactionChange) -> 
     append(direct(), sender, temp_id, Action::React { message: EVENT, emoji: emoji.into(), change })
 }
 
-/// Ana's first message to Bea is there.
+/// A lane in which Ana has sent Bea one message.
 fn chatting() -> Lane {
     let mut lane = Lane::new();
     lane.made(send(ANA, BEA, "1", "a"));

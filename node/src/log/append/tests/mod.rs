@@ -1,4 +1,4 @@
-//! What a lane decides, without a store: a scripted log, and look-ups that are answered by hand.
+//! Tests of a lane's decisions. There is no store: each test supplies the results of look-ups.
 
 mod direct;
 mod groups;
@@ -72,7 +72,7 @@ fn send(sender: UserId, to: UserId, temp_id: &str, text: &str) -> Append {
     Append { direct_peer: Some(to), ..append(conversation, sender, temp_id, message(text)) }
 }
 
-/// A lane's memory, and what its store would say of messages.
+/// A lane's cache, with prepared look-up results.
 struct Lane {
     log: Log,
     details: Details,
@@ -89,7 +89,7 @@ impl Lane {
         self.log.assign(&commands, &mut self.details, Moment { now_ms: NOW_MS, entropy: &mut entropy })
     }
 
-    /// Decides these and commits what there is.
+    /// Decides the requests and confirms their batch as committed.
     fn commit(&mut self, requests: Vec<Request>) -> (Vec<Decision>, Draft) {
         let (decisions, draft) = self.assign(requests);
         self.log.confirm(&draft.batch);
@@ -101,7 +101,7 @@ impl Lane {
         (decisions.remove(0), draft)
     }
 
-    /// One that is carried out; its event's entry.
+    /// Commits a command that must succeed, and returns its log entry.
     fn made(&mut self, append: Append) -> LogEntry {
         let (decision, mut draft) = self.append(append);
         assert_eq!(decision, Decision::Commit(Due::Event(0)));
@@ -115,7 +115,7 @@ impl Lane {
         }
     }
 
-    /// What a look-up of a message finds, for a user without reactions.
+    /// Prepares the look-up result for a message to which `user` has not reacted.
     fn knows_message(
         &mut self,
         conversation: ConversationId,

@@ -1,4 +1,4 @@
-//! What newcomers and heirs may read, and deleted conversations.
+//! Tests of history access for new and merged members, and of deleted conversations.
 
 use tertulia_wire::{
     client::HistoryAccess,

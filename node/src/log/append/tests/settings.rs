@@ -1,4 +1,4 @@
-//! Settings: who changes them, their limits, and whom they let in.
+//! Tests of settings: permissions, limits, and joining a group.
 
 use serde_json::{Value, json};
 use tertulia_wire::{
@@ -25,7 +25,7 @@ fn join(sender: UserId, code: &str) -> Append {
     append(GROUP, sender, "join", Action::Join { code: Some(code.into()) })
 }
 
-/// Ana's, in which Bea is a plain member who may add and change.
+/// Ana's group, in which Bea is a plain member who may add members and change settings.
 fn group() -> Lane {
     let mut lane = Lane::new();
     lane.made(append(GROUP, ANA, "create", Action::Create { name: "us".into(), users: vec![BEA] }));

@@ -29,7 +29,7 @@ fn marked(delivered: u64, read: u64) -> Answer {
     Answer::Mark(Marked { delivered: Seq::new(delivered), read: Seq::new(read) })
 }
 
-/// Four messages of Ana's to Bea.
+/// A lane in which Ana has sent Bea four messages.
 fn chatting() -> Lane {
     let mut lane = Lane::new();
     for number in 1..=4 {
@@ -140,7 +140,7 @@ fn a_block_stops_both_ways_hides_both_and_leaves_no_trace_in_the_log() {
     for (from, to) in [(ANA, BEA), (BEA, ANA)] {
         assert_eq!(lane.refusal(send(from, to, "m", "hello?")), Refusal::Blocked);
     }
-    // That there is a conversation at all is nobody's business.
+    // A conversation that exists only because of a block must stay hidden.
     let (decisions, _) = lane.commit(vec![mark(BEA, 0, 0), block(ANA, BEA, BlockChange::Block)]);
     assert_eq!(decisions, [Decision::Refuse(Refusal::NotFound), Decision::Commit(Due::Answer(Answer::Block))]);
     let outsider = append(direct(), BEA, "x", message("is anybody there?"));

@@ -20,11 +20,11 @@ use tokio::time::Instant;
 
 use crate::store::WatchPair;
 
-/// A user stays online for so long after the last session ended.
+/// How long a user stays online after their last session ends.
 pub const LINGER: Duration = Duration::from_secs(5);
 /// After a take-over, sessions may still be re-attaching. No user is reported offline before this time has passed.
 pub const GRACE: Duration = Duration::from_secs(5);
-/// Users whose last session is remembered, per generation.
+/// The capacity of each generation of the cache of last-seen times.
 const LAST_SEEN: usize = 64 * 1024;
 
 const _: () = assert!(GRACE.as_millis() <= LINGER.as_millis(), "who was seen here outlasts the grace of the slot");
@@ -35,7 +35,7 @@ pub struct Now {
     pub unix_ms: i64,
 }
 
-/// Names a watch that waits for its answer.
+/// Identifies a watch request that has not been answered yet.
 pub type Ticket = u64;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,14 +53,14 @@ pub enum Effect<C> {
         ticket: Ticket,
         refusal: Refusal,
     },
-    /// For Redis.
+    /// Publish to Redis that the user is online.
     Online(UserId),
     Offline(UserId),
     /// The user's mailbox went to another owner, who publishes from now on.
     Gone(UserId),
 }
 
-/// Sights of one slot to be looked up: give the result to [`Board::loaded`].
+/// A visibility query for pairs of users in one slot. Pass the result to [`Board::loaded`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Load {
     pub slot: Slot,
@@ -82,7 +82,7 @@ struct OnlineUser {
 
 enum Attachment {
     Attached,
-    /// The last session has ended.
+    /// The last session has ended, but the user counts as online until `until`.
     Lingering {
         until: Instant,
         seen_ms: i64,
@@ -103,7 +103,7 @@ struct Watched<C> {
 
 struct Watch<C> {
     sessions: Vec<(C, SessionId)>,
-    /// Whether the watcher may see the user; not before the store has said so.
+    /// Whether the watcher may see the user's presence. False until the store confirms it.
     allowed: bool,
     last_sent: Option<State>,
     /// Something changed since the last look-up began.
@@ -130,23 +130,23 @@ struct Pending {
     unknown: usize,
 }
 
-/// `C` names a router's connection.
+/// The presence state of a node. `C` identifies a router's connection.
 pub struct Board<C> {
     slots: HashMap<Slot, OpenSlot>,
-    /// When the grace of a slot ends, in order of time.
+    /// When each slot's [`GRACE`] period ends, earliest first.
     graces: VecDeque<(Instant, Slot)>,
     here: HashMap<UserId, OnlineUser>,
-    /// In order of time.
+    /// When each lingering user goes offline, earliest first.
     leaving: VecDeque<(Instant, UserId)>,
     last_seen: Generations<UserId, i64>,
     watched: HashMap<UserId, Watched<C>>,
     by_connection: HashMap<C, HashMap<SessionId, HashSet<WatchPair>>>,
     watches: usize,
     to_load: Vec<WatchPair>,
-    /// Look-ups that failed, until the next tick.
+    /// Failed look-ups, to retry at the next tick.
     to_retry: Vec<WatchPair>,
     pending: HashMap<Ticket, Pending>,
-    /// Known but for users who may be about to be attached.
+    /// Watch requests that wait only for a grace period to end, because a watched user may still re-attach.
     in_grace: Vec<Ticket>,
 }
 
@@ -221,13 +221,13 @@ impl<C: Copy + Eq + Hash> Board<C> {
         self.here.contains_key(&user)
     }
 
-    /// Time has passed.
+    /// Handles the deadlines that have passed.
     pub fn tick(&mut self, now: Now, effects: &mut Vec<Effect<C>>) {
         while let Some(&(until, user)) = self.leaving.front()
             && until <= now.at
         {
             self.leaving.pop_front();
-            // Who came back meanwhile, and perhaps left again, is not meant.
+            // Ignore the deadline if the user has reconnected since it was set.
             if let Some(OnlineUser { attachment: Attachment::Lingering { until: really, seen_ms }, .. }) =
                 self.here.get(&user)
                 && *really == until
@@ -247,7 +247,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         }
     }
 
-    /// Who has not come by now is offline, also for those who were told otherwise, or less, before.
+    /// Ends expired grace periods, and reports users who have not re-attached as offline.
     fn end_graces(&mut self, now: Now, effects: &mut Vec<Effect<C>>) {
         let mut over = HashSet::new();
         while let Some(&(until, slot)) = self.graces.front()

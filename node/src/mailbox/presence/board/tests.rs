@@ -8,7 +8,7 @@ const BEA: UserId = UserId::from_u128(2);
 const SESSION: SessionId = SessionId::from_u128(9);
 const ROUTER: u8 = 1;
 
-/// A board whose look-ups are answered by a word.
+/// A board whose visibility look-ups all return `allowed`.
 struct Stage {
     board: Board<u8>,
     started: Instant,
@@ -25,7 +25,7 @@ impl Stage {
         stage
     }
 
-    /// Past the grace after the take-over.
+    /// A board whose grace period after the take-over has ended.
     fn settled() -> Self {
         let mut stage = Self::new();
         stage.after(GRACE);

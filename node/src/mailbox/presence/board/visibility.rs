@@ -12,7 +12,7 @@ use crate::store::WatchPair;
 const HIDDEN: State = State { online: false, last_seen_ms: None };
 
 impl<C: Copy + Eq + Hash> Board<C> {
-    /// What the sight depends on has changed.
+    /// Schedules a new look-up of whether the watcher may see the user.
     pub fn visibility_changed(&mut self, watch_pair: WatchPair) {
         self.look_up(watch_pair);
     }
@@ -38,7 +38,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         }
     }
 
-    /// What is to be looked up, slot by slot.
+    /// Takes the pending visibility look-ups, grouped by slot.
     pub fn take_loads(&mut self) -> Vec<Load> {
         let mut loads: BTreeMap<Slot, Load> = BTreeMap::new();
         for watch_pair in mem::take(&mut self.to_load) {
@@ -59,7 +59,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         loads.into_values().collect()
     }
 
-    /// What a look-up found: for each sight whether the watcher may see the user, or why that is not known.
+    /// Applies a look-up's result, which says for each pair whether the watcher may see the user.
     pub fn loaded(&mut self, load: Load, found: Result<Vec<bool>, Refusal>, now: Now, effects: &mut Vec<Effect<C>>) {
         if self.slots.get(&load.slot).is_none_or(|open| open.epoch != load.epoch) {
             return;
@@ -91,7 +91,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         let Some(watch) = self.find(watch_pair) else { return };
         watch.loading = false;
         if watch.stale {
-            // Something changed meanwhile: what was found may be old.
+            // Visibility changed during the look-up, so repeat it.
             self.to_load.push(watch_pair);
             return;
         }
@@ -132,7 +132,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         effects.push(Effect::Answer { ticket, states });
     }
 
-    /// What the watcher sees now. `None` where that is not known yet, shortly after a take-over.
+    /// What the watcher sees now. `None` if that is not known yet, shortly after a take-over.
     fn seen(&mut self, watch_pair: WatchPair, now: Now) -> Option<State> {
         let Some(watched) = self.watched.get(&watch_pair.user) else { return Some(HIDDEN) };
         if !watched.watchers.get(&watch_pair.watcher).is_some_and(|watch| watch.allowed) {
@@ -158,7 +158,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
     fn publish_to(&mut self, watch_pair: WatchPair, now: Now, effects: &mut Vec<Effect<C>>) {
         let Some(state) = self.seen(watch_pair, now) else { return };
         let Some(watch) = self.find(watch_pair) else { return };
-        // Who was told nothing yet is about to get an answer.
+        // A watcher without `last_sent` needs no push: the pending answer will have the current state.
         if watch.last_sent.is_none_or(|last_sent| last_sent == state) {
             return;
         }

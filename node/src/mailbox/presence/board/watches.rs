@@ -14,9 +14,9 @@ use tertulia_wire::{
 use super::{Board, Effect, Now, Pending, Ticket, Watch, Watched};
 use crate::{mailbox::RETRY_AFTER_MS, store::WatchPair};
 
-/// Watches of one node, each of one session for one user; the next is refused.
+/// The most (session, watched user) pairs on a node. Further watches are refused.
 const WATCHES_MAX: usize = 500_000;
-/// Watches whose answer is being found out.
+/// The most watch requests that may wait for their answer.
 const PENDING_MAX: usize = 16 * 1024;
 
 impl<C: Copy + Eq + Hash> Board<C> {
@@ -102,7 +102,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         self.sweep(watch_pair);
     }
 
-    /// Forgets a watch that nobody has any more, nor waits for.
+    /// Removes a watch that has no sessions and no pending requests.
     pub(super) fn sweep(&mut self, watch_pair: WatchPair) {
         let Some(watched) = self.watched.get_mut(&watch_pair.user) else { return };
         if watched.watchers.get(&watch_pair.watcher).is_some_and(|it| it.sessions.is_empty() && it.waiting.is_empty()) {

@@ -1,5 +1,5 @@
-//! A shared page, cut to what a reader may see, is what the store would have said to that reader: held against a naive model of the
-//! store, for all readers, ranges and limits.
+//! Checks against a naive model of the store that a shared page, trimmed for a reader, equals the store's answer to
+//! that reader, for all readers, ranges and limits.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -11,7 +11,7 @@ use super::*;
 const CONVERSATION: ConversationId = ConversationId::from_u128(9);
 const EMOJIS: [&str; 2] = ["👍", "🎉"];
 
-/// A conversation, and what of it a reader may see and has done.
+/// A model of a conversation's events and reactions.
 #[derive(Debug, Clone)]
 struct Log {
     /// For each event the users that have reacted with each of [`EMOJIS`].
@@ -58,7 +58,7 @@ impl Log {
         own
     }
 
-    /// What the store says.
+    /// The page that the store would return to this reader.
     fn page(&self, user: u8, (first, last): (u64, u64), range: HistoryRange, limit: usize) -> FoundHistory {
         let visible = (first..=last).filter(|seq| match range {
             HistoryRange::Latest => true,
@@ -110,7 +110,7 @@ proptest! {
     ) {
         let log = Log { reactions };
         let end = log.reactions.len() as u64;
-        // Most are members now.
+        // Most generated readers are current members, whose access reaches the end of the log.
         let bounds = |(first, last): (u64, u64)| (first.min(end), if last < 8 { last.max(first).min(end) } else { end });
         let Some(page) = Page::of(&log.page(loader.0, bounds(loader.1), range, limit), range) else { return Ok(()) };
         let key = PageKey { conversation: CONVERSATION, range, limit: limit as u32 };
