@@ -101,7 +101,7 @@ pub fn describe() {
     describe_counter!(FEED_RESETS, "Feed requests answered with a reset, after a restore or behind retention");
     describe_gauge!(HELD_BYTES, Unit::Bytes, "Total size of commands awaiting a reply");
     describe_counter!(PUSHES, "Pushes queued for sessions");
-    describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session's queue was full; the client must resync");
+    describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session or a crowded room fell too far behind");
     describe_counter!(EPHEMERAL_DROPPED, "Typing, presence, signals and deltas dropped for slow clients, by {what}");
     describe_counter!(PUSHES_UNREADABLE, "Events whose body this version cannot read");
     describe_counter!(

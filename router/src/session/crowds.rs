@@ -1,71 +1,117 @@
-//! Delivers the events of crowded rooms, a few sessions at a time, so that the router's other sessions are served in between.
+//! Delivers the events of crowded rooms in short steps, so that the router's other work is done in between.
 //!
-//! All batches that wait are queued before any session is woken. So a router that falls behind needs fewer writes.
+//! A step is bounded in bytes. The links to nodes read only a few packets each time that they run, so long steps would
+//! starve them, and with them every session of this router.
 
-use std::sync::Arc;
+mod backlog;
+
+use std::{pin::pin, sync::Arc};
 
 use tertulia_cluster_client::Routes;
-use tertulia_wire::{client::Format, cluster::CrowdBatch};
-use tokio::{sync::mpsc, task::yield_now};
+use tertulia_runtime::PeerName;
+use tertulia_shard_map::ConversationId;
+use tertulia_wire::{
+    client::Format,
+    cluster::{CrowdBatch, PushItem},
+};
+use tokio::{sync::mpsc, task::yield_now, time::Instant};
 
+use self::backlog::Backlog;
 use super::{delay::Urgency, push_items::LazyPush, push_queue::PushQueue, pushes::RouterInbox};
 
-/// The queue's capacity. When it is full, the reader of the node's connection delivers batches itself.
-const BATCHES_MAX: usize = 256;
-const SESSIONS_AT_ONCE: usize = 32;
-/// After queueing this many bytes, yield so that sessions whose queues are filling up can write.
-const BYTES_AT_ONCE: usize = 16 * 1024;
+/// The batches that can arrive during one step. Further ones are dropped.
+const ARRIVALS_MAX: usize = 16_384;
+/// A step queues about this much, for all its sessions together.
+const STEP_BYTES: usize = 32 * 1024;
+/// What a write to a socket counts for in a step, beside its bytes.
+const WRITE_COST_BYTES: usize = 4 * 1024;
+
+/// A batch, and the node that sent it.
+pub(super) type Arrival = (PeerName, CrowdBatch);
 
 /// The task that delivers the batches of crowded rooms.
 pub struct CrowdPushes {
-    waiting: mpsc::Receiver<CrowdBatch>,
+    arrivals: mpsc::Receiver<Arrival>,
+    /// Each node's batches for a room name other sessions, so they must not displace each other.
+    backlog: Backlog<(PeerName, ConversationId)>,
 }
 
 impl CrowdPushes {
-    pub(super) fn new() -> (mpsc::Sender<CrowdBatch>, Self) {
-        let (sender, waiting) = mpsc::channel(BATCHES_MAX);
-        (sender, Self { waiting })
+    pub(super) fn new() -> (mpsc::Sender<Arrival>, Self) {
+        let (sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
+        (sender, Self { arrivals, backlog: Backlog::new() })
     }
 
     pub async fn run(mut self, routes: Arc<Routes>, inbox: Arc<RouterInbox>) {
-        let mut batches = Vec::new();
-        while self.waiting.recv_many(&mut batches, BATCHES_MAX).await > 0 {
-            let mut queues = Vec::new();
-            for (batch, pushes) in batches.iter().zip(with_texts(&batches, &routes, &inbox).await) {
-                queue(batch, pushes, &inbox, &mut queues).await;
-            }
-            batches.clear();
-            for some in queues.chunks(SESSIONS_AT_ONCE) {
-                some.iter().for_each(|it| it.wake());
-                yield_now().await;
+        while let Some(arrival) = self.arrivals.recv().await {
+            self.accept(arrival, &inbox);
+            while let Some(batches) = self.backlog.take_turn() {
+                let mut delivery = pin!(deliver(&batches, &routes, &inbox));
+                loop {
+                    tokio::select! {
+                        biased;
+                        Some(arrival) = self.arrivals.recv() => self.accept(arrival, &inbox),
+                        () = &mut delivery => break,
+                    }
+                }
             }
         }
     }
+
+    fn accept(&mut self, (node, batch): Arrival, inbox: &RouterInbox) {
+        let Some(PushItem::Event(first)) = batch.items.first() else { return };
+        let room = (node, first.conversation);
+        self.backlog.push(room, batch, Instant::now()).iter().for_each(|late| inbox.count_dropped(late));
+    }
 }
 
-/// Queues a batch's pushes, and adds their sessions to `filled`.
-async fn queue(
-    batch: &CrowdBatch,
-    mut pushes: Vec<LazyPush<'_>>,
-    inbox: &RouterInbox,
-    filled: &mut Vec<Arc<PushQueue>>,
-) {
-    let sessions = batch.audiences.iter().map(|it| it.sessions.len()).sum();
-    let _steps = Vec::from_iter(pushes.iter().filter_map(|push| inbox.follow(push, sessions)));
-    let mut offered = 0;
-    for audience in &batch.audiences {
-        for sessions in audience.sessions.chunks(SESSIONS_AT_ONCE) {
-            let queues = inbox.queues_of(sessions);
-            for &index in &audience.items {
-                let Some(push) = pushes.get_mut(index as usize) else { continue };
-                inbox.offer(push, LazyPush::shared, &queues, Urgency::Crowd);
-                offered += push.shared(Format::Json).len();
-                if offered >= BYTES_AT_ONCE {
-                    offered = 0;
-                    yield_now().await;
+/// Wakes a session only after the last batch, so that it needs one write for all of them.
+async fn deliver(batches: &[CrowdBatch], routes: &Routes, inbox: &RouterInbox) {
+    let (mut step, mut not_woken) = (Step::default(), Vec::new());
+    for (number, (batch, mut pushes)) in (1..).zip(batches.iter().zip(with_texts(batches, routes, inbox).await)) {
+        let sessions = batch.audiences.iter().map(|it| it.sessions.len()).sum();
+        let _spans = Vec::from_iter(pushes.iter().filter_map(|push| inbox.follow(push, sessions)));
+        let sizes = Vec::from_iter(pushes.iter_mut().map(|push| push.shared(Format::Json).len()));
+        let sessions_at_once = STEP_BYTES.div_ceil(WRITE_COST_BYTES + sizes.iter().sum::<usize>());
+        for audience in &batch.audiences {
+            for sessions in audience.sessions.chunks(sessions_at_once) {
+                let queues = inbox.queues_of(sessions);
+                for index in audience.items.iter().map(|&index| index as usize).filter(|&index| index < sizes.len()) {
+                    inbox.offer(&mut pushes[index], LazyPush::shared, &queues, Urgency::Crowd);
+                    step.add(sizes[index] * queues.len()).await;
+                }
+                if number < batches.len() {
+                    not_woken.extend(queues);
+                } else {
+                    step.wake(&queues).await;
                 }
             }
-            filled.extend(queues);
+        }
+    }
+    // The last batch need not name every session of the earlier ones.
+    step.wake(&not_woken).await;
+}
+
+/// Counts the work since the task last yielded.
+#[derive(Default)]
+struct Step {
+    bytes: usize,
+}
+
+impl Step {
+    async fn add(&mut self, bytes: usize) {
+        self.bytes += bytes;
+        if self.bytes >= STEP_BYTES {
+            self.bytes = 0;
+            yield_now().await;
+        }
+    }
+
+    async fn wake(&mut self, queues: &[Arc<PushQueue>]) {
+        for queue in queues {
+            if let bytes @ 1.. = queue.wake() {
+                self.add(WRITE_COST_BYTES + bytes).await;
+            }
         }
     }
 }

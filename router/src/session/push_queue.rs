@@ -163,11 +163,13 @@ impl PushQueue {
         outcome
     }
 
-    /// Wakes the session's task, unless it has taken its pushes already.
-    pub fn wake(&self) {
-        if !self.state().pushes.is_empty() {
+    /// Wakes the session's task, unless it has taken its pushes already. Returns the queued bytes.
+    pub fn wake(&self) -> usize {
+        let bytes = self.state().queued_bytes;
+        if bytes > 0 {
             self.waker.wake();
         }
+        bytes
     }
 
     pub fn set_receipts(&self, setting: &SetReceipts) {

@@ -21,7 +21,7 @@ use tertulia_wire::{
 use tokio::sync::mpsc;
 
 use super::{
-    crowds::CrowdPushes,
+    crowds::{Arrival, CrowdPushes},
     deferred_pushes::{DeferredPush, DeferredPushes},
     delay::Urgency,
     push_items::LazyPush,
@@ -43,7 +43,7 @@ pub struct RouterInbox {
     traces: Traces,
     receipts: Option<Receipts>,
     deferred: mpsc::Sender<DeferredPush>,
-    crowds: mpsc::Sender<CrowdBatch>,
+    crowds: mpsc::Sender<Arrival>,
 }
 
 impl RouterInbox {
@@ -71,26 +71,17 @@ impl RouterInbox {
 
     fn deliver(&self, batch: &PushBatch) {
         for target in &batch.targets {
-            self.deliver_item(&batch.items, &batch.traces, target.item, &target.sessions);
+            let index = target.item as usize;
+            let Some(item) = batch.items.get(index) else { continue };
+            let mut push = self.lazy(item, batch.traces.get(index).copied().flatten());
+            let _step = self.follow(&push, target.sessions.len());
+            let encode = if target.sessions.len() == 1 { LazyPush::take } else { LazyPush::shared };
+            self.offer(&mut push, encode, &self.queues_of(&target.sessions), Urgency::Now);
         }
     }
 
-    /// Delivers a crowded room's batch inline, because the queue of the crowds' task is full. It overtakes the queued
-    /// batches.
-    fn deliver_now(&self, batch: &CrowdBatch) {
-        for audience in &batch.audiences {
-            for &index in &audience.items {
-                self.deliver_item(&batch.items, &batch.traces, index, &audience.sessions);
-            }
-        }
-    }
-
-    fn deliver_item(&self, items: &[PushItem], traces: &[Option<Trace>], index: u32, sessions: &[SessionId]) {
-        let Some(item) = items.get(index as usize) else { return };
-        let mut push = self.lazy(item, traces.get(index as usize).copied().flatten());
-        let _step = self.follow(&push, sessions.len());
-        let encode = if sessions.len() == 1 { LazyPush::take } else { LazyPush::shared };
-        self.offer(&mut push, encode, &self.queues_of(sessions), Urgency::Now);
+    pub(super) fn count_dropped(&self, batch: &CrowdBatch) {
+        self.dropped.increment(batch.audiences.iter().map(|it| (it.items.len() * it.sessions.len()) as u64).sum());
     }
 
     pub(super) fn lazy<'a>(&'a self, item: &'a PushItem, trace: Option<Trace>) -> LazyPush<'a> {
@@ -204,13 +195,15 @@ impl RouterInbox {
 }
 
 impl Inbox for RouterInbox {
-    fn notice(&self, _from: &PeerName, _generation: u64, notice: Notice) {
+    fn notice(&self, from: &PeerName, _generation: u64, notice: Notice) {
         match notice {
             Notice::Map(map) => self.offers.offer(map),
             Notice::Check => self.offers.want_check(),
             Notice::Describe => self.offers.want_facts(),
             Notice::Push(batch) => self.deliver(&batch),
-            Notice::Crowd(batch) => self.crowds.try_send(batch).unwrap_or_else(|it| self.deliver_now(&it.into_inner())),
+            Notice::Crowd(batch) => {
+                self.crowds.try_send((*from, batch)).unwrap_or_else(|full| self.count_dropped(&full.into_inner().1))
+            }
         }
     }
 }
