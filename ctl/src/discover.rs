@@ -44,7 +44,7 @@ pub async fn complete(mut config: Config, passwords: Passwords) -> anyhow::Resul
     Ok(config)
 }
 
-/// What each seed knows, in the order in which they answer.
+/// Asks each `--join` address about its cluster. Yields the responses as they arrive.
 pub async fn ask_seeds(config: &Config) -> anyhow::Result<FuturesUnordered<impl Future<Output = Seed> + use<>>> {
     let (addresses, operator) = (resolve(config.join.seeds.iter().map(Address::as_str)).await, operator(config)?);
     anyhow::ensure!(!addresses.is_empty(), "no address in --join resolves");

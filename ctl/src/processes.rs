@@ -68,7 +68,7 @@ fn merge(seen: impl Iterator<Item = ProcessLevel>, entries: impl Iterator<Item =
     by_name.into_values().collect()
 }
 
-/// What keeps people from chatting, or soon may.
+/// Collects the problems that the processes report: those that prevent chatting, or soon may.
 pub fn troubles(processes: &[Process]) -> Vec<Check> {
     let mut found: BTreeMap<&Check, Vec<&str>> = BTreeMap::new();
     for process in processes {

@@ -42,7 +42,7 @@ struct Owner {
     supervisor: Supervisor,
     /// Events so far.
     seq: u64,
-    /// Of each event, whether it is a message.
+    /// For each event, whether it is a message.
     is_message: Vec<bool>,
     members: Vec<(UserId, u64)>,
 }

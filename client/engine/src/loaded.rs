@@ -8,7 +8,7 @@ use crate::OutboxCommand;
 pub struct Loaded {
     pub user: UserId,
     pub rev: Rev,
-    /// Whether the rows were stored by a release that ignored some of their fields.
+    /// Whether the inbox must be synced again, because the release that stored it ignored some of its fields.
     pub rereads: bool,
     pub conversations: Vec<LoadedConversation>,
     /// The outbox in order, without failed commands.
@@ -29,19 +29,21 @@ pub struct LoadedConversation {
     /// The range of stored events. `first` and `last` are 0 if there are none.
     pub first: Seq,
     pub last: Seq,
-    /// The newest event according to the last row.
+    /// The newest event, according to the inbox row last received from the server.
     pub row_newest: Option<(Seq, EventId)>,
-    /// Whether the held events are unconfirmed since [`Change::ForgetRows`](crate::Change::ForgetRows).
+    /// Whether the stored events have yet to be checked against a server that was restored to an earlier state. See
+    /// [`Change::ForgetRows`](crate::Change::ForgetRows).
     pub is_unconfirmed: bool,
     /// The user's delivery and read marks, as confirmed by the server.
     pub delivered: Seq,
     pub read: Seq,
     /// The user's local read mark, which may be ahead of `read`.
     pub seen: Seq,
-    /// The `seq` of the stored settings. The next field is that of the server's settings, according to the last row.
+    /// The version (`seq`) of the conversation's settings that this device has stored.
     pub settings: Seq,
+    /// The version of the settings on the server, according to the inbox row last received.
     pub row_settings: Seq,
-    /// No event up to here is stored.
+    /// The history is cleared up to this `seq`: none of those events is stored.
     pub cleared: Seq,
     /// The last event that deleted the conversation.
     pub deleted: Seq,

@@ -135,7 +135,7 @@ struct Driver {
     next_ticket: u64,
     in_flight: HashMap<Ticket, reply::SyncSender<Result<Reply, RequestFailure>>>,
     touched: Touched,
-    /// The value last reported to the engine.
+    /// Whether encryption or push registration is in progress, as last reported to the engine.
     keys_underway: bool,
 }
 
@@ -253,7 +253,7 @@ impl Driver {
         }
     }
 
-    /// Runs a turn of uploads, push registration and encryption, and passes the results to the engine.
+    /// Advances uploads, push registration and encryption, and passes the results to the engine.
     fn run_turn(&mut self) {
         loop {
             if self.loads_at.is_some() {
@@ -267,7 +267,8 @@ impl Driver {
             let (sealed, touched) = self.encrypter.take();
             inputs.extend(sealed);
             self.touched.merge(touched);
-            // A background flush waits for the push registration too.
+            // Before the app is suspended, the engine waits for pending work on encryption keys. Report a pending push
+            // registration as such work, so that the engine waits for it too.
             let keys_underway = self.encrypter.is_underway() || !self.registrar.task.is_empty();
             if self.keys_underway != keys_underway {
                 self.keys_underway = keys_underway;
@@ -436,7 +437,7 @@ impl Driver {
                 ClientEvent::Flushed { settled }
             }
             Notice::TokenRenewed => return self.encrypter.set_token(self.engine.token().unwrap_or_default()),
-            // The pushes that were lost before a resync may have announced waiting keys.
+            // A resync means that server pushes were lost. One of them may have announced new encryption keys.
             Notice::Resync | Notice::KeysWaiting => return self.encrypter.keys_waiting(),
         };
         self.announcer.notify(event);

@@ -31,7 +31,8 @@ pub struct Append {
     pub terms: Open<Terms>,
 }
 
-/// The `temp_id` of an event that the server makes. No caller can take it first, because theirs have no control characters.
+/// The `temp_id` of an event that the server creates. It cannot collide with a client's, which has no control
+/// characters.
 pub fn server_temp_id(name: impl std::fmt::Display) -> String {
     format!("\u{2}{name}")
 }
@@ -79,7 +80,7 @@ impl Append {
         }
     }
 
-    /// What the sender wrote, if the body is masked.
+    /// The sender's original body, if moderation has masked words in it.
     pub fn written(&self) -> Option<&Bytes> {
         self.terms.get()?.written.as_ref()
     }
@@ -89,12 +90,13 @@ impl Append {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Terms {
-    /// The lowest level that supports the body and these terms.
+    /// The lowest cluster level that supports the body and these fields.
     pub level: Level,
     /// The first message of the thread that this one replies in.
     pub thread: Option<EventId>,
     pub mentions_all: bool,
-    /// Users who do not allow the sender to add them. This may differ between attempts, and is not part of the payload.
+    /// Users who do not allow the sender to add them. The list may differ between attempts, so it is ignored when a
+    /// retry is compared with the original.
     pub unwilling: Vec<UserId>,
     /// Moderation's decision. Like `written`, it may differ between attempts, and needs level 5.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -114,17 +116,17 @@ pub struct Terms {
     /// The server acts in the sender's name. The owner sets it, since level 7.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub on_behalf: bool,
-    /// The message takes no `message_no`. Since level 8.
+    /// The message gets no `message_no`, and so never counts as unread. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub silent: bool,
-    /// The message is committed only while this is the conversation's `message_no`. It is not part of the payload.
-    /// Since level 8.
+    /// Makes the send conditional: it is committed only if the conversation's latest message has this number. Ignored
+    /// when a retry is compared with the original. Since level 8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_last_message_no: Option<MessageNo>,
     /// The settings that a group begins with. Since level 8.
     #[serde(skip_serializing_if = "Open::is_empty")]
     pub settings: Open<SettingsChange>,
-    /// The cluster's `history` for a new group. The owner sets it.
+    /// The configured default for how much history a new group shows to members who join. The slot's owner sets it.
     #[serde(skip)]
     pub default_history: HistoryAccess,
     /// The timer that an imported message came with.

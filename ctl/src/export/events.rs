@@ -34,7 +34,7 @@ pub const EVENTS: &str = "SELECT e.conversation_id, e.id, e.temp_id, e.kind, e.s
      FROM event_s{slot} e JOIN {conversation} c ON c.id = e.conversation_id \
      WHERE e.seq > c.floor_seq ORDER BY e.conversation_id, e.seq";
 
-/// What every event has.
+/// The fields common to all kinds of exported event.
 #[derive(Clone)]
 struct Event<'a> {
     of: ConversationId,

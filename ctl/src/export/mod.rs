@@ -100,7 +100,7 @@ impl Part {
     }
 }
 
-/// What one page passes on to the next.
+/// The running totals of an export, carried from one page of rows to the next.
 #[derive(Debug, Clone, Default)]
 struct ExportState {
     written: Written,

@@ -57,7 +57,8 @@ pub struct Starts(HashMap<ConversationId, Start>);
 
 pub struct Start {
     pub id: ConversationId,
-    /// The start lines replace the events up to this one. Zero if the start is not rebuilt.
+    /// The export replaces the events up to this `seq` with synthetic lines that recreate the members and settings.
+    /// Zero if no event is replaced.
     pub seq: Seq,
     /// The two users of a direct conversation; empty for a group.
     pub pair: Vec<UserId>,
@@ -70,10 +71,10 @@ pub struct Start {
     lacks_opening: bool,
     at: Time,
     members: Vec<GroupMember>,
-    /// Users whom the start lines add and must remove again: a merged user of a direct conversation, or the creator of
-    /// a group that was empty.
+    /// Users whom the synthetic lines add and must remove again: a merged user of a direct conversation, or the creator
+    /// of a group that was empty.
     gone: Vec<UserId>,
-    /// The placeholders for the first messages of threads.
+    /// For each thread whose first message is not exported, the id of the placeholder that replaces that message.
     threads: HashMap<EventId, String>,
 }
 
@@ -159,8 +160,8 @@ impl Start {
         self.threads.get(&first).map(line_id)
     }
 
-    /// The lines of a rebuilt start, or none. For a direct conversation they follow those of
-    /// [`open_direct`](Self::open_direct).
+    /// The synthetic lines that replace the conversation's expired first events, if any. For a direct conversation they
+    /// follow the lines of [`open_direct`](Self::open_direct).
     pub fn lines(&self, names: &mut Names) -> Vec<Line> {
         if !self.is_rebuilt() {
             return Vec::new();

@@ -58,7 +58,7 @@ pub struct Translator {
     pub texts: Vec<(UserId, String)>,
 }
 
-/// What all lines that make an event have.
+/// The fields common to all import lines that create an event.
 pub(super) struct Header<'a> {
     pub conversation: ConversationId,
     pub sender: UserId,

@@ -78,7 +78,7 @@ pub struct Store {
     standby: Option<Client>,
     /// Set once the standby has failed to catch up, so that later slots do not wait for it.
     standby_is_behind: AtomicBool,
-    /// The connection for single rows, while `reader` is busy.
+    /// A second connection, for looking up individual rows while `reader` streams a whole slot.
     lookup: Client,
 }
 
@@ -112,7 +112,7 @@ impl Store {
         &self.lookup
     }
 
-    /// Begins to read a slot, all of it.
+    /// Opens a snapshot on the primary, for scanning the whole slot.
     pub async fn snapshot(&self, slot: Slot) -> anyhow::Result<Option<Snapshot<'_>>> {
         Snapshot::begin(&self.reader, slot).await
     }
@@ -142,7 +142,8 @@ impl Store {
         Ok(false)
     }
 
-    /// Opens a second snapshot, for single rows.
+    /// Opens a snapshot on the `lookup` connection, so that individual rows can be queried while the `reader`
+    /// connection is busy with a scan.
     pub async fn lookup_snapshot(&self, slot: Slot) -> anyhow::Result<Option<Snapshot<'_>>> {
         Snapshot::begin(&self.lookup, slot).await
     }
@@ -184,8 +185,8 @@ impl<'a> Snapshot<'a> {
         fence.map(|_| None)
     }
 
-    /// Fills in `{journal}`, the slot's marks that may not be in `member` yet, and `{marks of m}`, which joins the current ones of
-    /// the member `m` as `mark`.
+    /// Fills in two SQL placeholders. `{journal}` is the slot's read and delivery marks that may not be in the `member`
+    /// table yet. `{marks of m}` is a join that provides the current marks of the member `m` as `mark`.
     pub fn with_journal(&self, statement: &str) -> String {
         let journal = if self.has_journal { "journaled_marks({slot})" } else { NO_JOURNAL };
         statement.replace("{marks of m}", MARKS_OF_M).replace("{journal}", journal)

@@ -7,7 +7,7 @@ use tertulia_wire::cluster::{DeliverEntry, Few, Recipient};
 
 use crate::store::entry::LogEntry;
 
-/// What a recipient adds to a send, in bytes.
+/// The estimated bytes that each recipient adds to a delivery call.
 pub const RECIPIENT_BYTES: usize = 32;
 
 /// An entry and those of its recipients whose mailboxes are in one slot.

@@ -10,7 +10,7 @@ use super::{
     tail::{Priority, SendId},
 };
 
-/// What an entry adds to a send beyond the body, in bytes.
+/// The estimated bytes that each log entry adds to a delivery call, excluding its body.
 const ENTRY_BYTES: usize = 256;
 
 pub struct Outgoing {

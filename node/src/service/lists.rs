@@ -120,7 +120,8 @@ async fn online(shared: &Shared, reader: Reader, users: Vec<UserId>) -> Vec<User
     slot_by_slot(shared, online, slot_of_user, read, |_| 0).await
 }
 
-/// What `read` finds in the slots that this node serves, as far as it fits in a page. A slot that fails is left out.
+/// Calls `read` for the items of each slot that this node serves, and returns as many results as fit in a page. A slot
+/// that fails is left out.
 async fn slot_by_slot<T, R, F>(
     shared: &Shared,
     items: Vec<T>,

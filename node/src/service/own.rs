@@ -29,7 +29,7 @@ impl Own {
         self.shared.load()
     }
 
-    /// What this node and the processes that are connected to it find wrong.
+    /// Runs the health checks of this node and of the processes connected to it.
     pub async fn findings(&self) -> Vec<Check> {
         let scopes = [CheckScope::Node, CheckScope::Processes, CheckScope::Serving];
         join_all(scopes.map(|scope| self.shared.check(scope))).await.concat()

@@ -10,7 +10,8 @@ use super::Shared;
 use crate::{clock, cluster::losses, store::StoreError};
 
 impl Shared {
-    /// Compares this node's map with all stores, because the lost nodes may have changed the map without its knowledge.
+    /// Computes the shard map for the surviving nodes. It checks this node's map against all stores, because the lost
+    /// nodes may have made changes that never reached this node.
     pub(super) async fn plan_recovery(&self, survivors: &BTreeSet<NodeId>) -> Result<ShardMap, Refusal> {
         let map = self.map_without_majority(|node| survivors.contains(&node))?;
         let (mut evidence, mut copies) = (StoresEvidence::default(), Vec::new());
@@ -61,8 +62,8 @@ impl Shared {
         Ok(self.raft.recover(state).await?)
     }
 
-    /// Returns the map, unless a leader still has a majority. A non-voter keeps reporting a lost leader, so there only
-    /// a surviving one counts.
+    /// Returns this node's shard map, or refuses if Raft still has a working leader and so needs no recovery. A node
+    /// without a Raft vote keeps reporting a dead leader, so it refuses only if that leader is among the survivors.
     fn map_without_majority(&self, survives: impl Fn(NodeId) -> bool) -> Result<Arc<ShardMap>, Refusal> {
         match self.raft.status().leader.filter(|leader| self.raft.is_led() && (survives(*leader) || self.raft.votes()))
         {

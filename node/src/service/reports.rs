@@ -102,7 +102,8 @@ impl SlotReports {
         found.map_err(|error| self.shared.refusal(&error))
     }
 
-    /// What an earlier attempt has filed. A retry gets that, even if the evidence could not be gathered any more.
+    /// The report that an earlier attempt filed, if any. A retry returns it even if the evidence is no longer
+    /// available.
     async fn earlier(&self, id: ReportId, payload_hash: i64) -> Result<Option<Case>, Refusal> {
         match self.case(id).await? {
             Some((_, filed)) if filed != payload_hash => Err(Refusal::Conflict),

@@ -106,7 +106,8 @@ impl Store {
         self.connect("adopt").await?.query(FENCES, &[]).await?.iter().map(fence).collect()
     }
 
-    /// Which slots [`take_over`](Self::take_over) would find. Only the schema is brought up to date.
+    /// Lists the slots that this store holds and those that have moved away, as a preview of
+    /// [`take_over`](Self::take_over). It runs pending schema migrations, and changes nothing else.
     pub async fn holdings(&self) -> Result<Holdings, StoreError> {
         let mut client = self.connect("adopt").await?;
         self.lock_schema(&client).await?;

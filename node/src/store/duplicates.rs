@@ -32,7 +32,7 @@ pub struct DuplicateKey<'a> {
     pub temp_id: &'a str,
 }
 
-/// What is already committed under a key.
+/// The event that is already committed under an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredEvent {
     pub record: EventRecord,

@@ -92,7 +92,8 @@ impl Store {
         }
     }
 
-    /// The first reports of these slots, whoever owns them. Fails with `SlotsFenced` while one of them changes its store.
+    /// Lists a page of reports in these slots, including slots that other nodes own. Fails with `SlotsFenced` while one
+    /// of the slots moves to another store.
     pub async fn list_reports(&self, slots: &[Slot], read: &ReportsRead) -> Result<Vec<ReportSummary>, StoreError> {
         let slots: Vec<i32> = slots.iter().copied().map(slot_column).collect();
         let params: [&(dyn ToSql + Sync); 7] = [

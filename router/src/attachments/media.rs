@@ -7,7 +7,7 @@ use tertulia_wire::{
 };
 
 const UNKNOWN: &str = "application/octet-stream";
-/// What platforms announce when they do not know what a file holds. Windows announces the last for a CSV file.
+/// Media types that platforms report for files they do not recognise. Windows reports the last one for CSV files.
 const VAGUE: [&str; 4] = [UNKNOWN, "binary/octet-stream", "application/ogg", "application/vnd.ms-excel"];
 
 /// Common types, each with its extensions and its unofficial names. None of them can run scripts in a page.

@@ -1,5 +1,5 @@
 //! Commands that must stay in order within a conversation: those that create an event, blocks (which decide whether an
-//! event is allowed), and kept state (where the last write wins). All are idempotent.
+//! event is allowed), and a user's own state such as drafts (where the last write wins). All are idempotent.
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id};
@@ -67,7 +67,7 @@ impl Ordered {
         }
     }
 
-    /// Whether more than one owner may have to be asked.
+    /// Whether the command may need calls to more than one slot owner.
     pub fn has_steps(&self) -> bool {
         match self {
             Self::Event { append, .. } => {
@@ -86,7 +86,7 @@ impl Ordered {
         }
     }
 
-    /// Whether it is a `dm:send`.
+    /// Whether the command is a `dm:send`.
     pub fn is_message(&self) -> bool {
         matches!(self, Self::Event { append: Append { action: Action::Message { .. }, .. }, .. })
     }
@@ -107,7 +107,9 @@ fn ack(append: Append, body: Option<MessageBody>, appended: Appended) -> Reply {
     let temp_id = append.temp_id.clone();
     let message = match (body, &appended.record) {
         (Some(body), None) => message_event(append, body, &appended),
-        // A reply in a thread, or a message that has a timer or is masked. A retry gets the first ack, whatever has become of the message.
+        // The node returned the stored record, as it does for a thread reply, a disappearing message or a masked one.
+        // If the message has since been edited or deleted, use the request's body, so that a retry gets the original
+        // ack.
         (Some(body), Some(record)) => {
             let (mut event, is_unchanged) = (Event::bare(record), record.is_as_sent());
             event.set_content(is_unchanged.then(|| decode_message(&record.body).ok()).flatten().unwrap_or(body));

@@ -27,7 +27,7 @@ use crate::{
 /// The concurrent slots of one `history:batch`, whose answers may be half a megabyte each.
 const HISTORY_SLOTS_AT_ONCE: usize = 4;
 
-/// What a command has to pass, beside validation and rate limits.
+/// The checks that a command must pass, besides validation and rate limits.
 #[derive(Clone, Copy, Default)]
 pub struct Checks<'a> {
     /// Verifies attached files; see [`plan`].

@@ -54,7 +54,7 @@ impl Attempt {
         Ok(())
     }
 
-    /// The `app_data` of a direct conversation is about its two users, so it goes with either, whoever has set it.
+    /// Erases a direct conversation's `app_data`. It describes both users, so erasing either of them removes it.
     pub(super) async fn erase_app_data(&self, conversation: ConversationId) -> anyhow::Result<()> {
         if self.context.calls.map()?.level() < APP_DATA {
             return Ok(());

@@ -23,7 +23,7 @@ use super::{delay::Urgency, push_items::LazyPush, push_queue::PushQueue, pushes:
 const ARRIVALS_MAX: usize = 16_384;
 /// A step queues about this much, for all its sessions together.
 const STEP_BYTES: usize = 32 * 1024;
-/// What a write to a socket counts for in a step, beside its bytes.
+/// The fixed cost of one socket write, counted against a step's byte budget in addition to the bytes written.
 const WRITE_COST_BYTES: usize = 4 * 1024;
 
 /// A batch, and the node that sent it.

@@ -8,7 +8,7 @@ pub(super) struct FrameCounter {
     /// The frame's head and the first bytes of its payload, as far as they were written.
     start: [u8; START_BYTES_MAX],
     have: usize,
-    /// What is left of a frame whose start is known.
+    /// The remaining part of the current frame, once its header has been parsed.
     rest: Option<Rest>,
 }
 
@@ -55,7 +55,7 @@ impl FrameCounter {
     }
 }
 
-/// What follows the start of a frame; `None` where more of the start is needed.
+/// Parses a frame's first bytes to find how much of it remains. `None` if more bytes are needed.
 fn rest_of(start: &[u8]) -> Option<Rest> {
     let (head_bytes, payload_bytes) = match *start.get(1)? {
         126 => (4, u64::from(u16::from_be_bytes(start.get(2..4)?.try_into().ok()?))),

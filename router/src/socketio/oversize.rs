@@ -35,7 +35,7 @@ pub(super) struct MessageSizes {
     /// The next frame's head without its mask, as far as it was read. A text of one byte is kept whole.
     head: [u8; HEAD_BYTES_MAX],
     have: u8,
-    /// What is left of the frame whose head is known.
+    /// The bytes that remain of the current frame, once its header has been parsed.
     rest_bytes: u32,
     /// The total payload of the current message's frames so far.
     message_bytes: u32,

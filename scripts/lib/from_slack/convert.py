@@ -92,7 +92,8 @@ class Converter:
         for line in self.history(direct, bots):
             if line["type"] == "message" and not has_begun:
                 has_begun = True
-                # Only one of its two users can begin it. This message has disappeared, so nobody sees it.
+                # A direct conversation must begin with a message of one of its users. This one has expired, so nobody
+                # sees it.
                 if members and line["sender"] not in members:
                     about = {"conversation": direct["id"], "at": line["at"]}
                     yield from gone(about, members[0], "tertulia:start:first", timer={"after_s": 1, "from": "sending"})

@@ -40,7 +40,7 @@ def without_tokens(text: str) -> str:
 def emoji(name: str) -> str | None:
     base, _, tone = name.partition("::skin-tone-")
     symbol, modifier = EMOJI.get(base), EMOJI.get(f"skin-tone-{tone}")
-    # With a tone for only one of them, two people would not be drawn as one emoji.
+    # An emoji of two people is not drawn as one glyph if only one of them has a skin tone.
     if symbol and modifier and len(re.findall("[👨👩🧑]", symbol)) < 2:
         return symbol[0] + modifier + symbol[1:].removeprefix("\ufe0f")
     return symbol

@@ -17,7 +17,7 @@ pub(super) struct DeviceResult {
     pub device: Option<DeviceId>,
     pub outcome: &'static str,
     pub detail: Option<String>,
-    /// What it means for the job. `None` if the device has the push, or is gone.
+    /// The job outcome that this result calls for. `None` if the push was accepted, or the device is gone.
     pub done: Option<JobOutcome>,
 }
 

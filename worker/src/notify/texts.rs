@@ -40,7 +40,7 @@ pub struct Texts {
     removes_markup: bool,
 }
 
-/// What the texts are made of.
+/// The inputs for a notification's title and body.
 #[derive(Clone, Copy)]
 pub(super) struct Content<'a> {
     pub sender: Option<&'a str>,

@@ -8,7 +8,7 @@ use super::{Client, ClientError};
 
 impl Client {
     /// Reports a message, a user or a conversation, and returns once the report is stored. The reported user is not
-    /// told. A report of an encrypted message includes its [`disclosure`](Self::disclosure), so moderators can read
+    /// notified. A report of an encrypted message includes its [`disclosure`](Self::disclosure), so moderators can read
     /// that message and open its files.
     ///
     /// # Errors

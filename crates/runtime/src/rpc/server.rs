@@ -37,7 +37,7 @@ use crate::{Holder, PeerName};
 /// How long the last bytes of a connection may take to arrive at the peer.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What a process does with the calls of its peers.
+/// Handles the RPC calls that a process receives from its peers.
 pub trait Service: Send + Sync + 'static {
     /// Handles one call. It runs inline in the connection's reader, in call order, so it must not block: pass slow work
     /// to a task, together with `reply`. Pings and introductions never get here.
@@ -107,7 +107,7 @@ impl Connection {
         self.inner.peer
     }
 
-    /// The join token that the peer has its certificate from.
+    /// The join token with which the peer obtained its certificate.
     pub fn token(&self) -> Option<JoinTokenId> {
         self.inner.token
     }
@@ -329,7 +329,7 @@ impl Connection {
         }
     }
 
-    /// Answers a call of a later release.
+    /// Refuses a call that only a later release knows.
     fn refuse_unknown(&self, id: u64) {
         tracing::debug!(peer = %self.peer(), "received a call that this release does not support");
         let refusal = Refusal::Invalid("this release does not support the call".to_owned());
@@ -373,8 +373,8 @@ async fn read_calls(
             connection.has_room().await;
             match &call {
                 Call::Introduce(introduction) => service.introduced(connection, Some(introduction))?,
-                // The first release sends a ping instead of an introduction. Answer it even if that peer is too old: it
-                // logs the reason for a close only on an established connection.
+                // Peers of Tertulia's first release begin with a ping instead of an introduction. Answer the ping
+                // without checking their version: they log why they were rejected only once the ping has succeeded.
                 Call::Ping => {}
                 _ if !is_introduced => service.introduced(connection, None)?,
                 _ => {}

@@ -11,7 +11,7 @@ pub struct StrangersRead {
     pub approach: Approach,
 }
 
-/// What a user wants to do with another.
+/// The way in which one user wants to reach another, for the permission check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Approach {
     /// Looking the other user up. Allowed if the other is or was in one of the user's conversations.

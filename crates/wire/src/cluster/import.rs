@@ -62,8 +62,8 @@ impl ImportKey {
         &self.0
     }
 
-    /// The event id in this key, if any. An export names a native event by its id, and a second line of that event by
-    /// `ID:word`.
+    /// The event id in this key, if any. An export uses the event id as the line's id, unless the event was itself
+    /// imported. If one event needs a second line, that line's id is `ID:word`.
     pub fn event_id(&self) -> Option<EventId> {
         Self::id_in(&self.0)?.split(':').next()?.parse().ok()
     }
@@ -82,8 +82,8 @@ impl EventRecord {
 }
 
 impl Append {
-    /// An imported name, role or setting makes an event even if it changes nothing. Without one, a repeated import would
-    /// take it for new, and undo what followed it.
+    /// Whether the append comes from an import. An imported name, role or setting creates an event even if it changes
+    /// nothing. Otherwise a repeated import would apply the line again, and undo later changes.
     pub fn is_imported(&self) -> bool {
         ImportKey::id_in(&self.temp_id).is_some()
     }
@@ -130,7 +130,7 @@ pub enum Imported {
 /// An [`Action`] that names messages by their keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ImportAction {
-    /// `direct_peer` as in an [`Append`].
+    /// A new message. `direct_peer` has the same meaning as in [`Append`].
     Message {
         content: ImportContent,
         direct_peer: Option<UserId>,
@@ -161,13 +161,13 @@ pub enum ImportAction {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportContent {
-    /// As [`crate::encode_message`] makes it, without `reply_to`.
+    /// The output of [`crate::encode_message`], without `reply_to`.
     pub body: Bytes,
     pub reply_to: Option<MessageName>,
     pub mentions_all: bool,
 }
 
-/// A message of the same conversation.
+/// A reference to another imported message of the same conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageName {
     pub key: ImportKey,
@@ -202,7 +202,8 @@ impl ImportEntry {
         of_action.max(of_fields)
     }
 
-    /// Whether it is an event with the [`START_ID_PREFIX`], or a mark of one.
+    /// Whether this entry is a synthetic event that an export wrote in place of expired history (see
+    /// [`START_ID_PREFIX`]), or a read receipt that points at such an event.
     pub fn is_of_start(&self) -> bool {
         match &self.what {
             Imported::Event { key, .. } | Imported::Mark { read: Some(MessageName { key, .. }), .. } => {
@@ -212,7 +213,7 @@ impl ImportEntry {
         }
     }
 
-    /// The messages that it names.
+    /// The messages that this entry refers to.
     pub fn names(&self) -> impl Iterator<Item = &MessageName> {
         let names = match &self.what {
             Imported::Event { action, .. } => match action {
@@ -249,9 +250,9 @@ pub enum ImportOutcome {
     Taken,
     /// Imported without its `reply_to` or its thread, because there is no such message.
     TakenUnlinked,
-    /// It was imported before, or changes nothing.
+    /// The entry was imported before, or changes nothing.
     Known,
-    /// It would undo a later change of the same membership or reaction.
+    /// The entry would undo a later change of the same membership or reaction.
     Superseded,
     Refused(String),
 }
@@ -260,7 +261,8 @@ pub enum ImportOutcome {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportProfile {
     pub change: SetProfile,
-    /// The name is one that a token gave: it does not replace a name of the user's own, and the next token replaces it.
+    /// The name came from a sign-in token. It does not replace a name that the user chose, and the next token replaces
+    /// it.
     pub name_from_token: bool,
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub fields: Open<ImportedProfileFields>,

@@ -32,7 +32,7 @@ pub struct ProcessReport {
     pub clock_ms: i64,
 }
 
-/// What a process knows about itself without writing anything.
+/// The status that a process reports about itself. Collecting it has no side effects.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessFacts {
     pub uptime_s: u64,

@@ -223,7 +223,7 @@ pub struct SlotLoad {
     pub events_per_s: f64,
 }
 
-/// What a node's appends to a store cost.
+/// The rate and duration of a node's commits to one store.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct StoreLoad {
     pub store: StoreId,

@@ -6,7 +6,8 @@ use super::{
     joined,
 };
 
-/// What may come before a single opening mark, after it, and after a single closing one.
+/// The punctuation allowed around a single emphasis delimiter such as `*`: before an opening one, after an opening one,
+/// and after a closing one.
 const BEFORE_OPENING: &str = "([\"'¿¡«»“‘„—–、。「『（，：；！？";
 const AFTER_OPENING: &str = "([\"'`@#$¿¡«“‘„「『（";
 const AFTER_CLOSING: &str = ".,;:!?)]\"'-";

@@ -218,7 +218,8 @@ impl Controller {
         self.heartbeats.outages(map, self.node, self.node_timeout, Instant::now())
     }
 
-    /// What to do next, if anything. `balanced` is the map that is known to need no other owners under these outages.
+    /// Decides the controller's next step, if any. `balanced` identifies a map that is already known to need no
+    /// rebalancing under these outages.
     fn next(
         &self,
         map: &ShardMap,

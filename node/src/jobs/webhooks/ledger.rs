@@ -20,13 +20,14 @@ type Key = (EventId, WebhookSubject);
 /// Times in milliseconds.
 #[derive(Debug, Clone, Copy)]
 pub struct LedgerSettings {
-    /// The delay between a job's first and second offer. It doubles with each offer.
+    /// The delay before a job is enqueued a second time, which also reveals whether it has finished. It doubles each
+    /// time.
     pub ask_after_ms: i64,
-    /// The longest time between two offers.
+    /// The longest delay before an unfinished job is enqueued again.
     pub offer_every_ms: i64,
-    /// The most open items per slot.
+    /// The most pending webhooks per slot.
     pub slot_max: usize,
-    /// The most open items over all slots.
+    /// The most pending webhooks over all slots.
     pub items_max: usize,
     /// If above zero, items come only from reading the log, once their events are this old.
     pub delay_ms: i64,
@@ -86,7 +87,7 @@ struct SlotState {
 
 struct Open {
     item: WebhookItem,
-    /// How far the cursor may advance while this item is open. No other item lies between the two.
+    /// How far the cursor may advance while this webhook is pending: a log position just before its event.
     before: EventId,
     due_ms: i64,
     wait_ms: i64,
@@ -119,7 +120,7 @@ impl Ledger {
         }
     }
 
-    /// How many items are open.
+    /// The number of pending webhooks: those seen in a log whose jobs have not finished.
     pub fn len(&self) -> usize {
         self.timers.len()
     }
@@ -162,7 +163,7 @@ impl Ledger {
         }
     }
 
-    /// Records that a commit in the slot did not fit, and must be read from the log.
+    /// Records that a committed batch was dropped because the channel was full, so it must be read from the slot's log.
     pub fn missed(&mut self, slot: Slot, epoch: Epoch) {
         if self.slots.get(&slot).is_some_and(|state| state.epoch == epoch) {
             self.fall_behind(slot);
@@ -225,7 +226,7 @@ impl Ledger {
         due
     }
 
-    /// Reschedules the items of a failed offer for `at_ms`.
+    /// Schedules another attempt at `at_ms` for webhooks that could not be enqueued.
     pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
         for &Due { slot, item } in due {
             let key = (item.event, item.subject);
@@ -259,11 +260,11 @@ impl Ledger {
         cursors
     }
 
-    /// Opens the items that are new. Returns false if a limit is reached; the rest must then be read from the log.
+    /// Adds new webhooks as pending. Returns false if a limit is reached; the rest must then be read from the log.
     fn take(&mut self, slot: Slot, items: Vec<WebhookItem>, now_ms: i64) -> bool {
         let LedgerSettings { ask_after_ms, slot_max, items_max, .. } = self.settings;
         let Some(state) = self.slots.get_mut(&slot) else { return false };
-        // An event's items are opened together, even beyond the bounds.
+        // All webhooks of one event are added together, even if that exceeds the limits.
         for of_event in items.chunk_by(|one, next| one.event == next.event) {
             let event = of_event[0].event;
             if event <= state.read_to {
@@ -283,7 +284,7 @@ impl Ledger {
         true
     }
 
-    /// Leaves the log alone until its next event can be old enough.
+    /// Postpones the next read of the slot's log until its next event can be `delay_ms` old.
     fn pause(&mut self, slot: Slot, reach: PageReach, now_ms: i64) {
         let delay_ms = self.settings.delay_ms;
         let next_ms = match reach {

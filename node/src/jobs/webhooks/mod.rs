@@ -1,4 +1,5 @@
-//! Durable webhooks (ADR 45). Each has a record in a slot, and the slot's owner offers it to the queue until it is final.
+//! Durable webhooks (ADR 45). Each has a record in a slot, and the slot's owner keeps enqueuing its job until the job
+//! is final: delivered or given up.
 //!
 //! - For an event, the record is the log. Each [`follower`] has a [`ledger`] (pure), which decides what is due, and a
 //!   [`driver`], which feeds it, reads the logs, and has the lanes write its cursors.
@@ -39,9 +40,9 @@ use crate::{
     store::{Consumer, Store, StoreError, StoredCursors, Stores, TakenSlot},
 };
 
-/// The most queued batches of a follower. Further ones are read from the store later.
+/// The most committed batches that may wait for one receiver's task. Further ones are read from the store later.
 const QUEUED_BATCHES: usize = 1024;
-/// The most pending webhooks of a follower, per slot and per node. Further ones wait in the logs.
+/// The most pending webhooks of one receiver, per slot and per node. Further ones wait in the logs.
 const SLOT_MAX: usize = 1_000;
 const ITEMS_MAX: usize = 50_000;
 /// The delay before a job's status is first checked. Most jobs have finished by then.
@@ -70,7 +71,7 @@ struct FollowerHandle {
     control: mpsc::UnboundedSender<WebhookInput>,
 }
 
-/// Starts the tasks of each follower.
+/// Starts the background tasks that follow the slots' logs and enqueue jobs for the configured webhook receivers.
 pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> WebhooksHandle {
     let start = |follower: Follower| {
         let (batches, received) = mpsc::channel(QUEUED_BATCHES);
@@ -116,8 +117,8 @@ impl WebhooksHandle {
         if self.followers.is_empty() { Ok(StoredCursors::default()) } else { store.cursors(taken).await }
     }
 
-    /// Call it before the slot's lane is opened. Returns the consumers without a cursor, for which the lane must record
-    /// the log's end.
+    /// Starts following a slot's log. Must be called before the lane accepts writes for the slot. Returns the consumers
+    /// without a cursor, for which the lane must record the log's end.
     pub fn open(&self, taken: &TakenSlot, store: StoreId, cursors: &StoredCursors) -> Vec<Consumer> {
         let TakenSlot { slot, epoch, last_entry: last, .. } = *taken;
         let mut new = Vec::new();
@@ -135,7 +136,7 @@ impl WebhooksHandle {
         }
     }
 
-    /// Reports committed batches. Each slot's must be complete and in order.
+    /// Reports committed batches. A slot's batches must be reported in order, without gaps.
     pub fn committed(&self, groups: &[Committed]) {
         for handle in self.followers.iter() {
             for group in groups {

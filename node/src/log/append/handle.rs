@@ -1,4 +1,4 @@
-//! The bounded queue into a lane.
+//! The bounded queue into a lane: the task that commits the writes of some of a node's slots.
 
 use std::sync::{
     Arc,
@@ -14,7 +14,7 @@ use crate::store::{Consumer, TakenSlot};
 
 /// The capacity of a lane's channel. Above this or the byte limit, commands are refused as `Overloaded`.
 const CHANNEL_COMMANDS: usize = 16 * 1024;
-/// Typing is dropped while more commands than this wait.
+/// Typing indicators are dropped while more commands than this are queued.
 const TYPING_COMMANDS_MAX: usize = 256;
 /// The most cursor updates that may wait in a lane's control channel.
 const CURSORS_WAITING_MAX: usize = 64 * 1024;
@@ -31,7 +31,7 @@ pub enum Request {
     Append(Box<Append>),
     Mark(Mark),
     Block(Block),
-    /// Writes nothing; in here because the lane knows who the members are.
+    /// A typing indicator. It writes nothing, but goes through the lane because the lane has the member list.
     Typing(Typing),
     /// A signal or a part of a streamed message. Writes nothing.
     Live(Box<LiveCall>),
@@ -76,7 +76,8 @@ impl Request {
         }
     }
 
-    /// Whether this is a watermark that clears no history. Those may be delayed, and overtaken by other commands.
+    /// Whether this is a read or delivery receipt that clears no history. Such receipts may be delayed, and overtaken
+    /// by other commands.
     pub(super) fn is_plain_mark(&self) -> bool {
         matches!(self, Self::Mark(mark) if mark.cleared == Seq::ZERO)
     }
@@ -183,7 +184,8 @@ impl LaneHandle {
         self.queue.max_capacity() - self.queue.capacity()
     }
 
-    /// From now on the lane writes the slot. The new consumers begin at its log's end, which the lane's next commit records.
+    /// Makes the lane accept writes for a slot that this node has taken over. `new_consumers` are readers of the slot's
+    /// log (such as webhooks) that have no cursor yet. The next commit stores the log's current end as their cursor.
     pub fn open(&self, taken: TakenSlot, new_consumers: Vec<Consumer>) {
         // The receiver is gone only during shutdown.
         let _ = self.control.send(Control::Open { taken, new_consumers });
@@ -193,8 +195,8 @@ impl LaneHandle {
         let _ = self.control.send(Control::Close(slot));
     }
 
-    /// Records that a consumer has handled the slot up to this entry. It is dropped if too many are queued, because the
-    /// next one supersedes it.
+    /// Records that a consumer has handled the slot's log up to `event`. The update is dropped if too many are queued,
+    /// which is safe because the next update supersedes it.
     pub fn advance_cursor(&self, slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId) {
         if self.cursors_waiting.fetch_add(1, Ordering::Relaxed) >= CURSORS_WAITING_MAX
             || self.control.send(Control::Cursor { slot, epoch, consumer, event }).is_err()

@@ -76,7 +76,7 @@ pub struct Claimed {
     pub unsent: Milestones,
 }
 
-/// What was done for a claimed row.
+/// The outcome of the background work on one report, to be written to its row.
 #[derive(Debug)]
 pub struct Settled {
     pub id: ReportId,

@@ -59,7 +59,7 @@ impl RetentionRules {
     }
 }
 
-/// What one step has done.
+/// The result of one step of a retention sweep.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ExpiryStep {
     /// The messages whose timers ran out.

@@ -51,13 +51,13 @@ pub struct ConversationSummary {
     /// The two users of a direct conversation.
     #[serde(skip_serializing_if = "Option::is_none")]
     user_ids: Option<Vec<UserId>>,
-    /// From its settings.
+    /// The conversation's `type` setting: the app's category for it, such as `match` or `order`.
     #[serde(skip_serializing_if = "Option::is_none")]
     r#type: Option<String>,
-    /// From its settings.
+    /// The app's key that distinguishes this direct conversation from others between the same two users.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
-    /// From its settings.
+    /// Whether the conversation is closed (its `closed` setting).
     closed: bool,
     /// The number of members.
     members: u64,

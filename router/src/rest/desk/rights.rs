@@ -7,11 +7,11 @@ use axum::http::Method;
 use self::Shows::{Facts, Writing};
 use crate::auth::staff::StaffRole::{self, Admin, Moderator, Support};
 
-/// What a response can hold.
+/// How sensitive a response's data can be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Shows {
     Facts,
-    /// What people wrote, or who wrote when: the request needs a reason.
+    /// Users' content, or who wrote when. Staff must give a reason for such a request.
     Writing,
 }
 

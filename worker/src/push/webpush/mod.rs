@@ -189,7 +189,7 @@ impl Inner {
         }
     }
 
-    /// What the service worker gets. By the tag, a conversation has one notification, as on Android.
+    /// The JSON that the service worker receives. `tag` keeps one notification per conversation, as on Android.
     fn payload(&self, target: &Target, push: Push<'_>) -> Value {
         let data = data(target, push, &self.app_scheme);
         let Push::Show(it) = push else { return json!({ "data": data }) };

@@ -37,7 +37,7 @@ macro_rules! calls {
                 }
             }
 
-            /// What a router counts this call against. `None` if it is not limited.
+            /// The rate limit that a router applies to this call, if any.
             pub fn rate(&self) -> Option<Rate> {
                 match self {
                     $(Self::$call $(($payload))? $({ $($field),+ })? => rule!(rate $rules $($payload)?),)+

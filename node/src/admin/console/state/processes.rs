@@ -13,7 +13,7 @@ use crate::admin::console::{
     measure::{Activity, Distribution, Measured, Percentiles, Targets},
 };
 
-/// What is unknown, or does not apply to the role, is `None`.
+/// One row of the console's process table. A field is `None` if it is unknown or does not apply to the role.
 #[derive(Debug, Serialize)]
 pub struct ProcessLine {
     pub name: String,

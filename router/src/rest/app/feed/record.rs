@@ -43,17 +43,17 @@ pub enum RecordType {
 pub enum FeedData {
     Event(Box<Event>),
     Expired(ExpiredMessage),
-    /// Of `conversation.trimmed`: the events up to `floor_seq` have expired.
+    /// The data of `conversation.trimmed`: the events up to `floor_seq` have expired.
     Trimmed {
         conversation_id: ConversationId,
         floor_seq: Seq,
     },
-    /// Of `user.erased`.
+    /// The data of `user.erased`.
     Erased {
         pseudonym: String,
         started_at_ms: i64,
     },
-    /// Of `user.merged`.
+    /// The data of `user.merged`.
     Merged {
         user_id: UserId,
         into: UserId,
@@ -61,7 +61,7 @@ pub enum FeedData {
     },
 }
 
-/// Of `message.expired`: the message has lost its content.
+/// The data of `message.expired`: the message has lost its content.
 #[derive(Serialize, ToSchema)]
 // Otherwise an edit would match this schema too.
 #[serde(deny_unknown_fields)]

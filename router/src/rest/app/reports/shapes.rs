@@ -101,9 +101,9 @@ pub struct ReportDetails {
     pub summary: ReportSummary,
     /// The reporter's words. They are dropped with the evidence.
     pub comment: Option<String>,
-    /// The words of whoever resolved the report.
+    /// The note that was given when the report was resolved.
     pub note: Option<String>,
-    /// `null` once it is dropped.
+    /// `null` once the evidence has been deleted.
     pub evidence: Option<ReportEvidence>,
 }
 
