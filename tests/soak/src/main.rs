@@ -46,7 +46,7 @@ pub struct Options {
     /// How long people chat.
     #[arg(long, default_value_t = 30.0, value_parser = parse_minutes)]
     minutes: f64,
-    /// Events a second, over all people. The default is about half of what two cores can (docs/concepts/performance.md). For half
+    /// Events a second, over all people. The default is about half of what two cores can (tests/soak/README.md). For half
     /// of what another machine can: half of the acked/s of `scripts/bench` without --rate.
     #[arg(long, default_value_t = 6000.0, value_parser = parse_rate)]
     rate: f64,
