@@ -27,7 +27,7 @@ function library(name, edit) {
 
 const TEXT = "tertulia-client/text/vendor";
 
-/** Path in `chat` → content. */
+/** Path in `elements` → content. */
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
@@ -36,5 +36,5 @@ export const vendored = () => ({
 });
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  for (const [name, text] of Object.entries(vendored())) writeFileSync(new URL(`chat/${name}`, import.meta.url), text);
+  for (const [name, text] of Object.entries(vendored())) writeFileSync(new URL(`elements/${name}`, import.meta.url), text);
 }

@@ -21,7 +21,7 @@ NOT_LINKED = {"tests", "test", "benches", "examples", "docs", "doc"}
 VENDORED = {
     "linkify-it": "client/typescript/src/text/vendor/linkify-it.js",
     "uc.micro": "client/typescript/src/text/vendor/uc.micro.js",
-    "unicode-emoji-json": "web/chat/vendor/emoji.js",
+    "unicode-emoji-json": "web/elements/vendor/emoji.js",
 }
 # Not in the workspace. The router has it as WebAssembly, for the chat page.
 ENGINE, ENGINE_MANIFEST = "tertulia-vodozemac", "--manifest-path=client/web-encryption/wasm/Cargo.toml"

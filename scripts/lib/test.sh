@@ -92,7 +92,7 @@ test_web() {
 }
 
 # Checks the types of the React packages and their examples, and runs their tests that need no cluster.
-test_react() { if_changed check_react client/{react,typescript,web-encryption} examples tests/sqlite web/chat; }
+test_react() { if_changed check_react client/{react,typescript,web-encryption} examples tests/sqlite web/{chat,elements}; }
 
 check_react() {
     install_node_tools client/react

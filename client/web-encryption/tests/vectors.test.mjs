@@ -14,6 +14,6 @@ test("WebAssembly and WebCrypto give the shared vectors", async () => {
 });
 
 test("so does the chat page's copy of the module", async () => {
-  const copy = await WebAssembly.compile(read("../../../web/chat/vendor/vodozemac.wasm"));
+  const copy = await WebAssembly.compile(read("../../../web/elements/vendor/vodozemac.wasm"));
   assert.deepEqual(...(await runVectors(vectors, wasmEngine(copy))));
 });

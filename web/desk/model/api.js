@@ -1,6 +1,6 @@
 // Requests to the router. The desk uses the routes under /v1/app, as an app's back end does.
 
-import { internalUserId } from "../../chat/tertulia-client/model/ids.js";
+import { internalUserId } from "../../elements/tertulia-client/model/ids.js";
 
 const TIMEOUT_MS = 20_000;
 

@@ -1,6 +1,6 @@
 // Users' names, fetched in batches.
 
-import { shortId, withoutControls } from "../../chat/words/names.js";
+import { shortId, withoutControls } from "../../elements/words/names.js";
 
 export const APP = "0".repeat(26);
 const BATCH_MAX = 25;

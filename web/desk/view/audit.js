@@ -1,7 +1,7 @@
 // The audit log, newest first. Its filters are in the address.
 
-import { h } from "../../chat/ui/dom.js";
-import { field } from "../../chat/ui/fields.js";
+import { h } from "../../elements/ui/dom.js";
+import { field } from "../../elements/ui/fields.js";
 import { hrefOf } from "../model/places.js";
 import { actionText, actorOf, dateAndTime, plain } from "../words/labels.js";
 import { heading, nothing, paged, tag, time, titles, userLink } from "./parts.js";

@@ -1,8 +1,8 @@
 // A conversation: its members, and its log as far as the role may see it.
 
-import { avatar } from "../../chat/ui/avatar.js";
-import { fill, h } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
+import { avatar } from "../../elements/ui/avatar.js";
+import { fill, h } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
 import { conversationPath } from "../model/api.js";
 import { hrefOf } from "../model/places.js";
 import { failureText } from "../words/failures.js";

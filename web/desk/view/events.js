@@ -1,11 +1,11 @@
 // An event of a log or of evidence. Text is shown as it was typed: no formatting can hide a part, and no link is live.
 
-import { avatar } from "../../chat/ui/avatar.js";
-import { button, h, iconButton } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
-import { groupText } from "../../chat/words/group-text.js";
-import { isolated, withoutControls } from "../../chat/words/names.js";
-import { sizeText } from "../../chat/words/summaries.js";
+import { avatar } from "../../elements/ui/avatar.js";
+import { button, h, iconButton } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
+import { groupText } from "../../elements/words/group-text.js";
+import { isolated, withoutControls } from "../../elements/words/names.js";
+import { sizeText } from "../../elements/words/summaries.js";
 import { conversationPath } from "../model/api.js";
 import { PICTURES } from "../model/encrypted-files.js";
 import { failureText } from "../words/failures.js";

@@ -1,7 +1,7 @@
 // A report's evidence: the reported message among those around it, and how far it can be trusted.
 
-import { h } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
+import { h } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
 import { reportPath } from "../model/api.js";
 import { ENCRYPTED_TYPE, decryptedUrl } from "../model/encrypted-files.js";
 import { eventRow } from "./events.js";

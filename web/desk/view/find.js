@@ -1,8 +1,8 @@
 // Finds a user, a conversation or a report by its id.
 
-import { h } from "../../chat/ui/dom.js";
-import { field } from "../../chat/ui/fields.js";
-import * as icons from "../../chat/ui/icons.js";
+import { h } from "../../elements/ui/dom.js";
+import { field } from "../../elements/ui/fields.js";
+import * as icons from "../../elements/ui/icons.js";
 import { Failure, conversationPath, request, userPath } from "../model/api.js";
 import { hrefOf } from "../model/places.js";
 import { form } from "./forms.js";

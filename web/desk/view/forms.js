@@ -1,19 +1,19 @@
 // Forms that call the server: they show a failure in place, and cannot be sent twice at once.
 
-import { openDialog } from "../../chat/ui/dialog.js";
-import { button, h } from "../../chat/ui/dom.js";
-import { errorLine, field } from "../../chat/ui/fields.js";
+import { openDialog } from "../../elements/ui/dialog.js";
+import { button, h } from "../../elements/ui/dom.js";
+import { errorLine, field } from "../../elements/ui/fields.js";
 import { newTempId } from "../model/api.js";
 import { failureText } from "../words/failures.js";
 import { note } from "./parts.js";
-import * as icons from "../../chat/ui/icons.js";
+import * as icons from "../../elements/ui/icons.js";
 
-/** @typedef {import("../../chat/ui/dom.js").Child} Child */
+/** @typedef {import("../../elements/ui/dom.js").Child} Child */
 
 /** In characters, of three bytes at most: within the server's limits for reasons and notes. */
 const REASON_MAX = 160;
 
-export const reasonInput = (/** @type {import("../../chat/ui/dom.js").Properties} */ properties = {}) =>
+export const reasonInput = (/** @type {import("../../elements/ui/dom.js").Properties} */ properties = {}) =>
   h("input", { type: "text", required: true, pattern: ".*\\S.*", maxlength: REASON_MAX, ...properties });
 
 /**

@@ -1,8 +1,8 @@
 // The navigation, and the screen that the address names.
 
-import { avatar } from "../../chat/ui/avatar.js";
-import { h, iconButton } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
+import { avatar } from "../../elements/ui/avatar.js";
+import { h, iconButton } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
 import { hrefOf, placeOf } from "../model/places.js";
 import { ROLES } from "../words/labels.js";
 import { auditScreen } from "./audit.js";

@@ -1,14 +1,14 @@
 // Small pieces that the desk's screens share.
 
-import { avatar } from "../../chat/ui/avatar.js";
-import { button, fill, h } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
-import { exactTime } from "../../chat/words/time.js";
+import { avatar } from "../../elements/ui/avatar.js";
+import { button, fill, h } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
+import { exactTime } from "../../elements/words/time.js";
 import { hrefOf } from "../model/places.js";
 import { failureText } from "../words/failures.js";
 import { ago } from "../words/labels.js";
 
-/** @typedef {import("../../chat/ui/dom.js").Child} Child */
+/** @typedef {import("../../elements/ui/dom.js").Child} Child */
 
 const TOAST_MS = 6_000;
 const toasts = h("div", { class: "toasts", role: "status" });

@@ -1,7 +1,7 @@
 // The queue of reports and held messages, and beside it the one that is open.
 
-import { h, iconButton } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
+import { h, iconButton } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
 import { hrefOf } from "../model/places.js";
 import { blank } from "./parts.js";
 import { chosenReport, reportList } from "./report-list.js";

@@ -1,8 +1,8 @@
 // Reports as rows. They hold nothing that anybody wrote.
 
-import { h } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
-import { isolated } from "../../chat/words/names.js";
+import { h } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
+import { isolated } from "../../elements/words/names.js";
 import { hrefOf } from "../model/places.js";
 import { isUrgent, plain, reportTitle } from "../words/labels.js";
 import { paged, tag, time, titles } from "./parts.js";

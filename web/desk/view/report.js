@@ -1,8 +1,8 @@
 // One report: who and what, its evidence once a reason is given, and the decision.
 
-import { fill, h } from "../../chat/ui/dom.js";
-import { field } from "../../chat/ui/fields.js";
-import * as icons from "../../chat/ui/icons.js";
+import { fill, h } from "../../elements/ui/dom.js";
+import { field } from "../../elements/ui/fields.js";
+import * as icons from "../../elements/ui/icons.js";
 import { reportPath } from "../model/api.js";
 import { hrefOf } from "../model/places.js";
 import { actorOf, dateAndTime, isUrgent, plain, reportTitle } from "../words/labels.js";

@@ -1,7 +1,7 @@
 // The screen before a sign-in.
 
-import { h } from "../../chat/ui/dom.js";
-import { field, select } from "../../chat/ui/fields.js";
+import { h } from "../../elements/ui/dom.js";
+import { field, select } from "../../elements/ui/fields.js";
 import { depart, signInAsAnybody } from "../model/session.js";
 import { ROLES } from "../words/labels.js";
 import { form } from "./forms.js";

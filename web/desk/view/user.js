@@ -1,8 +1,8 @@
 // A user: sanctions, reports, conversations, sessions and devices. Nothing here is what they wrote.
 
-import { avatar } from "../../chat/ui/avatar.js";
-import { button, h } from "../../chat/ui/dom.js";
-import * as icons from "../../chat/ui/icons.js";
+import { avatar } from "../../elements/ui/avatar.js";
+import { button, h } from "../../elements/ui/dom.js";
+import * as icons from "../../elements/ui/icons.js";
 import { userPath } from "../model/api.js";
 import { hrefOf } from "../model/places.js";
 import { SANCTIONS, counted, dateAndTime, plain, platformName } from "../words/labels.js";

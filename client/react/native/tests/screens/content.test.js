@@ -18,7 +18,7 @@ const read = (path) => readFileSync(require.resolve(path), "utf8");
 
 test("colours, sizes, icons and emoji are the chat page's: if not, run design.cjs", () => {
   expect({ ...design }).toEqual(page);
-  expect(read("../../src/screens/vendor/emoji.ts")).toBe(read("../../../../../web/chat/vendor/emoji.js"));
+  expect(read("../../src/screens/vendor/emoji.ts")).toBe(read("../../../../../web/elements/vendor/emoji.js"));
 });
 
 test("a placeholder reaches the native decoder at full length and with a size, or not at all", () => {

@@ -4,7 +4,7 @@
 const { readFileSync, writeFileSync } = require("node:fs");
 const { runInNewContext } = require("node:vm");
 
-const read = (path) => readFileSync(`${__dirname}/../../../../../web/chat/${path}`, "utf8");
+const read = (path) => readFileSync(`${__dirname}/../../../../../web/elements/${path}`, "utf8");
 const css = read("style/tokens.css");
 const camel = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
 const table = (pattern, valueOf) =>
