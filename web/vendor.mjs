@@ -1,8 +1,10 @@
-// Copies libraries from the packages of package-lock.json into the chat page and the client: `npm run vendor`.
+// Copies libraries from the packages of package-lock.json into the elements and the client: `npm run vendor`.
 // So building the router needs no npm, and the client has no dependencies.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+
+import { buildSync } from "esbuild";
 
 /** Newer ones are empty boxes on many systems. */
 const EMOJI_VERSION_MAX = 14;
@@ -25,11 +27,25 @@ function library(name, edit) {
   return `/*! ${name}\n${read(`${name}/${name === "uc.micro" ? "LICENSE.txt" : "LICENSE"}`)}*/\n// @ts-nocheck\n${code}`;
 }
 
+/** Some exports of a package, with its dependencies, minified. */
+function bundle(name, exports, licence) {
+  const stdin = { contents: `export { ${exports} } from "${name}";`, resolveDir: import.meta.dirname };
+  const [{ text }] = buildSync({ stdin, bundle: true, minify: true, format: "esm", write: false }).outputFiles;
+  return `/*! ${name}\n${licence}*/\n// @ts-nocheck\n${text}`;
+}
+
+const FORMATJS = ["intl-messageformat", "@formatjs/icu-messageformat-parser", "@formatjs/icu-skeleton-parser", "@formatjs/fast-memoize"];
+const formatJsLicences = () => [...new Set(FORMATJS.map((name) => read(`${name}/LICENSE.md`)))].join("\n");
+/** Its package names the MIT licence, and lacks the text. */
+const thumbHashLicence = () => read("linkify-it/LICENSE").replace(/^Copyright.*/m, "Copyright (c) 2023 Evan Wallace");
+
 const TEXT = "tertulia-client/text/vendor";
 
 /** Path in `elements` → content. */
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
+"vendor/intl-messageformat.js": bundle("intl-messageformat", "IntlMessageFormat", formatJsLicences()),
+"vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.
   [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),

@@ -3,7 +3,7 @@
 const SVG = "http://www.w3.org/2000/svg";
 
 /** A line icon of 24 × 24 from path data. */
-function icon(/** @type {string[]} */ ...paths) {
+export function icon(/** @type {string[]} */ ...paths) {
   const svg = document.createElementNS(SVG, "svg");
   svg.setAttribute("viewBox", "0 0 24 24");
   svg.setAttribute("class", "icon");
