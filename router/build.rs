@@ -1,6 +1,7 @@
-//! Prepares `web/chat` and `web/desk` for embedding: every file, plain and compressed. The build needs no npm.
+//! Prepares the chat page, the elements and the desk for embedding: every file, plain and compressed. It needs no npm.
 
 use std::{
+    collections::BTreeMap,
     env,
     fmt::Write as _,
     fs,
@@ -9,67 +10,107 @@ use std::{
 };
 
 use flate2::{Compression, write::GzEncoder};
+use sha2::{Digest, Sha256};
 
 const WEB: &str = "../web";
-const PAGES: [&str; 2] = ["../web/chat", "../web/desk"];
-/// Entry points of the client that the chat page does not import.
-const NOT_IMPORTED: [&str; 4] =
-    ["tertulia-client/files", "tertulia-client/push", "tertulia-client/sqlite", "tertulia-client/views"];
-/// How the encryption imports the client, and how a browser finds it.
-const CLIENT_IMPORTS: [&str; 2] = [r#"from "tertulia-client";"#, r#"from "/tertulia-client/index.js";"#];
+const FOLDERS: [&str; 3] = ["chat", "desk", "elements"];
+/// The ends of paths that no browser loads.
+const NOT_SERVED: [&str; 9] = [
+    "tests",
+    "dist",
+    "node_modules",
+    "README.md",
+    "package.json",
+    "tsconfig.json",
+    "tertulia-client/files/node.js",
+    "tertulia-client/push",
+    "tertulia-client/sqlite",
+];
+/// Modules with a fixed URL, and what each re-exports from a URL that browsers may cache for good.
+const ENTRY_POINTS: [(&str, &str); 2] = [("app.js", "chat/app.js"), ("elements.js", "elements/index.js")];
+
+/// Contents by their path relative to `web/`. Sorted, so that builds are reproducible.
+type Files = BTreeMap<String, Vec<u8>>;
 
 fn main() -> io::Result<()> {
-    // The chat page has these as links.
-    println!("cargo::rerun-if-changed=../client/typescript/src");
-    println!("cargo::rerun-if-changed=../client/web-encryption/src");
-    let mut files = Vec::new();
-    for page in PAGES {
-        println!("cargo::rerun-if-changed={page}");
-        files.extend(files_below(Path::new(page))?);
+    let mut files = Files::new();
+    for folder in FOLDERS {
+        // Cargo follows the links to the client and to the phone's texts.
+        println!("cargo::rerun-if-changed={WEB}/{folder}");
+        read_folder(&Path::new(WEB).join(folder), &mut files)?;
     }
+    files.insert("elements/style/sheet.js".to_owned(), style_sheet(&files).into_bytes());
+    let version = version(&files);
+    println!("cargo::rustc-env=WEB_VERSION={version}");
+    for (name, target) in ENTRY_POINTS {
+        files.insert(name.to_owned(), format!("export * from \"./static/{version}/{target}\";\n").into_bytes());
+    }
+    write(&files)
+}
+
+fn read_folder(folder: &Path, files: &mut Files) -> io::Result<()> {
+    for entry in folder.read_dir()? {
+        let file = entry?.path();
+        let path = file.strip_prefix(WEB).expect("it was found there").to_string_lossy().into_owned();
+        if path.contains("/.") || path.ends_with(".ts") || NOT_SERVED.iter().any(|end| file.ends_with(end)) {
+            continue;
+        }
+        if file.is_dir() {
+            read_folder(&file, files)?;
+        } else if path.ends_with(".json") {
+            // Firefox before 138 cannot import JSON.
+            let json: String = fs::read_to_string(file)?.lines().map(str::trim).collect();
+            files.insert(path + ".js", format!("export default {json};").into_bytes());
+        } else if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("elements/vendor/") {
+            let source = with_browser_imports(&path, &fs::read_to_string(file)?);
+            files.insert(path, stripped(&source).into_bytes());
+        } else {
+            files.insert(path, fs::read(file)?);
+        }
+    }
+    Ok(())
+}
+
+/// The encryption imports the client by its package name, and a host page has no import map for that.
+fn with_browser_imports(path: &str, source: &str) -> String {
+    let up = "../".repeat(path.matches('/').count() - 1);
+    source
+        .replace(r#"from "tertulia-client";"#, &format!(r#"from "{up}tertulia-client/index.js";"#))
+        .replace(r#".json" with { type: "json" }"#, r#".json.js""#)
+        .replace(r#".json", { with: { type: "json" } }"#, r#".json.js""#)
+}
+
+/// A module with the text of the style sheets that `index.css` imports.
+fn style_sheet(files: &Files) -> String {
+    let text = |name: &str| {
+        let path = format!("elements/style/{}", name.trim_start_matches("./"));
+        String::from_utf8_lossy(files.get(&path).unwrap_or_else(|| panic!("there is no web/{path}")))
+    };
+    let css: String = text("index.css").split('"').skip(1).step_by(2).map(text).collect();
+    // Rust's escapes in a string are valid in JavaScript.
+    format!("export default {css:?};")
+}
+
+fn version(files: &Files) -> String {
+    let hash = files.iter().fold(Sha256::new(), |hash, (path, bytes)| hash.chain_update(path).chain_update(bytes));
+    hash.finalize()[..6].iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn write(files: &Files) -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
     let mut list = String::from("&[\n");
-    for (number, file) in files.iter().enumerate() {
-        let path = file.strip_prefix(WEB).expect("it was found there").to_string_lossy();
-        let mut bytes = fs::read(file)?;
-        if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("chat/vendor/") {
-            // An import map would need an inline script, which the page's policy forbids.
-            let source = String::from_utf8_lossy(&bytes).replace(CLIENT_IMPORTS[0], CLIENT_IMPORTS[1]);
-            bytes = stripped(&source).into_bytes();
-        }
+    for (number, (path, bytes)) in files.iter().enumerate() {
         let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
-        gzip.write_all(&bytes)?;
-        fs::write(out.join(number.to_string()), &bytes)?;
+        gzip.write_all(bytes)?;
+        fs::write(out.join(number.to_string()), bytes)?;
         fs::write(out.join(format!("{number}.gz")), gzip.finish()?)?;
         writeln!(
             list,
             r#"Embedded {{ path: {path:?}, plain: include_bytes!("{number}"), gzip: include_bytes!("{number}.gz") }},"#
         )
-        .expect("a string takes everything");
+        .expect("writing to a string cannot fail");
     }
     fs::write(out.join("page.rs"), list + "]\n")
-}
-
-/// Sorted, so that builds are reproducible. Hidden files, tests and files for the type checker are not served.
-fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut files = Vec::new();
-    for entry in folder.read_dir()? {
-        let entry = entry?;
-        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-        if name.starts_with('.') || name.ends_with(".ts") || name == "tsconfig.json" || name == "tests" {
-            continue;
-        }
-        if NOT_IMPORTED.iter().any(|entry_point| path.ends_with(entry_point)) {
-            continue;
-        }
-        if path.is_dir() {
-            files.extend(files_below(&path)?);
-        } else {
-            files.push(path);
-        }
-    }
-    files.sort();
-    Ok(files)
 }
 
 /// Removes indentation, most line ends, comments that begin a line, and types within a line: they are a third of the page.

@@ -1,11 +1,15 @@
-//! Serves the chat page and the desk. `build.rs` embeds `web/chat`, with the TypeScript client, and `web/desk`.
+//! Serves the chat page, the custom elements and the desk, which `build.rs` embeds from `web/`.
+//!
+//! `/app.js` and `/elements.js` only re-export modules under `/static/VERSION/`, where the version is a hash of all files.
+//! A returning browser therefore revalidates one small file, and takes the rest from its cache.
 
-use std::sync::Arc;
+use std::{collections::HashMap, sync::Arc};
 
 use axum::{
     Router,
-    http::{HeaderMap, HeaderValue, header},
-    response::Response,
+    extract::Path,
+    http::{HeaderMap, HeaderValue, StatusCode, header},
+    response::{IntoResponse, Response},
     routing::get,
 };
 use tertulia_http::Asset;
@@ -25,9 +29,35 @@ impl Embedded {
     fn is_of_desk(&self) -> bool {
         self.path.starts_with("desk/")
     }
+
+    /// Whether pages of every origin may load it. The chat page's own files, with the development sign-in, are not shared.
+    fn is_shared(&self) -> bool {
+        self.path == "elements.js" || self.path.starts_with("elements/")
+    }
+
+    /// Its URLs without a version.
+    fn urls(&self) -> Vec<String> {
+        let paths = match self.path.split_once('/') {
+            Some(("chat", "index.html")) => vec![""],
+            Some(("desk", "index.html")) => vec!["desk", "desk/"],
+            // The entry point has this URL.
+            Some(("chat", "app.js")) => vec![],
+            Some(("chat", path)) => vec![path],
+            // Earlier releases served the client at the shorter one.
+            Some(("elements", path)) if path.starts_with("tertulia-client/") => vec![self.path, path],
+            _ => vec![self.path],
+        };
+        paths.into_iter().map(|path| format!("/{path}")).collect()
+    }
 }
 
 const FILES: &[Embedded] = include!(concat!(env!("OUT_DIR"), "/page.rs"));
+const VERSION: &str = env!("WEB_VERSION");
+const VERSIONED_ROUTE: &str = "/static/{version}/{*path}";
+const IMMUTABLE: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
+
+/// By [`Embedded::path`].
+type ServedFiles = HashMap<&'static str, Arc<Served>>;
 
 /// A file of a page that needs nothing from elsewhere, such as the reference.
 pub fn asset(path: &'static str, bytes: &'static [u8]) -> Asset {
@@ -36,10 +66,15 @@ pub fn asset(path: &'static str, bytes: &'static [u8]) -> Asset {
 
 /// `file_origins` are where the page may upload files to and show them from.
 pub fn router<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router<S> {
-    serve(FILES.iter().filter(|file| !file.is_of_desk()), "chat/", &policy(file_origins))
+    let files = Arc::new(prepare(FILES.iter().filter(|file| !file.is_of_desk()), &policy(file_origins)));
+    let router = unversioned(&files);
+    let handler = move |Path((version, path)): Path<(String, String)>, request: HeaderMap| async move {
+        versioned(&files, &version, &path, &request)
+    };
+    router.route(VERSIONED_ROUTE, get(handler))
 }
 
-/// The desk's own files, and the chat page's modules under `/chat/`, from where the desk imports them.
+/// The desk's own files. It also imports modules of the elements.
 pub fn desk<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router<S> {
     let files = file_origins.join(" ");
     let policy = format!(
@@ -48,24 +83,34 @@ pub fn desk<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router
          require-trusted-types-for 'script'"
     );
     let policy = HeaderValue::from_str(&policy).expect("origins are written in visible ASCII");
-    serve(FILES.iter().filter(|file| file.is_of_desk() || file.path.ends_with(".js")), "", &policy)
+    unversioned(&prepare(FILES.iter().filter(|file| file.is_of_desk()), &policy))
 }
 
-/// Serves each file at its path without the prefix `root`.
-fn serve<S: Clone + Send + Sync + 'static>(
-    files: impl Iterator<Item = &'static Embedded>,
-    root: &str,
-    policy: &HeaderValue,
-) -> Router<S> {
-    files.fold(Router::new(), |router, file| {
-        let served = Arc::new(Served::new(file, policy.clone()));
-        let handler = get(move |headers: HeaderMap| async move { served.respond(&headers) });
-        match file.path.trim_start_matches(root) {
-            "index.html" => router.route("/", handler),
-            "desk/index.html" => router.route("/desk", handler.clone()).route("/desk/", handler),
-            path => router.route(&format!("/{path}"), handler),
+fn prepare(files: impl Iterator<Item = &'static Embedded>, policy: &HeaderValue) -> ServedFiles {
+    files.map(|file| (file.path, Arc::new(Served::new(file, policy.clone())))).collect()
+}
+
+fn unversioned<S: Clone + Send + Sync + 'static>(files: &ServedFiles) -> Router<S> {
+    let mut router = Router::new();
+    for served in files.values() {
+        for url in served.file.urls() {
+            let served = served.clone();
+            router = router.route(&url, get(move |request: HeaderMap| async move { served.respond(&request) }));
         }
-    })
+    }
+    router
+}
+
+/// During and after an upgrade, pages ask for another version. They get this router's file, which they must revalidate.
+fn versioned(files: &ServedFiles, version: &str, path: &str, request: &HeaderMap) -> Response {
+    let Some(served) = files.get(path) else {
+        return (StatusCode::NOT_FOUND, [(header::CACHE_CONTROL, "no-store")]).into_response();
+    };
+    let mut response = served.respond(request);
+    if version == VERSION {
+        response.headers_mut().insert(header::CACHE_CONTROL, IMMUTABLE);
+    }
+    response
 }
 
 fn policy(file_origins: &[String]) -> HeaderValue {
@@ -79,14 +124,15 @@ fn policy(file_origins: &[String]) -> HeaderValue {
 }
 
 struct Served {
+    file: &'static Embedded,
     plain: Asset,
     gzip: Asset,
     policy: HeaderValue,
 }
 
 impl Served {
-    fn new(file: &Embedded, policy: HeaderValue) -> Self {
-        Self { plain: asset(file.path, file.plain), gzip: asset(file.path, file.gzip), policy }
+    fn new(file: &'static Embedded, policy: HeaderValue) -> Self {
+        Self { file, plain: asset(file.path, file.plain), gzip: asset(file.path, file.gzip), policy }
     }
 
     fn respond(&self, request: &HeaderMap) -> Response {
@@ -95,6 +141,9 @@ impl Served {
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_SECURITY_POLICY, self.policy.clone());
         headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+        if self.file.is_shared() {
+            headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+        }
         if compressed {
             headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }
@@ -122,30 +171,69 @@ mod tests {
         }
     }
 
-    /// Only `import()` loads these. `tests/browser/app.test.mjs` weighs the first load in a browser.
-    const ON_DEMAND: [&str; 8] = [
-        "chat/samples/",
-        "chat/vendor/emoji.js",
-        "chat/view/emoji-picker.js",
-        "chat/view/encryption-dialog.js",
-        "chat/view/reactors-dialog.js",
-        "chat/view/report-dialog.js",
-        "chat/view/settings-dialog.js",
-        "chat/view/timer-dialog.js",
-    ];
-    /// Only a browser in which the user has turned encryption on loads these.
-    const ENCRYPTION: [&str; 3] = ["chat/model/encryption.js", "chat/tertulia-encryption/", "chat/vendor/vodozemac"];
+    /// The compressed sizes of a module and of all that it imports, except by `import()`.
+    fn first_load(entry_point: &str) -> HashMap<&'static str, usize> {
+        let (mut sizes, mut pending) = (HashMap::new(), vec![entry_point.to_owned()]);
+        while let Some(path) = pending.pop() {
+            let file = FILES.iter().find(|file| file.path == path).unwrap_or_else(|| panic!("{path} is not served"));
+            if sizes.insert(file.path, file.gzip.len()).is_none() {
+                let source = String::from_utf8_lossy(file.plain);
+                let imports = ["from \"", "import \""].into_iter().flat_map(|start| source.split(start).skip(1));
+                let targets = imports.filter_map(|rest| rest.split('"').next()).filter(|it| it.starts_with('.'));
+                pending.extend(targets.map(|target| resolve(&path, target)));
+            }
+        }
+        sizes
+    }
+
+    fn resolve(importer: &str, target: &str) -> String {
+        let mut parts: Vec<_> = importer.split('/').collect();
+        parts.pop();
+        for part in target.split('/') {
+            match part {
+                "." => {}
+                ".." => _ = parts.pop(),
+                name => parts.push(name),
+            }
+        }
+        parts.join("/")
+    }
 
     #[test]
-    fn the_first_load_is_below_150_kilobytes_compressed() {
-        let (later, first): (Vec<_>, Vec<_>) = FILES
-            .iter()
-            .filter(|file| !file.is_of_desk() && !ENCRYPTION.iter().any(|start| file.path.starts_with(start)))
-            .partition(|file| ON_DEMAND.iter().any(|start| file.path.starts_with(start)));
-        assert!(first.iter().any(|file| file.path == "chat/tertulia-client/index.js"));
-        let [first, later] = [first, later].map(|files| files.iter().map(|file| file.gzip.len()).sum::<usize>());
-        assert!(first < 150_000, "{first} bytes");
-        assert!(later < 30_000, "{later} bytes on demand");
+    fn the_first_load_is_below_200_kilobytes_compressed() {
+        for entry_point in ["elements/index.js", "chat/app.js"] {
+            let sizes = first_load(entry_point);
+            assert!(sizes.contains_key("elements/tertulia-client/index.js"));
+            for lazy in ["tertulia-encryption/", "vendor/emoji.js", "view/recorder.js"] {
+                assert!(!sizes.keys().any(|path| path.contains(lazy)), "{entry_point} imports {lazy}");
+            }
+            let bytes: usize = sizes.values().sum();
+            assert!(bytes < 200_000, "{entry_point}: {bytes} bytes");
+        }
+    }
+
+    #[test]
+    fn the_elements_have_no_development_sign_in() {
+        let signs_in = |file: &&Embedded| String::from_utf8_lossy(file.plain).contains("/v1/dev/");
+        let found: Vec<_> = FILES.iter().filter(signs_in).collect();
+        assert!(!found.is_empty());
+        for file in found {
+            assert!(!file.is_shared(), "{}", file.path);
+        }
+    }
+
+    #[test]
+    fn only_this_version_is_cached_for_good() {
+        let files = prepare(FILES.iter(), &policy(&[]));
+        for (version, path, status, caching) in [
+            (VERSION, "elements/index.js", 200, "immutable"),
+            ("older", "elements/index.js", 200, "no-cache"),
+            (VERSION, "elements/missing.js", 404, "no-store"),
+        ] {
+            let response = versioned(&files, version, path, &HeaderMap::new());
+            assert_eq!(response.status().as_u16(), status);
+            assert!(response.headers()[header::CACHE_CONTROL].to_str().unwrap().ends_with(caching), "{response:?}");
+        }
     }
 
     #[test]

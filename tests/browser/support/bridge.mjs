@@ -35,7 +35,25 @@ async function open(beside) {
   page.on("console", (line) => line.type() === "error" && record(`${line.text()} (${line.location().url})`));
   errorsOf.set(page, errors);
   await page.addInitScript(closeSocketsWhenOffline);
+  await page.addInitScript(defineQueries);
   return pages.push(page) - 1;
+}
+
+/** Runs in the page. Unlike the document's own queries, these see into shadow roots. */
+function defineQueries() {
+  /** @returns {ParentNode[]} */
+  const roots = (/** @type {ParentNode} */ root) => [
+    root,
+    ...[...root.querySelectorAll("*")].flatMap(({ shadowRoot }) => (shadowRoot ? roots(shadowRoot) : [])),
+  ];
+  const queryAll = (/** @type {string} */ selector) =>
+    roots(document).flatMap((it) => [...it.querySelectorAll(selector)]);
+  const query = (/** @type {string} */ selector) => queryAll(selector)[0] ?? null;
+  const pageText = () =>
+    roots(document.body)
+      .map((it) => it.textContent)
+      .join("\n");
+  Object.assign(window, { query, queryAll, pageText });
 }
 
 /** Runs in the page. Chromium's offline mode leaves WebSockets open. */

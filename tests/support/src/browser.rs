@@ -2,7 +2,7 @@
 //!
 //! Each [`Page`] has a browser context of its own, so two pages are two people: they share no storage. Actions are real
 //! input events at real positions; an element that is covered or hidden cannot be clicked. Elements are named by their
-//! `data-testid`.
+//! `data-testid`. Expressions can call `query(selector)`, `queryAll(selector)` and `pageText()`, which see into shadow roots.
 //!
 //! Node and the browser work in a temporary folder, which holds the profile: the [`watchdog`](crate::watchdog) ends them
 //! and removes it, even after the test was killed.
@@ -164,7 +164,7 @@ impl Page {
             }
         };
         if tokio::time::timeout(limit, polling).await.is_err() {
-            let shown = self.try_eval("document.body?.innerText").await.unwrap_or_default();
+            let shown = self.try_eval("pageText()").await.unwrap_or_default();
             panic!(
                 "after {limit:?} still not: {condition}\nthe page shows: {shown}\nits errors: {:?}",
                 self.errors().await
@@ -231,5 +231,5 @@ impl Page {
 }
 
 fn element(testid: &str) -> String {
-    format!("document.querySelector('[data-testid=\"{testid}\"]')")
+    format!("query('[data-testid=\"{testid}\"]')")
 }

@@ -154,10 +154,10 @@ impl Five {
         let dora = browser.page(&gates[3].http_url()).await;
         dora.fill("login-name", PEOPLE[3]).await;
         dora.press("Enter").await;
-        let row = format!("document.querySelector('[data-testid=conversation][data-name=\"{CONVERSATION}\"] button')");
+        let row = format!("query('[data-testid=conversation][data-name=\"{CONVERSATION}\"] button')");
         dora.wait_for(&row).await;
         dora.click_on(&row).await;
-        dora.wait_for("document.querySelector('[data-testid=composer]')").await;
+        dora.wait_for("query('[data-testid=composer]')").await;
         Self {
             gates,
             ana,
@@ -292,8 +292,8 @@ async fn settles<T>(who: &str, mut probe: impl AsyncFnMut() -> Result<T, String>
 
 /// Whether it has a connection, and how many of its messages are in which state.
 async fn page_state(page: &Page) -> Value {
-    let connection = page.eval("document.querySelector('[data-testid=connection]')?.dataset.state ?? null").await;
-    let states = "[...document.querySelectorAll('[data-testid=message]')].map((it) => it.dataset.state)";
+    let connection = page.eval("query('[data-testid=connection]')?.dataset.state ?? null").await;
+    let states = "queryAll('[data-testid=message]').map((it) => it.dataset.state)";
     let states: Vec<Option<String>> = page.eval(states).await;
     let mut counts: BTreeMap<String, u32> = BTreeMap::new();
     states.into_iter().for_each(|state| *counts.entry(state.unwrap_or_default()).or_default() += 1);
@@ -304,8 +304,8 @@ async fn page_state(page: &Page) -> Value {
 /// What the page shows, scrolled up to the beginning.
 async fn page_log(page: &Page, messages: usize) -> Log {
     settles("dora", async || {
-        let _: Value = page.eval("void (document.querySelector('[data-testid=scroller]').scrollTop = 0), 0").await;
-        let held = "[...document.querySelectorAll('[data-testid=message]')].map((it) => it.item?.event ?? {seq: 0})";
+        let _: Value = page.eval("void (query('[data-testid=scroller]').scrollTop = 0), 0").await;
+        let held = "queryAll('[data-testid=message]').map((it) => it.item?.event ?? {seq: 0})";
         let held: Vec<Value> = page.eval(held).await;
         let log = Log::of(&held);
         if log.messages.len() == messages {

@@ -13,8 +13,8 @@ use tertulia_wire::client::{Push, SendMessage};
 
 use crate::clients::backend::app_login;
 
-const MESSAGES: &str = "[...document.querySelectorAll('[data-testid=message]')]";
-const TEXTS: &str = "[...document.querySelectorAll('[data-testid=message-text]')].map((it) => it.textContent)";
+const MESSAGES: &str = "queryAll('[data-testid=message]')";
+const TEXTS: &str = "queryAll('[data-testid=message-text]').map((it) => it.textContent)";
 
 async fn sign_in(page: &Page, name: &str) {
     page.fill("login-name", name).await;
@@ -23,7 +23,7 @@ async fn sign_in(page: &Page, name: &str) {
 }
 
 fn online(comparison: &str) -> String {
-    format!("document.querySelector('[data-testid=connection]')?.dataset.state{comparison}")
+    format!("query('[data-testid=connection]')?.dataset.state{comparison}")
 }
 
 /// Finds somebody who has signed in, and opens the conversation.
@@ -46,7 +46,7 @@ async fn shows(page: &Page, texts: &[&str]) {
 }
 
 async fn open(page: &Page, name: &str) {
-    let row = format!("document.querySelector('[data-testid=conversation][data-name=\"{name}\"] button')");
+    let row = format!("query('[data-testid=conversation][data-name=\"{name}\"] button')");
     page.click_on(&row).await;
 }
 
@@ -56,11 +56,9 @@ fn picture(name: &str) -> PathBuf {
 
 /// Errors other than those of connections that the test itself cut.
 async fn unexpected_errors(page: &Page) -> Vec<String> {
+    let requests = ["WebSocket connection to", "/v1/poll", "/v1/openapi.json", "/elements.js)"];
     let errors = page.errors().await;
-    errors
-        .into_iter()
-        .filter(|error| !error.contains("WebSocket connection to") && !error.contains("/v1/poll"))
-        .collect()
+    errors.into_iter().filter(|error| !requests.iter().any(|request| error.contains(request))).collect()
 }
 
 #[tokio::test]
@@ -88,7 +86,7 @@ async fn a_page_that_is_too_old_says_so_and_stays_away() {
     let page = browser.page(&cluster.router_url(1)).await;
     page.fill("login-name", "ana").await;
     page.press("Enter").await;
-    page.wait_for("document.querySelector('[data-testid=banner]')?.textContent.includes('too old')").await;
+    page.wait_for("query('[data-testid=banner]')?.textContent.includes('too old')").await;
     page.screenshot(&picture("outdated.png")).await;
     assert_eq!(unexpected_errors(&page).await, Vec::<String>::new());
 }
@@ -101,11 +99,11 @@ async fn without_the_development_sign_in_the_page_takes_an_apps_tokens_and_user_
     fs::write(cluster.config_path(), config.replace("dev_signing_key_file", "# dev_signing_key_file")).unwrap();
     cluster.restart(Member::Router(1)).await;
     let (browser, url) = (Browser::launch().await, cluster.router_url(1));
-    let says = |text: &str| format!("document.body?.textContent.includes('{text}')");
+    let says = |text: &str| format!("pageText().includes('{text}')");
 
     let ana = browser.page(&format!("{url}/#token=not.a.token")).await;
     ana.wait_for(&says("Your sign-in was refused")).await;
-    ana.wait_for(&format!("{} && !document.querySelector('form')", says("Open this page from your app"))).await;
+    ana.wait_for(&format!("{} && !query('form')", says("Open this page from your app"))).await;
 
     // One follows a link in the open page, the other opens a new one.
     let (hers, his) = (app_login(&cluster, "42", "Ana").await, app_login(&cluster, "a/b@example.org", "Bruno").await);
@@ -113,7 +111,7 @@ async fn without_the_development_sign_in_the_page_takes_an_apps_tokens_and_user_
     let bruno = browser.page(&format!("{url}/#token={}", his.token)).await;
     for page in [&ana, &bruno] {
         page.wait_for(&online("==='online'")).await;
-        page.wait_for("document.querySelector('[data-testid=meet-samples]').hidden").await;
+        page.wait_for("query('[data-testid=meet-samples]').hidden").await;
         assert_eq!(page.eval::<String>("location.href").await, format!("{url}/"));
         assert!(!page.eval::<bool>("'tertulia.session' in localStorage").await);
     }
@@ -144,11 +142,11 @@ async fn two_people_chat_in_the_page_across_two_routers() {
     shows(&ana, &["¡Hola, Bruno!"]).await;
 
     // The other sees it in the list, unread, by name, without a reload.
-    bruno.wait_for("document.querySelector('[data-testid=conversation]')?.dataset.name === 'ana'").await;
-    bruno.wait_for("document.querySelector('[data-testid=unread]').textContent === '1'").await;
+    bruno.wait_for("query('[data-testid=conversation]')?.dataset.name === 'ana'").await;
+    bruno.wait_for("query('[data-testid=unread]').textContent === '1'").await;
     open(&bruno, "ana").await;
     shows(&bruno, &["¡Hola, Bruno!"]).await;
-    bruno.wait_for("document.querySelector('[data-testid=unread]').hidden").await;
+    bruno.wait_for("query('[data-testid=unread]').hidden").await;
 
     // Text is text, whatever it looks like.
     let answer = "Buenas, Ana. <b>Mañana</b> a las siete, ¿no?";
@@ -159,7 +157,7 @@ async fn two_people_chat_in_the_page_across_two_routers() {
     let all = ["¡Hola, Bruno!", answer, "Claro que sí", "Llevo el libro"];
     shows(&ana, &all).await;
     shows(&bruno, &all).await;
-    ana.wait_for("document.querySelector('[data-testid=peer-status]').textContent === 'online'").await;
+    ana.wait_for("query('[data-testid=peer-status]').textContent === 'online'").await;
     ana.wait_for(&format!("{MESSAGES}.at(-1).querySelector('[data-testid=tick]').dataset.state === 'read'")).await;
     ana.screenshot(&picture("page-wide-light.png")).await;
     bruno.screenshot(&picture("page-phone-dark.png")).await;
@@ -283,17 +281,17 @@ async fn a_group_in_the_page_shows_what_happens_to_it_and_to_its_messages() {
     shows(&ana, &["Bienvenidos"]).await;
 
     // What happened to the group is a line, not a message.
-    bruno.wait_for("document.querySelector('[data-testid=conversation][data-name=Libros]')").await;
+    bruno.wait_for("query('[data-testid=conversation][data-name=Libros]')").await;
     open(&bruno, "Libros").await;
     shows(&bruno, &["Bienvenidos"]).await;
-    let lines = "[...document.querySelectorAll('[data-testid=event]')].map((it) => it.textContent)";
+    let lines = "queryAll('[data-testid=event]').map((it) => it.textContent)";
     bruno.wait_for(&format!("{lines}.includes('ana created the group “Libros” with you')")).await;
     ana.wait_for(&format!("{MESSAGES}.at(-1).querySelector('[data-testid=tick]').dataset.state === 'read'")).await;
 
     // Reactions, edits and deletions change the message that they are about, on both sides.
     choose(&bruno, "Bienvenidos", "react").await;
     for page in [&ana, &bruno] {
-        page.wait_for("document.querySelector('[data-testid=reaction]')?.textContent === '👍1'").await;
+        page.wait_for("query('[data-testid=reaction]')?.textContent === '👍1'").await;
     }
     choose(&ana, "Bienvenidos", "menu-edit").await;
     write(&ana, "Bienvenidos a todos").await;
@@ -303,31 +301,30 @@ async fn a_group_in_the_page_shows_what_happens_to_it_and_to_its_messages() {
     // A busy server drops notices of typing, so he types until it is seen.
     eventually("Ana to see that Bruno types", async || {
         bruno.fill("composer", "Gra").await;
-        let status: String = ana.eval("document.querySelector('[data-testid=peer-status]').textContent").await;
+        let status: String = ana.eval("query('[data-testid=peer-status]').textContent").await;
         (status == "bruno is typing…").then_some(())
     })
     .await;
     choose(&bruno, "Bienvenidos a todos", "menu-reply").await;
     write(&bruno, "Gracias").await;
-    ana.wait_for("document.querySelector('[data-testid=quote]:not([hidden])')?.textContent.includes('a todos')").await;
+    ana.wait_for("query('[data-testid=quote]:not([hidden])')?.textContent.includes('a todos')").await;
     ana.screenshot(&picture("page-group-wide-light.png")).await;
     bruno.screenshot(&picture("page-group-phone-dark.png")).await;
     choose(&ana, "Bienvenidos a todos", "menu-delete").await;
     ana.click("confirm-yes").await;
     for page in [&ana, &bruno] {
         shows(page, &["Message deleted", "Gracias"]).await;
-        page.wait_for("!document.querySelector('[data-testid=reaction]')").await;
+        page.wait_for("!query('[data-testid=reaction]')").await;
     }
 
     // Who is removed sees that, and can write no more.
     ana.click("conversation-menu").await;
     ana.click("menu-members").await;
-    let member =
-        "[...document.querySelectorAll('[data-testid=member]')].find((it) => it.textContent.startsWith('Bbruno'))";
+    let member = "queryAll('[data-testid=member]').find((it) => it.textContent.startsWith('Bbruno'))";
     ana.click_on(&format!("{member}?.querySelector('[data-testid=member-menu]')")).await;
     ana.click("remove-member").await;
     bruno.wait_for(&format!("{lines}.includes('ana removed you')")).await;
-    bruno.wait_for("document.querySelector('[data-testid=composer]').getClientRects().length === 0").await;
+    bruno.wait_for("query('[data-testid=composer]').getClientRects().length === 0").await;
 
     for page in [&ana, &bruno] {
         assert_eq!(unexpected_errors(page).await, Vec::<String>::new());

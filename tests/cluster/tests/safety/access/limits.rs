@@ -26,9 +26,11 @@ const OF_USERS: [&str; 11] = [
     "reads",
 ];
 /// Health and the pages' files.
-const UNCOUNTED: [&str; 9] = [
+const UNCOUNTED: [&str; 11] = [
     "GET /",
     "GET /app.js",
+    "GET /elements.js",
+    "GET /static/1/elements/index.js",
     "GET /docs",
     "GET /desk",
     "GET /desk/",

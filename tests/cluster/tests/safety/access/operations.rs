@@ -20,12 +20,13 @@ const MOUNTS: [&str; 6] =
     [".route(", ".route_service(", ".nest(", ".nest_service(", ".fallback(", ".fallback_service("];
 
 /// One entry for each place that mounts a handler without a literal path, and paths that lead to that handler.
-const COMPUTED: [(&str, &[&str]); 7] = [
+const COMPUTED: [(&str, &[&str]); 8] = [
     ("crates/http/src/watching.rs", &[Probe::Live.path(), Probe::Ready.path(), Probe::Startup.path()]),
     ("node/src/admin/console/mod.rs", &["/", "/console/app.js"]),
     // The answer to unknown paths.
     ("router/src/edge/web.rs", &[]),
-    ("router/src/page.rs", &["/app.js", "/desk/app.js"]),
+    ("router/src/page.rs", &["/", "/app.js", "/elements.js", "/desk", "/desk/", "/desk/app.js"]),
+    ("router/src/page.rs", &["/static/1/elements/index.js"]),
     ("router/src/polling/mod.rs", &["/socket.io/"]),
     ("router/src/polling/mod.rs", &["/v1/poll"]),
     ("router/src/rest/reference.rs", &["/docs"]),
