@@ -34,7 +34,12 @@ function bundle(name, exports, licence) {
   return `/*! ${name}\n${licence}*/\n// @ts-nocheck\n${text}`;
 }
 
-const FORMATJS = ["intl-messageformat", "@formatjs/icu-messageformat-parser", "@formatjs/icu-skeleton-parser", "@formatjs/fast-memoize"];
+const FORMATJS = [
+  "intl-messageformat",
+  "@formatjs/icu-messageformat-parser",
+  "@formatjs/icu-skeleton-parser",
+  "@formatjs/fast-memoize",
+];
 const formatJsLicences = () => [...new Set(FORMATJS.map((name) => read(`${name}/LICENSE.md`)))].join("\n");
 /** Its package names the MIT licence, and lacks the text. */
 const thumbHashLicence = () => read("linkify-it/LICENSE").replace(/^Copyright.*/m, "Copyright (c) 2023 Evan Wallace");
@@ -44,13 +49,14 @@ const TEXT = "tertulia-client/text/vendor";
 /** Path in `elements` → content. */
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
-"vendor/intl-messageformat.js": bundle("intl-messageformat", "IntlMessageFormat", formatJsLicences()),
-"vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
+  "vendor/intl-messageformat.js": bundle("intl-messageformat", "IntlMessageFormat", formatJsLicences()),
+  "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.
   [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),
 });
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  for (const [name, text] of Object.entries(vendored())) writeFileSync(new URL(`elements/${name}`, import.meta.url), text);
+  for (const [name, text] of Object.entries(vendored()))
+    writeFileSync(new URL(`elements/${name}`, import.meta.url), text);
 }

@@ -69,7 +69,7 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
     test("a match is opened, closed, deleted and opened again, beside an order that is cleared", async (context) => {
       const { ana, bruno, page, see } = await begin(context, screen, options);
       const sizes = await page.evaluate(() => performance.getEntries().map((it) => it.encodedBodySize ?? 0));
-      assert.ok(sizes.reduce((sum, size) => sum + size) < 150_000, "the first load");
+      assert.ok(sizes.reduce((sum, size) => sum + size) < 200_000, "the first load");
       assert.deepEqual(await page.getByRole("button", { name: /group|sample|somebody|start/ }).allTextContents(), []);
       await see("nothing-yet");
 
@@ -110,11 +110,7 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
       await shows(page, "notice", "This match has ended.");
       await see("closed");
       await messageWith(page, "meet?").press("Enter");
-      assert.deepEqual(await page.getByRole("menuitem").allTextContents(), [
-        "Copy text",
-        "Forward",
-        "Report this message",
-      ]);
+      assert.deepEqual(await page.getByRole("menuitem").allTextContents(), ["Copy text", "Forward", "Report"]);
       await page.keyboard.press("Escape");
 
       await backEnd("DELETE", chat);
@@ -205,10 +201,10 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
       await backEnd("PATCH", `${group}/members/${ana.id}`, { temp_id: randomUUID(), role: "admin" });
       await page.getByTestId("conversation-menu").click();
       await page.getByTestId("menu-members").click();
-      await shows(page, "member", "online · admin");
+      await shows(page, "member", "online · Admin");
       assert.deepEqual(await page.getByTestId("member").locator("small").allTextContents(), [
-        "owner",
-        "online · admin",
+        "Owner",
+        "online · Admin",
       ]);
       await page.getByLabel("Slow mode").selectOption("30 seconds");
       await page.waitForFunction(() => Object.values(sessionStorage).some((it) => it.includes('"slow_mode_s":30')));

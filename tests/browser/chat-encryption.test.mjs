@@ -34,7 +34,7 @@ test("a group requires encryption, and another browser reads it with the recover
   await page.getByRole("option", { name: /Bruno/ }).first().click();
   await page.getByRole("switch", { name: "Require encryption" }).check();
   await see(page, "encrypted-group");
-  await press(page, "Create group");
+  await press(page, "Create");
   const drawing = { name: "secret.svg", mimeType: "image/svg+xml", buffer: Buffer.from(DRAWING) };
   await page.getByRole("button", { name: "End-to-end encrypted" }).waitFor();
   await page.getByTestId("file-input").setInputFiles(drawing);
@@ -56,7 +56,7 @@ test("a group requires encryption, and another browser reads it with the recover
   await page.reload();
   await messageWith(page, "Understood").waitFor();
   assert.equal(await page.getByTestId("composer").inputValue(), "A secret draft");
-  await press(page, "Search in this conversation");
+  await press(page, "Search this chat");
   await page.getByTestId("search-text").fill("secret");
   await page.getByText("This conversation is encrypted").waitFor();
   await page.keyboard.press("Escape");
@@ -87,7 +87,7 @@ test("a group requires encryption, and another browser reads it with the recover
   await messageWith(without, /^A secret$/).waitFor();
 });
 
-test("a file that was uploaded before encryption began is uploaded again", async () => {
+test("a file that was attached before encryption began is sent encrypted", async () => {
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
   const { message } = await bruno.write(ana, "Hello");
   const [page] = [await encryptingPage(browser, ana), await encryptingPage(browser, bruno)];
@@ -95,7 +95,7 @@ test("a file that was uploaded before encryption began is uploaded again", async
   await page
     .getByTestId("file-input")
     .setInputFiles({ name: "a.txt", mimeType: "text/plain", buffer: Buffer.from("a") });
-  await page.locator("[data-testid=upload][data-state=done]").waitFor();
+  await page.getByTestId("upload").waitFor();
   await bruno.write(ana, { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "x" });
   await messageWith(page, "Hello").getByText("not encrypted").waitFor();
   await write(page, "With a file");

@@ -42,12 +42,12 @@ async function pageOf(context, user, options) {
   return page;
 }
 
-const focused = (page, selector) => page.waitForFunction((it) => document.activeElement.matches(it), selector);
+const focused = (page, selector) => page.waitForFunction((it) => messenger().activeElement?.matches(it), selector);
 const hasValue = (page, value) =>
-  page.waitForFunction((it) => document.querySelector("[data-testid=composer]")?.value === it, value);
+  page.waitForFunction((it) => messenger().querySelector("[data-testid=composer]")?.value === it, value);
 
 const sticksOut = () =>
-  [document.body, ...document.querySelectorAll(".scroller")].some((it) => it.scrollWidth > it.clientWidth);
+  [document.body, ...messenger().querySelectorAll(".scroller")].some((it) => it.scrollWidth > it.clientWidth);
 
 function isInView(locator) {
   return locator.evaluate((element) => {
@@ -128,7 +128,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
 
   test("a message is reported with a reason", async (context) => {
     const { page } = await ofAnaAndBruno(context);
-    await choose(page, "Hello", "Report this message");
+    await choose(page, "Hello", "Report");
     const dialog = page.getByTestId("report-dialog");
     await dialog.getByLabel("Reason").selectOption("Spam");
     await dialog.getByLabel("Details").fill("Not the first time");
@@ -168,7 +168,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.getByLabel("Disappear after").selectOption("5 minutes");
     assert.deepEqual(await violations(page), []);
     await page.getByTestId("timer-save").click();
-    await page.getByTestId("event").getByText("You set messages to disappear 5 minutes after they are sent").waitFor();
+    await page.getByTestId("event").getByText("You set messages to disappear 5 minutes after sending").waitFor();
     await write(page, "Soon gone");
     await messageWith(page, "Soon gone").getByTestId("timer").waitFor();
     await page.clock.setSystemTime(Date.now() + 600_000);
@@ -245,17 +245,17 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
       await inLanes(2_000, "Hay");
       await ana.write(bruno, "Read");
     });
-    await page.getByLabel("Search in this conversation").click();
+    await page.getByLabel("Search this chat").click();
     await page.keyboard.type("needle");
     await page.getByRole("option", { name: /The needle/ }).click();
     await focused(page, ".panel [data-seq='1']");
     await page.getByTestId("replies").getByText("60 replies").click();
 
-    await page.waitForFunction(() => document.querySelectorAll(".panel article").length === 61);
+    await page.waitForFunction(() => messenger().querySelectorAll(".panel article").length === 61);
     assert.ok(await isInView(messageWith(page, "The needle")));
   });
 
-  test("files are pasted, dropped, cancelled, refused, tried again, and shown to the other side", async (context) => {
+  test("files are pasted, dropped, cancelled, refused, kept through a reload, and shown to the other side", async (context) => {
     const { bruno, page } = await ofAnaAndBruno(context);
     const uploads = page.getByTestId("upload");
     const held = [];
@@ -270,31 +270,28 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
       return held.at(-1);
     };
 
-    await nextUpload(() => handOver(page.getByTestId("composer"), "paste", "cancelled.png"));
-    await uploads.getByRole("progressbar").waitFor();
-    await Promise.all([page.waitForEvent("requestfailed"), page.getByLabel("Remove cancelled.png").click()]);
+    await handOver(page.getByTestId("composer"), "paste", "removed.png");
+    await page.getByLabel("Remove removed.png").click();
+    await handOver(page.getByTestId("composer"), "paste", "cancelled.png");
+    await nextUpload(() => page.getByTestId("send").click());
+    await page.getByTestId("message").getByRole("progressbar").waitFor();
+    await Promise.all([page.waitForEvent("requestfailed"), page.getByText("Cancel sending").click()]);
     await focused(page, "[data-testid=composer]");
 
     await page
       .getByTestId("file-input")
       .setInputFiles({ name: "run.exe", mimeType: "application/x-msdownload", buffer: Buffer.from("MZ") });
-    await uploads.getByText("The server refused it").waitFor();
-    await write(page, "Look");
-    await page.getByTestId("composer-error").getByText("A file was not uploaded").waitFor();
-    await page.getByLabel("Remove run.exe").click();
+    await page.getByTestId("composer-error").getByText("run.exe: This type of file is not allowed").waitFor();
+    assert.equal(await uploads.count(), 0);
 
-    await (await nextUpload(() => handOver(page.getByTestId("scroller"), "drop", "el gato ñ.png"))).abort();
-    const again = await nextUpload(() => uploads.getByText("Try again").click());
-    await page.getByTestId("send").click();
-    await page.getByText("“Look” is sent when its files are uploaded.").waitFor();
-    await page.keyboard.press("Escape");
-    await again.continue();
-    page.errors = page.errors.filter((error) => !/status of 422|ERR_FAILED/.test(error));
+    await handOver(page.getByTestId("scroller"), "drop", "el gato ñ.png");
+    await nextUpload(() => write(page, "Look"));
+    await page.reload();
 
     const other = await pageOf(context, bruno);
     await openConversation(other, "Ana");
-    await messageWith(other, "Look").getByLabel("Picture: el gato ñ.png").waitFor();
-    await other.waitForFunction(() => document.querySelector("[data-testid=picture]").naturalWidth === 1);
+    await messageWith(other, "Look").getByLabel("Photo: el gato ñ.png").waitFor();
+    await other.waitForFunction(() => messenger().querySelector("[data-testid=picture]").naturalWidth === 1);
     assert.equal(await other.getByTestId("picture").count(), 1);
   });
 
@@ -367,7 +364,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     };
     await messageWith(page, "Hello").waitFor();
     await toMessage();
-    await fromMenu("Another emoji");
+    await fromMenu("More reactions");
     await focused(page, ".emoji-picker input");
     await page.keyboard.type("teapot\n");
     await page.getByTestId("reaction").getByText("🫖").waitFor();
@@ -411,7 +408,7 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.getByLabel("Write", { exact: false }).selectOption("admin");
     await page.getByTestId("composer").pressSequentially("@dia\nwelcome\n");
     await guest.locator(".mentions-me .mention").getByText("@Bruno Díaz").waitFor();
-    await guest.getByTestId("notice").getByText("Only admins can write").waitFor();
+    await guest.getByTestId("notice").getByText("Only those who run this group").waitFor();
     await guest.waitForFunction(() => document.activeElement !== document.body);
   });
 
@@ -452,6 +449,6 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.getByTestId("menu").waitFor();
     await touch.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
     await page.getByTestId("menu-reply").tap();
-    await page.getByTestId("about").getByText("Reply to Bruno").waitFor();
+    await page.getByTestId("about").getByText("Replying to Bruno").waitFor();
   });
 });

@@ -109,9 +109,9 @@ test("a group lasts through an offline restart, a removed member and a new phone
   await phone.goOnline();
 
   await messageWith(page, secret("first")).waitFor();
-  await page.waitForFunction(() => document.querySelector("[data-testid=picture]")?.naturalWidth > 100);
-  await page.getByTestId("file").click();
-  await page.waitForFunction(() => document.querySelector("audio")?.currentTime > 0);
+  await page.waitForFunction(() => globalThis.messenger().querySelector("[data-testid=picture]")?.naturalWidth > 100);
+  await page.getByRole("button", { name: "Play", exact: true }).click();
+  await page.waitForFunction(() => globalThis.messenger().querySelector("audio")?.currentTime > 0);
   await Promise.all([brunos, carlas].map((it) => reads(it, id, secret("first"))));
   await page.getByTestId("file-input").setInputFiles(photo);
   await write(page, secret("from the page"));

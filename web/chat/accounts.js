@@ -47,10 +47,6 @@ export class AppAccounts {
   tokensOf(/** @type {Account} */ account) {
     return async (refused) => (refused ? null : account.token);
   }
-
-  async idOf(/** @type {string} */ typed) {
-    return typed.trim();
-  }
 }
 
 /** Users by name, for development: anybody may be anybody. */
@@ -138,6 +134,3 @@ async function request(method, path, body, token) {
   if (!response.ok) throw new Error(`The server answered ${response.status}. Try again in a moment.`);
   return response.json();
 }
-
-/** The key in `localStorage` that is set while the user has encryption in this browser. */
-export const encryptionFlag = (/** @type {string} */ userId) => `tertulia.encrypts.${userId}`;

@@ -1,107 +1,82 @@
-// Entry point: shows the sign-in, or puts the chat together for the user who is signed in.
+// The chat page: a sign-in, and <tertulia-messenger> with the window's address and title.
 
-import { AppAccounts, DevAccounts, NoSignIn, Session, encryptionFlag } from "./model/accounts.js";
-import { Drafts } from "./model/drafts.js";
-import { Files } from "./model/files.js";
-import { notifyOfMessages } from "./model/notifications.js";
-import { People } from "./model/people.js";
-import { Preferences } from "./model/preferences.js";
-import { hashOf } from "./model/route.js";
-import { Uploads } from "./model/uploads.js";
-import { Client, webStorage } from "./tertulia-client/index.js";
-import { toast } from "./ui/announce.js";
-import { ChatView } from "./view/chat.js";
-import { signInView } from "./view/sign-in.js";
-import { VERSION } from "./version.js";
-import { moderationText } from "./words/refusals.js";
+import { TertuliaMessenger, configure, getClient } from "../elements/index.js";
+import { clusterSearches } from "../elements/model/people.js";
+import { preferences } from "../elements/model/preferences.js";
+import { h } from "../elements/ui/dom.js";
+import { moderationText } from "../elements/words/refusals.js";
+import { AppAccounts, DevAccounts, NoSignIn, Session, loginOf } from "./accounts.js";
+import { hashOf, routeOf } from "./route.js";
+import { signInView } from "./sign-in.js";
+import { offerSamples } from "./welcome.js";
+
+const REFUSED = "Your sign-in was refused. Sign in again.";
 
 const root = /** @type {HTMLElement} */ (document.getElementById("root"));
 const devAccounts = new DevAccounts();
 const appAccounts = new AppAccounts();
 const session = new Session();
-const preferences = new Preferences(localStorage);
 
 function showSignIn(message = "") {
   const view = signInView(message, async (name) => {
     const account = await devAccounts.signIn(name);
     session.save(account);
-    await showChat(account);
+    showChat(account);
   });
   root.replaceChildren(view);
   view.querySelector("input")?.focus();
   devAccounts.idOf("a").catch((error) => error instanceof NoSignIn && view.replaceWith(signInView(message)));
 }
 
-/** If it fails, encrypted conversations are read-only. */
-function openEncryption(/** @type {string} */ userId) {
-  return import("./model/encryption.js")
-    .then(({ PageEncryption }) => PageEncryption.open(userId))
-    .catch(() => void toast("Encryption could not be started. Reload the page to try again."));
+/** Development users are also found by their login, where the cluster's search for people is off. */
+async function findPeople(/** @type {string} */ text) {
+  const client = getClient();
+  if (client?.state !== "online" || !loginOf(text)) return [];
+  const searches = clusterSearches(client, text, await devAccounts.idOf(text));
+  return (await Promise.all(searches.map((search) => search.catch(() => [])))).flat();
 }
 
-async function showChat(/** @type {import("./model/accounts.js").Account} */ account) {
-  const accounts = account.login === "" ? appAccounts : devAccounts;
-  const token = accounts.tokensOf(account, () => session.save(account));
-  const userId = account.user.user_id;
-  const flag = encryptionFlag(userId);
-  // The windows share the outbox, so all of them encrypt or none does.
-  onstorage = ({ key }) => key === flag && location.reload();
-  const encryption = localStorage.getItem(flag) ? await openEncryption(userId) : undefined;
-  const client = await Client.open({
-    url: location.origin,
-    userId,
-    encryption: encryption?.device,
+function showChat(/** @type {import("./accounts.js").Account} */ account) {
+  const token = (account.login ? devAccounts : appAccounts).tokensOf(account, () => session.save(account));
+  const end = new AbortController();
+  const leave = (message = "") => {
+    end.abort();
+    session.clear();
+    configure({ token: null });
+    // A new page has nothing of this user in its memory.
+    if (message) showSignIn(message);
+    else location.replace(location.pathname);
+  };
+  configure({
+    userId: account.user.user_id,
     // A new token would undo a sign-out.
     token: (refused) => (refused === "unauthorized" ? null : token(refused)),
-    platform: "web",
-    version: VERSION,
-    previews: true,
-    storage: webStorage(localStorage),
-    // Each window has its own: two of them must not write over each other.
-    cache: webStorage(sessionStorage),
+    locale: navigator.language,
+    findPeople: account.login ? findPeople : undefined,
+    inviteLink: (place) => new URL(hashOf(place), location.origin).href,
+    onSignIn: leave,
   });
-  client.met(account.user);
-  const files = new Files(token);
-  /** @type {App} */
-  const app = {
-    client,
-    encryption,
-    files,
-    preferences,
-    isDevelopment: accounts === devAccounts,
-    drafts: new Drafts(client, sessionStorage),
-    people: new People(client, accounts),
-    uploads: new Uploads(files, client, encryption),
-    go: (conversation, place) => view.go(hashOf(conversation?.id, place)),
-  };
-  const signOut = async (message = "") => {
-    view.close();
-    // A sign-in that has only ended keeps its keys.
-    if (encryption && !message) await client.signOutAndWipe().finally(() => localStorage.removeItem(flag));
-    await client.stop();
-    encryption?.device.close();
-    session.clear();
-    if (message) return showSignIn(message);
-    // Whoever comes next finds no message of this user: neither in the window's storage, nor in a new page's memory.
-    sessionStorage.clear();
-    location.replace(location.pathname);
-  };
-  const view = new ChatView(app, signOut);
-  client.on("stopped", (code, ban) => {
-    if (code !== "client_outdated") signOut(ban ? moderationText(ban) : "Your sign-in was refused. Sign in again.");
+  const messenger = Object.assign(new TertuliaMessenger(), {
+    autofocus: true,
+    shortcuts: true,
+    place: routeOf(location.hash),
   });
-  client.on("storage", () => toast("This browser's storage is full. Unsent messages are lost if you close the page."));
-  client.on("deleted", (conversation) => {
-    app.drafts.forget(conversation);
-    app.uploads.forget(conversation.id);
+  const on = (/** @type {string} */ name, /** @type {(detail: any) => unknown} */ listener) =>
+    addEventListener(name, (event) => listener(/** @type {CustomEvent} */ (event).detail), { signal: end.signal });
+  on("hashchange", () => (messenger.place = routeOf(location.hash)));
+  on("tertulia-open", (place) => {
+    if (hashOf(place) !== location.hash)
+      history[place.replace ? "replaceState" : "pushState"](null, "", hashOf(place) || location.pathname);
   });
-  notifyOfMessages(app);
-  root.replaceChildren(view.element);
-  view.start();
-  client.start();
+  on("tertulia-unread", ({ count }) => (document.title = count > 0 ? `(${count}) Tertulia` : "Tertulia"));
+  on("tertulia-signed-out", () => leave());
+  on("tertulia-error", ({ code, ban }) => code === "forbidden" && leave(ban ? moderationText(ban) : REFUSED));
+  on("tertulia-status", ({ status }) => (status === "signed-out" ? leave(REFUSED) : getClient()?.met(account.user)));
+  if (account.login) offerSamples(messenger, end.signal);
+  root.replaceChildren(h("main", {}, h("h1", { class: "spoken" }, "Tertulia"), messenger));
 }
 
-preferences.applyTo(document.documentElement);
+document.documentElement.dataset.theme = preferences.values.theme;
 const givenToken = () => /^#token=([\w.-]*)/.exec(location.hash)?.[1];
 addEventListener("hashchange", () => givenToken() && location.reload());
 const given = givenToken();
@@ -112,5 +87,5 @@ if (given !== undefined) {
   await appAccounts.signIn(given).then(session.save, (error) => (refusal = error.message));
 }
 const saved = !refusal && session.load();
-if (saved) await showChat(saved);
+if (saved) showChat(saved);
 else showSignIn(refusal);

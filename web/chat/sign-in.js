@@ -1,7 +1,7 @@
 // The first screen: a name is all it takes.
 
-import { h, setText } from "../ui/dom.js";
-import { errorLine, field } from "../ui/fields.js";
+import { h, setText } from "../elements/ui/dom.js";
+import { errorLine, field } from "../elements/ui/fields.js";
 
 /**
  * @param {string} message why the user is here again

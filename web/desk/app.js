@@ -1,5 +1,6 @@
 // The desk for moderators and support: signs a person in, and shows the screen that the address names.
 
+import { addLayer } from "../elements/ui/layers.js";
 import { Api } from "./model/api.js";
 import { Names } from "./model/names.js";
 import * as session from "./model/session.js";
@@ -8,6 +9,7 @@ import { signIn } from "./view/sign-in.js";
 import { failureText } from "./words/failures.js";
 
 const root = /** @type {HTMLElement} */ (document.getElementById("root"));
+addLayer(document.body, new AbortController().signal);
 
 /** A reload drops all that was read, with the timers and listeners that hold it. */
 function leave(notice = "") {

@@ -1,4 +1,4 @@
-// Types that all modules of the page use.
+// Types that all modules of the elements use.
 
 type Client = import("./tertulia-client/index.js").Client;
 type Conversation = import("./tertulia-client/index.js").Conversation;
@@ -12,20 +12,29 @@ type Outgoing = import("./tertulia-client/index.js").Outgoing;
 type Profile = import("./tertulia-client/index.js").Profile;
 type Role = import("./tertulia-client/index.js").Role;
 
-/** What the views of a signed-in user share. */
-interface App {
-  client: Client;
-  drafts: import("./model/drafts.js").Drafts;
-  /** Present if the user has turned it on in this browser. */
-  encryption?: import("./model/encryption.js").PageEncryption;
-  files: import("./model/files.js").Files;
-  /** Whether the user came by the development sign-in, which the sample people need too. */
-  isDevelopment: boolean;
+type NewFile = import("./tertulia-client/files/index.js").NewFile;
+type Row = import("./tertulia-client/views/index.js").Row;
+type MessageRow = import("./tertulia-client/views/index.js").MessageRow;
+type ConversationRow = import("./tertulia-client/views/index.js").ConversationRow;
+type ConversationInfo = import("./tertulia-client/views/index.js").ConversationInfo;
+type ChatPlace = import("./options.js").ChatPlace;
+
+/** What the views inside one element share. */
+interface App extends Pick<import("./model/session.js").Session, "client" | "drafts" | "encryption" | "trays"> {
+  /** Updated in place. */
+  options: import("./options.js").Options;
   people: import("./model/people.js").People;
-  preferences: import("./model/preferences.js").Preferences;
-  uploads: import("./model/uploads.js").Uploads;
+  /** Aborts when the views are removed. */
+  signal: AbortSignal;
   /** Opens a conversation, or with `null` the list. */
-  go(conversation: Conversation | null, place?: import("./model/route.js").Place): void;
+  go(conversation: Conversation | null, place?: ChatPlace): void;
+  /** Dispatches `tertulia-<name>`. Returns `false` if the app has cancelled it. */
+  emit(name: string, detail?: unknown): boolean;
+  /** Schedules a render. */
+  changed(): void;
+  isInView(): boolean;
+  /** Whether the user is working in this element, or the app has set `autofocus`. */
+  mayFocus(): boolean;
 }
 
 /** Where messages are shown, and what their menus do there. */

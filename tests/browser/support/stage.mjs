@@ -55,6 +55,10 @@ export async function openPage(browser, user, options = {}) {
     ...options,
   });
   context.setDefaultTimeout(DEADLINE_MS);
+  // For scripts in the page: unlike locators, `document` does not reach into a shadow tree.
+  await context.addInitScript(
+    () => (globalThis.messenger = () => document.querySelector("tertulia-messenger")?.shadowRoot ?? document),
+  );
   const page = await context.newPage();
   page.errors = [];
   page.on("pageerror", (error) => page.errors.push(error.stack));

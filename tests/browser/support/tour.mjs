@@ -31,9 +31,11 @@ export async function tour(browser, options, look) {
   await rowOf(page, "Omar").waitFor({ state: "attached" });
   await write(page, "Count me in! @Lucía shall I bring anything?");
   await messageWith(page, "Count me in").locator("[data-state=read]").waitFor();
-  await page.waitForFunction(() => !document.querySelector("[data-testid=message]:last-child").matches(".mine"));
+  await page.waitForFunction(() => !messenger().querySelector("[data-testid=message]:last-child").matches(".mine"));
   await page.getByTestId("picture").last().scrollIntoViewIfNeeded();
-  await page.waitForFunction(() => [...document.querySelectorAll(".picture img")].every((it) => it.naturalWidth > 0));
+  await page.waitForFunction(() =>
+    [...messenger().querySelectorAll(".picture img")].every((it) => it.naturalWidth > 0),
+  );
   await page.getByTestId("scroller").evaluate((it) => (it.scrollTop = it.scrollHeight));
   await look("group", page);
 
@@ -52,18 +54,18 @@ export async function tour(browser, options, look) {
   await page.getByTestId("panel-close").click();
   await messageWith(page, "Count me in").press("Enter");
   await at("menu", page.getByTestId("menu"));
-  await page.getByRole("menuitem", { name: "Another emoji" }).click();
+  await page.getByRole("menuitem", { name: "More reactions" }).click();
   await at("emoji", page.getByRole("button", { name: "grinning face", exact: true }));
   await escape();
 
   await choose(page, "Programs can write", "Reply");
   await page.getByTestId("file-input").setInputFiles(NOTES);
   await page.getByTestId("composer").fill("Here is my list, @");
-  await page.locator("[data-testid=upload][data-state=done]").waitFor();
+  await page.getByTestId("upload").waitFor();
   await at("writing", page.getByRole("option", { name: "Omar" }));
   await page.getByTestId("composer").fill("Here is my list");
   await page.getByTestId("send").click();
-  await messageWith(page, "Here is my list").getByTestId("file").waitFor();
+  await messageWith(page, "Here is my list").and(page.locator("[data-seq]")).getByTestId("file").waitFor();
   await page.getByTestId("composer").fill("And who takes the map?");
 
   await bruno.write(ana, "Are you going to the lake too?");
@@ -91,7 +93,7 @@ export async function tour(browser, options, look) {
   await write(page, "شكراً يا عمر! أراك يوم السبت.");
   await at("right-to-left", page.locator("[data-testid=message].theirs").nth(2));
 
-  await page.evaluate(() => (document.dir = "ltr"));
+  await page.evaluate(() => (messenger().host.direction = "ltr"));
   // Without a network, the console complains with reason.
   const errors = [...page.errors];
   await page.context().setOffline(true);

@@ -1,14 +1,14 @@
 // Three scripted people, for a first look at the chat. They run in this page, as ordinary clients with the development
 // sign-in, so they answer only while it is open. Their messages have fixed `temp_id`s: two windows make no duplicates.
 
-import { DevAccounts } from "../model/accounts.js";
-import { Files } from "../model/files.js";
-import { until } from "../model/waiting.js";
-import { Client } from "../tertulia-client/index.js";
-import { VERSION } from "../version.js";
+import { files, memoryFiles } from "../../elements/tertulia-client/files/index.js";
+import { Client } from "../../elements/tertulia-client/index.js";
+import { VERSION } from "../../elements/version.js";
+import { DevAccounts } from "../accounts.js";
 import { PEOPLE, answerTo, introduce } from "./script.js";
+import { until } from "./waiting.js";
 
-/** @typedef {{ client: Client, files: Files }} Person */
+/** @typedef {{ client: Client }} Person */
 
 const READING_MS = 500;
 const WORD_MS = 120;
@@ -53,6 +53,7 @@ async function start({ login, name }, index, userId, end) {
     platform: "web",
     version: VERSION,
     cache: null,
+    files: files({ store: memoryFiles() }),
   });
   client.on("message", (message, conversation) => {
     if (message.sender_id === userId && Date.now() - message.created_at_ms < FRESH_MS)
@@ -62,7 +63,7 @@ async function start({ login, name }, index, userId, end) {
   end.addEventListener("abort", () => client.stop());
   await until(client, () => client.state === "online");
   if (client.user.name !== name) await client.setProfile({ name });
-  return { client, files: new Files(token) };
+  return { client };
 }
 
 /**

@@ -1,7 +1,8 @@
 // What the sample people say.
 
-import { until } from "../model/waiting.js";
+import { describeFile } from "../../elements/model/media.js";
 import { paint } from "./pictures.js";
+import { until } from "./waiting.js";
 
 /** @typedef {import("./people.js").Person} Person */
 
@@ -12,6 +13,8 @@ export const PEOPLE = [
 ];
 
 const PAUSE_MS = 450;
+/** The outbox would retry an unreachable bucket for ever. */
+const SEND_TIMEOUT_MS = 30_000;
 
 const ANSWERS = [
   "Got it. Two ticks mean that your message has arrived, and blue ones that it was read.",
@@ -38,8 +41,7 @@ export function answerTo(/** @type {ChatEvent} */ { content = "", attachments = 
  * @param {(group: Conversation) => void} show
  */
 export async function introduce([lucia, omar, mei], user, show) {
-  // Without a bucket there are no pictures.
-  const pictures = Promise.all(paint().map(async (file) => omar.files.upload(await file))).catch(() => []);
+  const pictures = Promise.all(paint().map(async (file) => describeFile(await file)));
   const group = await lucia.client.groups.create("Weekend in the mountains", [
     user.userId,
     omar.client.userId,
@@ -57,16 +59,22 @@ export async function introduce([lucia, omar, mei], user, show) {
   /**
    * Resolves with the message once it is sent.
    * @param {Person} person
-   * @param {string | Content} content
+   * @param {Parameters<Client["send"]>[1]} content
    */
   const say = async ({ client }, content) => {
     const here = /** @type {Conversation} */ (await groupOf(client));
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    const { data } = await client.send(here, content);
-    return {
-      here,
-      message: await until(client, () => here.log.events.find((event) => event.temp_id === data.temp_id)),
-    };
+    const item = await client.send(here, content);
+    const sent = () => here.log.events.find((event) => event.temp_id === item.data.temp_id);
+    const deadline = AbortSignal.timeout(SEND_TIMEOUT_MS);
+    await Promise.race([
+      until(client, () => sent() ?? item.reason),
+      new Promise((resolve) => (deadline.onabort = resolve)),
+    ]);
+    const message = sent();
+    if (message) return { here, message };
+    client.discard(item);
+    throw item.reason ?? deadline.reason;
   };
 
   const name = user.nameOf(user.userId);
@@ -81,8 +89,9 @@ export async function introduce([lucia, omar, mei], user, show) {
   await lucia.client.update(group, { pin: plan.message.id });
   await say(mei, { content: "Is there a later train? 😴", thread: plan.message.id });
   await say(omar, { content: "At 9:10, but then we miss the morning light.", thread: plan.message.id });
-  const attachments = await pictures;
-  const view = await say(omar, { content: "The lake last year, in the morning and at dusk.", attachments });
+  const content = "The lake last year, in the morning and at dusk.";
+  // Without a bucket there are no pictures.
+  const view = await say(omar, { content, files: await pictures }).catch(() => say(omar, content));
   for (const { client } of [lucia, mei])
     await client.react(/** @type {Conversation} */ (await groupOf(client)), view.message, "😍");
   await say(mei, "🥾🏔️");

@@ -33,7 +33,8 @@ export function eventRow(/** @type {Desk} */ desk, /** @type {ChatEvent} */ even
   const others = { delete: "deleted a message", updated: "changed the settings" };
   const deed = others[event.kind];
   const text = deed ? `${nameOf(event.sender_id)} ${deed}` : groupText(event, { me: "", nameOf });
-  return text ? h("p", { class: "happened" }, text, " · ", when(event)) : null;
+  const by = event.kind === "role_changed" && ` · by ${nameOf(event.sender_id)}`;
+  return text ? h("p", { class: "happened" }, text, by, " · ", when(event)) : null;
 }
 
 const when = (/** @type {ChatEvent} */ { created_at_ms }) => time(created_at_ms, dateAndTime(created_at_ms));

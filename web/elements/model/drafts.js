@@ -44,9 +44,10 @@ export class Drafts {
     }
   }
 
-  forget(/** @type {Conversation} */ conversation) {
-    for (const key of Object.keys(this.#storage))
-      if (key.startsWith(this.#key(conversation))) this.#storage.removeItem(key);
+  /** @param {Conversation} [conversation] all of the user's if left out */
+  forget(conversation) {
+    const prefix = conversation ? this.#key(conversation) : `tertulia.draft.${this.#client.userId}.`;
+    for (const key of Object.keys(this.#storage)) if (key.startsWith(prefix)) this.#storage.removeItem(key);
   }
 
   /**

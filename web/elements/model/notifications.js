@@ -2,9 +2,11 @@
 
 import { APP_ID, mentionsUser } from "../tertulia-client/index.js";
 import { nameOf, titleOf } from "../words/names.js";
-import { messageText } from "../words/summaries.js";
-import { isMuted } from "./listing.js";
-import { nextChange } from "./waiting.js";
+import { eventText } from "../words/summaries.js";
+import { t } from "../words/texts.js";
+import { placeOf } from "./place.js";
+import { preferences } from "./preferences.js";
+import { infoOf } from "./rights.js";
 
 /** Older messages come from catching up: the list shows them. */
 const FRESH_MS = 60_000;
@@ -13,22 +15,30 @@ const NAME_MS = 3_000;
 
 export const canNotify = () => "Notification" in globalThis;
 
-export function notifyOfMessages(/** @type {App} */ { client, preferences, go }) {
-  client.on("message", async (message, conversation) => {
+/**
+ * Returns what ends it.
+ * @param {Client} client
+ * @param {(place: ChatPlace) => void} open
+ */
+export function notifyOfMessages(client, open) {
+  return client.on("message", async (message, conversation) => {
     if (!preferences.values.notifies || !canNotify() || Notification.permission !== "granted") return;
     if (conversation === client.shown && document.hasFocus()) return;
     if (message.silent || Date.now() - message.created_at_ms > FRESH_MS) return;
-    if (isMuted(conversation) && !mentionsUser(message, client.userId)) return;
+    if (infoOf(client, conversation)?.isMuted && !mentionsUser(message, client.userId)) return;
     const fromApp = message.sender_id === APP_ID;
     if (!fromApp) await nameKnown(client, message.sender_id);
     const sender = conversation.isGroup || fromApp ? `${nameOf(client, message.sender_id)}: ` : "";
     // By its tag, a conversation has one notification, however many windows are open.
-    const options = { body: sender + messageText(message), tag: conversation.id, icon: "/favicon.svg" };
+    const icon = /** @type {HTMLLinkElement | null} */ (document.querySelector("link[rel~=icon]"))?.href;
+    // The system keeps notifications, so they get no decrypted text.
+    const text = message.ciphertext ? t.encrypted : eventText(client, conversation, message);
+    const options = { body: sender + text, tag: conversation.id, icon };
     try {
       const notification = new Notification(titleOf(client, conversation), options);
       notification.onclick = () => {
         focus();
-        go(conversation, message.thread ? { kind: "thread", id: message.thread } : undefined);
+        open(placeOf(conversation.id, message.thread));
         notification.close();
       };
     } catch {
@@ -43,6 +53,11 @@ export function notifyOfMessages(/** @type {App} */ { client, preferences, go })
  * @param {string} userId
  */
 async function nameKnown(client, userId) {
-  const tooLate = new Promise((resolve) => setTimeout(resolve, NAME_MS, true));
-  while (!client.nameOf(userId)) if (await Promise.race([tooLate, nextChange(client)])) return;
+  if (client.nameOf(userId)) return;
+  let unsubscribe = () => {};
+  await new Promise((resolve) => {
+    setTimeout(resolve, NAME_MS);
+    unsubscribe = client.on("change", () => client.nameOf(userId) && resolve(null));
+  });
+  unsubscribe();
 }

@@ -1,7 +1,6 @@
 // Suggests people. Only users who exist are suggested, so a typing error never becomes a person.
 
 import { fold, matches } from "../tertulia-client/text/index.js";
-import { loginOf } from "./accounts.js";
 
 const SUGGESTIONS_MAX = 8;
 
@@ -18,15 +17,15 @@ export function isNamed({ name = "" }, typed) {
 
 export class People {
   #client;
-  #accounts;
+  #options;
 
   /**
    * @param {Client} client
-   * @param {Pick<import("./accounts.js").DevAccounts, "idOf">} accounts
+   * @param {App["options"]} options
    */
-  constructor(client, accounts) {
+  constructor(client, options) {
     this.#client = client;
-    this.#accounts = accounts;
+    this.#options = options;
   }
 
   /**
@@ -35,11 +34,7 @@ export class People {
    * @returns {Promise<Profile[]>}
    */
   async find(typed) {
-    const asks = this.#client.state === "online" && loginOf(typed) !== "";
-    // The operator may have switched either off.
-    const answers = asks
-      ? await Promise.allSettled([this.#byLogin(typed), this.#client.search.people(typed, SUGGESTIONS_MAX)])
-      : [];
+    const answers = await Promise.allSettled(this.#searches(typed));
     const found = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
     for (const user of found) this.#client.met(user);
     const people = new Map([...this.#known(typed), ...found].map((user) => [user.user_id, user]));
@@ -54,8 +49,25 @@ export class People {
       .filter(({ name }) => name && matches(name, typed));
   }
 
-  /** @returns {Promise<Profile[]>} */
-  async #byLogin(/** @type {string} */ typed) {
-    return (await this.#client.request("profile:get", { user_ids: [await this.#accounts.idOf(typed)] })).users;
+  /** @returns {Promise<Profile[]>[]} */
+  #searches(/** @type {string} */ typed) {
+    const { findPeople } = this.#options;
+    if (findPeople) return [Promise.resolve(typed).then(findPeople)];
+    return clusterSearches(this.#client, typed, typed.trim());
   }
+}
+
+/**
+ * One by id and one by name. The operator may have switched either off.
+ * @param {Client} client
+ * @param {string} typed
+ * @param {string} userId
+ * @returns {Promise<Profile[]>[]}
+ */
+export function clusterSearches(client, typed, userId) {
+  if (client.state !== "online" || wordsOf(typed).length === 0) return [];
+  return [
+    client.request("profile:get", { user_ids: [userId] }).then(({ users }) => users),
+    client.search.people(typed, SUGGESTIONS_MAX),
+  ];
 }

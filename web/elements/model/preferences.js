@@ -1,5 +1,7 @@
 // Settings of this browser, as opposed to those of the user, which the server keeps.
 
+import { browserStorage } from "./storage.js";
+
 /**
  * @typedef {object} Values
  * @property {"auto" | "light" | "dark"} theme
@@ -9,16 +11,15 @@
  */
 
 const KEY = "tertulia.preferences";
-const RIGHT_TO_LEFT = /^(ar|ckb|dv|fa|he|ps|sd|ug|ur|yi)\b/;
 
-export class Preferences {
+/** Dispatches `change`. */
+class Preferences extends EventTarget {
   #storage;
-  /** @type {HTMLElement | null} */
-  #root = null;
   /** @type {Readonly<Values>} */
   values = { theme: "auto", direction: "auto", notifies: false, recentEmoji: [] };
 
   constructor(/** @type {Storage} */ storage) {
+    super();
     this.#storage = storage;
     try {
       this.values = { ...this.values, ...JSON.parse(storage.getItem(KEY) ?? "{}") };
@@ -29,19 +30,13 @@ export class Preferences {
 
   set(/** @type {Partial<Values>} */ change) {
     this.values = { ...this.values, ...change };
-    if (this.#root) this.applyTo(this.#root);
+    this.dispatchEvent(new Event("change"));
     try {
       this.#storage.setItem(KEY, JSON.stringify(this.values));
     } catch {
       // The storage is full: the change lasts until the page is closed.
     }
   }
-
-  /** Sets theme and direction of the page, now and at every change. */
-  applyTo(/** @type {HTMLElement} */ root) {
-    const { theme, direction } = this.values;
-    this.#root = root;
-    root.dataset.theme = theme;
-    root.dir = direction !== "auto" ? direction : RIGHT_TO_LEFT.test(navigator.language) ? "rtl" : "ltr";
-  }
 }
+
+export const preferences = new Preferences(browserStorage);

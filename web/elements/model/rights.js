@@ -1,25 +1,21 @@
 // What the user may do in a conversation. The server decides; this only keeps the page from offering what it would refuse.
 
 import { directConversationId } from "../tertulia-client/index.js";
+import { conversationView } from "../tertulia-client/views/index.js";
+
+/** @type {WeakMap<Conversation, { view: ReturnType<typeof conversationView>, last: ConversationInfo }>} */
+const views = new WeakMap();
 
 /**
+ * A conversation's rights and header. A deleted one keeps its last state while its views are closed.
+ * @param {Client} client
  * @param {Conversation} conversation
- * @param {"who_writes" | "who_adds" | "who_changes" | "who_mentions_all" | "pin"} right
  */
-export function may(conversation, right) {
-  if (right === "who_changes" && conversation.settings.locked) return false;
-  const setting = right === "pin" ? "who_changes" : right;
-  return conversation.isGroup
-    ? conversation.mayAs(conversation.settings[setting])
-    : conversation.isActive && (setting === "who_writes" || setting === "who_changes");
-}
-
-/**
- * @param {Conversation} conversation
- * @param {ChatEvent} message
- */
-export function isPinned({ settings }, { id }) {
-  return settings.pinned.some((pin) => pin.message_id === id);
+export function infoOf(client, conversation) {
+  const { view = conversationView(client, conversation.id), last } = views.get(conversation) ?? {};
+  const info = /** @type {ConversationInfo} */ (view.getSnapshot() ?? last);
+  views.set(conversation, { view, last: info });
+  return info;
 }
 
 /**

@@ -18,9 +18,9 @@ test("what happened to a group is a sentence", () => {
   assert.equal(text("joined", ANA, members([BRUNO])), "Ana added Bruno");
   assert.equal(text("left", BRUNO, members([BRUNO])), "Bruno left");
   assert.equal(text("left", ANA, members([ME])), "Ana removed you");
-  assert.equal(text("left", ANA, members([ANA], [ME, "owner"])), "Ana left. You are the owner now");
-  assert.equal(text("role_changed", ANA, members([BRUNO, "admin"])), "Ana made Bruno an admin");
-  assert.equal(text("joined", "0".repeat(26), members([BRUNO])), "Tertulia added Bruno");
+  assert.equal(text("left", ANA, members([ANA], [ME, "owner"])), "Ana left. You are now an owner");
+  assert.equal(text("role_changed", ANA, members([BRUNO, "admin"])), "Bruno is now an admin");
+  assert.equal(text("joined", "0".repeat(26), members([BRUNO])), "The app added Bruno");
 });
 
 test("a name that turns the direction of writing turns nothing but itself", () => {
@@ -39,7 +39,7 @@ test("a preview ends between characters", () => {
 
 test("many names become a number", () => {
   const many = ["A", "B", "C", "D", "E"].map((id) => [id]);
-  assert.equal(text("joined", ANA, members(...many)), "Ana added somebody, somebody, somebody and 2 others");
+  assert.equal(text("joined", ANA, members(...many)), "Ana added somebody, somebody, somebody and 2 more");
 });
 
 test("a user without a name is called by the id, or by its end if nobody could read it", () => {
@@ -47,14 +47,14 @@ test("a user without a name is called by the id, or by its end if nobody could r
   const ids = ["42", "ana@example.org", "01ARZ3NDEKTSV4RRFFQ69G5FAV", "123e4567-e89b-12d3-a456-426614174000"];
   assert.deepEqual(
     ids.map((id) => shownName(client, id)),
-    ["user 42", "user ana@example.org", "user …5fav", "user …4000"],
+    ["User 42", "User ana@example.org", "User …5fav", "User …4000"],
   );
 });
 
 test("a change of the timer says how long messages last", () => {
   const set = (seconds, from) =>
     text("updated", ANA, { settings: { disappear_after_s: seconds, disappear_from: from } });
-  assert.equal(set(604_800, "sending"), "Ana set messages to disappear 1 week after they are sent");
-  assert.equal(set(90, "reading"), "Ana set messages to disappear 90 seconds after they are read");
+  assert.equal(set(604_800, "sending"), "Ana set messages to disappear 1 week after sending");
+  assert.equal(set(90, "reading"), "Ana set messages to disappear 90 seconds after reading");
   assert.equal(set(0, "reading"), "Ana turned off disappearing messages");
 });

@@ -1,20 +1,25 @@
 // Short news: a toast for everybody, or a sentence for screen readers alone.
 
 import { refusalText } from "../words/refusals.js";
+import { t } from "../words/texts.js";
 import { h } from "./dom.js";
+import { currentLayer, openDialogs } from "./layers.js";
 
 const TOAST_MS = 6_000;
 const SPOKEN_MAX = 5;
 
-const toasts = h("div", { class: "toasts", role: "status" });
-const news = h("div", { class: "spoken", role: "log", "aria-label": "New messages", testid: "news" });
-document.body.append(toasts, news);
+/** Screen readers announce only changes of a region that was there before. */
+export const liveRegions = () => [
+  h("div", { class: "toasts", role: "status" }),
+  h("div", { class: "spoken news", role: "log", "aria-label": t.newMessages, testid: "news" }),
+];
 
 export function toast(/** @type {string} */ text) {
   // A modal dialog covers all that is outside of it.
-  ([...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body).append(toasts);
-  const element = h("p", { class: "toast", testid: "toast" }, text);
-  toasts.replaceChildren(element);
+  const parent = openDialogs().at(-1) ?? currentLayer();
+  const toasts = parent?.querySelector(":scope > .toasts") ?? parent?.appendChild(liveRegions()[0]);
+  const element = h("p", { class: "toast", part: "toast", testid: "toast" }, text);
+  toasts?.replaceChildren(element);
   setTimeout(() => element.remove(), TOAST_MS);
 }
 
@@ -24,6 +29,8 @@ export function attempt(/** @type {Promise<unknown>} */ action) {
 }
 
 export function announce(/** @type {string} */ text) {
+  const news = currentLayer()?.querySelector(".news");
+  if (!news) return;
   news.append(h("p", {}, text));
   if (news.childElementCount > SPOKEN_MAX) news.firstElementChild?.remove();
 }

@@ -11,9 +11,9 @@ export function hueOf(/** @type {string} */ id) {
   return `hue-${sum % HUES}`;
 }
 
-export function avatar(id = "", name = "") {
-  const element = h("span", { "aria-hidden": "true" });
-  setAvatar(element, id, name);
+export function avatar(id = "", name = "", pictureUrl = "") {
+  const element = h("span", { "aria-hidden": "true", part: "avatar" });
+  setAvatar(element, id, name, { pictureUrl });
   return element;
 }
 

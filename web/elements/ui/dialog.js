@@ -1,7 +1,9 @@
 // A window over the page. The browser keeps the focus inside, and gives it back. Escape and a click beside it close it.
 
+import { t } from "../words/texts.js";
 import { button, h, iconButton } from "./dom.js";
 import * as icons from "./icons.js";
+import { currentLayer, openDialogs } from "./layers.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -11,13 +13,12 @@ import * as icons from "./icons.js";
  * @param {Child[]} content
  */
 export function openModal(properties, ...content) {
-  const dialog = h("dialog", properties, ...content);
+  const dialog = h("dialog", { part: "dialog", ...properties }, ...content);
   let startedBeside = false;
   dialog.addEventListener("pointerdown", (event) => (startedBeside = event.target === dialog));
   dialog.addEventListener("click", (event) => startedBeside && event.target === dialog && dialog.close());
   dialog.addEventListener("close", () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
+  currentLayer()?.appendChild(dialog).showModal();
   return dialog;
 }
 
@@ -27,7 +28,7 @@ export function openModal(properties, ...content) {
  * @param {Child[]} content
  */
 export function openDialog({ title, testid, className = "" }, ...content) {
-  const close = iconButton("Close", icons.close, { testid: "dialog-close", onclick: () => dialog.close() });
+  const close = iconButton(t.close, icons.close, { testid: "dialog-close", onclick: () => dialog.close() });
   const body = h(
     "div",
     { class: "dialog-body" },
@@ -48,7 +49,7 @@ export function confirmed({ title, text, action }, act) {
     dialog.close();
     act();
   };
-  const cancel = button({ class: "secondary", autofocus: true, onclick: () => dialog.close() }, "Cancel");
+  const cancel = button({ class: "secondary", autofocus: true, onclick: () => dialog.close() }, t.cancel);
   const yes = button({ class: "primary danger", testid: "confirm-yes", onclick: go }, action);
   const dialog = openDialog(
     { title, testid: "confirm" },
@@ -57,4 +58,4 @@ export function confirmed({ title, text, action }, act) {
   );
 }
 
-export const hasDialog = () => document.querySelector("dialog[open]") !== null;
+export const hasDialog = () => openDialogs().length > 0;

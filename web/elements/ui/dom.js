@@ -123,3 +123,13 @@ export class KeyedList {
     return this.#views.get(this.#keyOf(item))?.element;
   }
 }
+
+/** The focused element of the tree that `node` is in. For a shadow tree, the document knows only its host. */
+export const focusNear = (/** @type {Node} */ node) =>
+  /** @type {ShadowRoot} */ (node.getRootNode()).activeElement ?? null;
+
+/**
+ * @param {string} name
+ * @param {Child[]} fallback shown unless the app fills the slot
+ */
+export const slot = (name, ...fallback) => h("slot", { name }, ...fallback);

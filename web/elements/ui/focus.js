@@ -1,5 +1,8 @@
 // The keyboard: arrow keys in lists, and a focus that is never lost.
 
+import { focusNear } from "./dom.js";
+import { isInUse } from "./layers.js";
+
 /**
  * Moves the focus among `elements` by arrow keys, Home and End. Returns the element that has it now, if it has moved.
  * @param {KeyboardEvent} event
@@ -8,7 +11,7 @@
  */
 export function moveFocus(event, elements, { columns = 1, wraps = false } = {}) {
   const at = elements.indexOf(/** @type {HTMLElement} */ (event.target));
-  const forward = document.dir === "rtl" ? -1 : 1;
+  const forward = elements[0]?.matches(":dir(rtl)") ? -1 : 1;
   /** @type {Record<string, number>} */
   const targets = {
     ArrowDown: at + columns,
@@ -27,26 +30,28 @@ export function moveFocus(event, elements, { columns = 1, wraps = false } = {}) 
 
 /**
  * When the focused element is removed, hidden or moved, browsers put the focus nowhere. This gives it back to that
- * element, or else to what `fallback` finds.
+ * element, or else to what `fallback` finds. It never takes the focus from the rest of the page.
+ * @param {HTMLElement} layer
  * @param {() => HTMLElement | null | undefined} fallback
  * @param {AbortSignal} signal
  */
-export function guardFocus(fallback, signal) {
+export function guardFocus(layer, fallback, signal) {
   /** @type {HTMLElement | null} */
   let last = null;
   const restore = () => {
-    const { activeElement: active, body } = document;
-    if (!last || (active !== body && active?.checkVisibility())) return;
+    if (!last || !isInUse(layer)) return;
+    if (document.activeElement !== document.body && (focusNear(layer) ?? document.activeElement)?.checkVisibility())
+      return;
     (last.checkVisibility() ? last : fallback())?.focus({ preventScroll: true });
   };
   const options = { capture: true, signal };
-  document.addEventListener("focusin", (event) => (last = /** @type {HTMLElement} */ (event.target)), options);
+  layer.addEventListener("focusin", (event) => (last = /** @type {HTMLElement} */ (event.target)), options);
   // Where the element is still there a moment later, the user has taken the focus away.
   const forget = () => document.activeElement === document.body && last?.checkVisibility() && (last = null);
-  document.addEventListener("focusout", () => setTimeout(forget), options);
+  layer.addEventListener("focusout", () => setTimeout(forget), options);
 
   // Not at once: while the focus moves from one element to the next, it is nowhere.
   const changes = new MutationObserver(() => setTimeout(restore));
-  changes.observe(document.body, { subtree: true, childList: true, attributeFilter: ["hidden", "class", "open"] });
+  changes.observe(layer, { subtree: true, childList: true, attributeFilter: ["hidden", "class", "open"] });
   signal.addEventListener("abort", () => changes.disconnect());
 }

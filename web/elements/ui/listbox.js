@@ -1,6 +1,6 @@
 // Suggestions for a text field. The focus stays in the field; arrow keys move the selection, Enter chooses.
 
-import { composes, fill, h } from "./dom.js";
+import { composes, fill, focusNear, h } from "./dom.js";
 
 /**
  * @typedef {object} Option
@@ -113,6 +113,6 @@ export class Listbox {
     const selected = this.#elements[at];
     if (selected) this.#field.setAttribute("aria-activedescendant", selected.id);
     else this.#field.removeAttribute("aria-activedescendant");
-    selected?.scrollIntoView({ block: "nearest" });
+    if (focusNear(this.#field) === this.#field) selected?.scrollIntoView({ block: "nearest" });
   }
 }

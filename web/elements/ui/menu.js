@@ -1,8 +1,11 @@
 // A menu beside what opened it; on a phone, a sheet at the bottom.
 
+import { t } from "../words/texts.js";
+import { attempt } from "./announce.js";
 import { openModal } from "./dialog.js";
 import { button, h } from "./dom.js";
 import { moveFocus } from "./focus.js";
+import * as icons from "./icons.js";
 
 const MARGIN_PX = 8;
 const GAP_PX = 4;
@@ -32,7 +35,7 @@ export function openPopup(anchor, label, content) {
  * @param {import("./dom.js").Child[]} items
  */
 export function openMenu(anchor, label, ...items) {
-  const menu = h("div", { class: "menu", role: "menu", "aria-label": label, testid: "menu" }, ...items);
+  const menu = h("div", { class: "menu", part: "menu", role: "menu", "aria-label": label, testid: "menu" }, ...items);
   menu.onkeydown = (event) => void moveFocus(event, [...menu.querySelectorAll("button")], { wraps: true });
   if (menu.hasChildNodes()) openPopup(anchor, label, menu);
 }
@@ -45,13 +48,52 @@ export function choosing(/** @type {() => unknown} */ action) {
   };
 }
 
+/** @typedef {import("../options.js").MenuEntry & { testid?: string }} Entry */
+
 /**
- * @param {string} text
- * @param {() => SVGElement} icon
- * @param {() => unknown} action
- * @param {{ danger?: boolean, testid?: string }} [options]
+ * A built-in entry.
+ * @param {keyof typeof t | keyof typeof t.web} id the key of its text
+ * @param {keyof typeof icons} icon
+ * @param {() => unknown} run
+ * @param {Partial<Entry>} [rest]
+ * @returns {Entry}
  */
-export function menuItem(text, icon, action, { danger = false, testid } = {}) {
-  const properties = { class: danger ? "menu-item danger" : "menu-item", role: "menuitem", testid };
-  return button({ ...properties, onclick: choosing(action) }, icon(), h("span", {}, text));
+export const menuEntry = (id, icon, run, rest) => ({
+  id,
+  label: Reflect.get(t, id) ?? Reflect.get(t.web, id),
+  icon,
+  run,
+  ...rest,
+});
+
+/**
+ * A menu's entries, after the app has changed them.
+ * @param {App} app
+ * @param {import("../options.js").MenuSubject} subject
+ * @param {(Entry | false | "" | null | undefined)[]} builtIn
+ * @returns {Entry[]}
+ */
+export function menuEntries(app, subject, builtIn) {
+  const detail = { entries: builtIn.flatMap((it) => it || []), subject };
+  try {
+    detail.entries = app.options.menu?.(detail.entries, subject) ?? detail.entries;
+  } catch (error) {
+    reportError(error);
+  }
+  app.emit("menu", detail);
+  return detail.entries;
 }
+
+/** A button for an entry, outside a menu. */
+export function entryButton(/** @type {Entry} */ { label, icon, detail, isDanger, testid, run }) {
+  const onclick = choosing(() => attempt((async () => run())()));
+  const picture = Reflect.get(icons, icon ?? "") ?? icons.icon;
+  return button(
+    { class: isDanger ? "menu-item danger" : "menu-item", testid, onclick },
+    picture(),
+    h("span", {}, label),
+    detail && h("small", {}, detail),
+  );
+}
+
+export const menuItem = (/** @type {Entry} */ entry) => Object.assign(entryButton(entry), { role: "menuitem" });

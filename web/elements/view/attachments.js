@@ -1,115 +1,203 @@
 // The files of a message: pictures in place, players for video and sound, and a button for anything else. And its link card.
 
-import { hostOf } from "../tertulia-client/text/index.js";
-import { attempt } from "../ui/announce.js";
+import { cardPictureOf, filesOf, kindOf } from "../model/content.js";
+import { placeholderUrl } from "../model/media.js";
+import { hostOf, withoutControls } from "../tertulia-client/text/index.js";
+import { attempt, toast } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
-import { button, h } from "../ui/dom.js";
+import { button, fill, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { withoutControls } from "../words/names.js";
-import { sizeText } from "../words/summaries.js";
+import * as mediaIcons from "../ui/media-icons.js";
+import { fileLabel, sizeText } from "../words/summaries.js";
+import { t } from "../words/texts.js";
+import { lengthText } from "../words/time.js";
+import { voiceView } from "./voice.js";
 
-/** What every browser can show. */
-const PICTURE = /^image\/(avif|gif|jpeg|png|svg\+xml|webp)$/;
 const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
 
-/** @typedef {(() => Promise<string>) | null} Link `null` until the message is sent */
-/** @typedef {Omit<MessageFile, "isEncrypted"> & { isEncrypted?: boolean }} ShownFile */
+/** @typedef {import("../model/content.js").ShownFile} ShownFile */
+/** @typedef {() => Promise<string>} Link */
+/** @typedef {{ client: Client, item: MessageItem }} Owner the message that a file belongs to */
 
 /**
- * A video's thumbnail and a card's picture are attachments too, and are left out.
- * @param {App} app
+ * @param {Client} client
  * @param {MessageItem} item
  */
-export function attachmentsView({ files, encryption }, item) {
-  const { event: message, link: card } = item;
-  /** @type {ShownFile[]} */
-  const all = item.isEncrypted ? (item.files ?? []) : item.attachments.map((it, index) => ({ ...it, index }));
-  const views = all.flatMap((given) => {
-    if (given.thumbnail_of !== undefined || given.index === card?.picture) return [];
-    const shown = { ...given, name: withoutControls(given.name) };
-    const link =
-      message && (() => (given.isEncrypted && encryption?.link(message, given)) || files.link(message, given.index));
-    return PICTURE.test(shown.content_type) ? picture(shown, link) : file(shown, link);
+export function attachmentsView(client, item) {
+  const owner = { client, item };
+  const views = filesOf(item).map((it) => {
+    const kind = kindOf(it);
+    if (kind === "voice") return voiceView(it, () => urlOf(owner, it));
+    return kind === "photo" || it.thumbnail ? picture(owner, it) : file(owner, it);
   });
-  return [...views, card && linkCard(card)];
+  return [...views, item.link && linkCard(owner, item.link)];
 }
 
-/** The sender chose the title, so the real host is shown with it. */
-function linkCard(/** @type {{ url: string, title: string }} */ { url, title }) {
+/**
+ * Photos and voice messages are cached, and encrypted files must be. Other files stream from the bucket.
+ * @param {Owner} owner
+ * @param {ShownFile} shown
+ * @returns {Promise<string>}
+ */
+async function urlOf({ client, item: { event, isEncrypted } }, shown) {
+  if (!event) return shown.uri ?? Promise.reject({ code: "lost" });
+  if (!client.files) {
+    if (isEncrypted) throw new TypeError("to open encrypted files, `client` needs the option `files`");
+    return (
+      await client.rest(
+        "GET",
+        `/v1/conversations/${event.conversation_id}/messages/${event.seq}/attachments/${shown.index}`,
+      )
+    ).url;
+  }
+  // The cache drops the type of an SVG, because its scripts would have the page's origin.
+  const isCached = ["photo", "voice"].includes(kindOf(shown)) && !shown.content_type.includes("svg");
+  return client.files[isEncrypted || isCached ? "uri" : "link"](event, shown.index);
+}
+
+/**
+ * The sender chose the title, so the real host is shown with it.
+ * @param {Owner} owner
+ * @param {NonNullable<MessageItem["link"]>} link
+ */
+function linkCard(owner, { url, title, description }) {
   const host = /^https?:/i.test(url) && hostOf(url);
-  const words = host && h("span", { class: "titles" }, h("strong", {}, withoutControls(title)), h("small", {}, host));
-  return (
-    words && h("a", { class: "file", testid: "card", href: url, target: "_blank", rel: "noopener noreferrer" }, words)
-  );
-}
-
-/**
- * It has its size from the start, and is fetched when it comes into view.
- * @param {ShownFile} attachment
- * @param {Link} link
- */
-function picture(attachment, link) {
-  const { name, width, height } = attachment;
-  const image = h("img", { alt: "", testid: "picture", onerror: () => element.replaceWith(file(attachment, link)) });
-  const element = button(
-    { class: "picture", "aria-label": `Picture: ${name}`, onclick: () => link && attempt(view(name, link)) },
-    image,
-  );
-  element.style.aspectRatio = String(
-    width && height ? Math.min(RATIO_MAX, Math.max(RATIO_MIN, width / height)) : 4 / 3,
-  );
-  const observer = new IntersectionObserver((entries) => {
-    if (!link || !entries.some((entry) => entry.isIntersecting)) return;
-    observer.disconnect();
-    link().then(
-      (url) => (image.src = url),
-      () => element.replaceWith(file(attachment, link)),
-    );
+  if (!host) return null;
+  const cover = cardPictureOf(owner.item);
+  const card = h("a", {
+    class: "file",
+    part: "link-card",
+    testid: "card",
+    href: url,
+    target: "_blank",
+    rel: "noopener noreferrer",
   });
-  observer.observe(element);
-  return element;
-}
-
-/**
- * @param {string} name
- * @param {NonNullable<Link>} link
- */
-async function view(name, link) {
-  const url = await link();
-  const original = h("a", { href: url, target: "_blank", rel: "noopener noreferrer" }, "Open the original");
-  openDialog({ title: name, testid: "viewer", className: "viewer" }, h("img", { src: url, alt: name }), original);
-}
-
-/**
- * @param {ShownFile} attachment
- * @param {Link} link
- */
-function file({ name, content_type: type, size_bytes: bytes, isEncrypted }, link) {
-  const player = /** @type {"video" | "audio" | undefined} */ (/^(video|audio)\//.exec(type)?.[1]);
-  const activate = async () => {
-    if (!link) return;
-    if (!player || !h(player).canPlayType(type))
-      return isEncrypted ? h("a", { href: await link(), download: name }).click() : openTab(link);
-    // Its link expires. The button gets a new one.
-    const onerror = () => media.replaceWith(element);
-    const media = h(player, { src: await link(), controls: true, autoplay: true, "aria-label": name, onerror });
-    element.replaceWith(media);
-    media.focus();
-  };
-  const words = h(
-    "span",
-    { class: "titles" },
-    h("strong", {}, name),
-    h("small", {}, `${player ? "Play" : "Open"} · ${sizeText(bytes)}`),
+  const words = [
+    h("strong", {}, withoutControls(title)),
+    description && h("span", {}, withoutControls(description)),
+    h("small", {}, host),
+  ];
+  return fill(
+    card,
+    cover && lazyImage(owner, cover, card, () => card.querySelector("img")?.remove()),
+    h("span", { class: "titles" }, ...words),
   );
-  const element = button({ class: "file", testid: "file", onclick: () => attempt(activate()) }, icons.file(), words);
-  return element;
+}
+
+/**
+ * Fetched when `frame` comes into view, or else when the connection is back.
+ * @param {Owner} owner
+ * @param {ShownFile} shown
+ * @param {HTMLElement} frame
+ * @param {() => void} onerror
+ */
+function lazyImage(owner, shown, frame, onerror) {
+  const { client, item } = owner;
+  const image = h("img", { alt: "", testid: "picture", src: shown.uri, onerror });
+  const load = () => urlOf(owner, shown).then((url) => (image.src = url), failed);
+  const failed = () => {
+    if (client.state === "online") return onerror();
+    const unsubscribe = client.on("connection", (state) => {
+      if (state !== "online") return;
+      unsubscribe();
+      if (frame.isConnected) load();
+    });
+  };
+  const observer = new IntersectionObserver((entries) => {
+    if (!entries.some((entry) => entry.isIntersecting)) return;
+    observer.disconnect();
+    load();
+  });
+  if (item.event) observer.observe(frame);
+  return image;
+}
+
+/**
+ * A photo, or a video's thumbnail. It has its size from the start.
+ * @param {Owner} owner
+ * @param {ShownFile} shown
+ */
+function picture(owner, shown) {
+  const still = shown.thumbnail ?? shown;
+  const onclick = () => attempt(shown.thumbnail ? openFile(owner, shown, element) : enlarge(owner, shown));
+  const element = button({ class: "picture", "aria-label": fileLabel(shown), onclick });
+  const ratio = still.width && still.height ? still.width / still.height : 4 / 3;
+  element.style.aspectRatio = String(Math.min(RATIO_MAX, Math.max(RATIO_MIN, ratio)));
+  const image = lazyImage(owner, still, element, () => element.replaceWith(file(owner, shown)));
+  const blur = placeholderUrl(still.placeholder);
+  if (blur) element.style.backgroundImage = `url(${blur})`;
+  image.onload = () => (element.style.backgroundImage = "");
+  return fill(
+    element,
+    image,
+    shown.thumbnail &&
+      h("span", { class: "playable" }, mediaIcons.play(), shown.duration_ms ? lengthText(shown.duration_ms) : null),
+  );
+}
+
+/**
+ * @param {Owner} owner
+ * @param {ShownFile} shown
+ */
+async function enlarge(owner, shown) {
+  const url = await urlOf(owner, shown);
+  const original = h("a", { href: url, target: "_blank", rel: "noopener noreferrer" }, t.web.openOriginal);
+  openDialog(
+    { title: shown.name, testid: "viewer", className: "viewer" },
+    h("img", { src: url, alt: shown.name }),
+    original,
+  );
+}
+
+const playerOf = (/** @type {ShownFile} */ shown) =>
+  /** @type {"video" | "audio" | undefined} */ (/^(video|audio)\//.exec(shown.content_type)?.[1]);
+
+/**
+ * @param {Owner} owner
+ * @param {ShownFile} shown
+ */
+function file(owner, shown) {
+  const words = h("span", { class: "titles" }, h("strong", {}, shown.name), h("small", {}, sizeText(shown.size_bytes)));
+  const element = button({ class: "file", testid: "file", onclick: () => attempt(openFile(owner, shown, element)) });
+  return fill(element, playerOf(shown) ? mediaIcons.play() : icons.file(), words);
+}
+
+/**
+ * Plays the file in place of its button, or else opens or saves it.
+ * @param {Owner} owner
+ * @param {ShownFile} shown
+ * @param {HTMLElement} element
+ */
+async function openFile(owner, shown, element) {
+  const [player, link] = [playerOf(shown), () => urlOf(owner, shown)];
+  // Browsers play most QuickTime videos of phones, but do not claim to.
+  if (!player || element.dataset.unplayable || !h(player).canPlayType(shown.content_type.replace("quicktime", "mp4"))) {
+    const isLocal = owner.item.isEncrypted || !owner.item.event;
+    return isLocal ? h("a", { href: await link(), download: shown.name }).click() : openTab(link);
+  }
+  // The button gets a new link if this one has expired, and downloads a file that never began to play.
+  const onerror = () => {
+    media.replaceWith(element);
+    if (media.readyState > 0) return;
+    element.dataset.unplayable = "true";
+    toast(t.errors.cannot_play);
+  };
+  const media = h(player, {
+    src: await link(),
+    controls: true,
+    autoplay: true,
+    playsinline: true,
+    "aria-label": shown.name,
+    onerror,
+  });
+  element.replaceWith(media);
+  media.focus();
 }
 
 /** The tab opens before the link is known: Safari allows that only during the click. */
-async function openTab(/** @type {NonNullable<Link>} */ link) {
+async function openTab(/** @type {Link} */ link) {
   const tab = open();
-  if (!tab) throw new Error("The browser does not allow this page to open a tab.");
+  if (!tab) return toast(t.web.errors.popup_blocked);
   tab.opener = null;
   try {
     tab.location.replace(await link());

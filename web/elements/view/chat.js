@@ -1,19 +1,19 @@
-// The second screen: the list and one conversation, side by side or, on a phone, one at a time. It follows the address.
+// The list and one conversation: side by side, one at a time in a narrow box, or only one of the two.
 
-import { hashOf, routeOf } from "../model/route.js";
-import { watchActivity } from "../ui/activity.js";
+import { lookUpView } from "../tertulia-client/views/index.js";
 import { announce, attempt, toast } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
 import { composes, h } from "../ui/dom.js";
-import { guardFocus } from "../ui/focus.js";
-import { paced } from "../ui/pace.js";
 import { nameOf } from "../words/names.js";
-import { messageText } from "../words/summaries.js";
+import { eventText } from "../words/summaries.js";
+import { t } from "../words/texts.js";
 import { ConnectionBanner } from "./connection.js";
 import { ConversationView } from "./conversation.js";
 import { openPalette } from "./palette.js";
 import { Sidebar } from "./sidebar.js";
 import { Welcome } from "./welcome.js";
+
+/** @typedef {{ panes: "both" | "list" | "chat", type?: string, archived?: boolean, shortcuts?: boolean }} Layout */
 
 export class ChatView {
   #app;
@@ -22,122 +22,112 @@ export class ChatView {
   #welcome;
   /** @type {ConversationView | null} */
   #open = null;
-  /** The address that is shown; another one waits until its conversation is known. */
-  #followed = "";
-  #drawing = paced(() => this.#render());
-  #end = new AbortController();
+  /** @type {ChatPlace} */
+  #place = {};
+  /** Whether `#place` waits for its conversation to be known. */
+  #isPending = false;
+  /** @type {ReturnType<typeof lookUpView> | undefined} */
+  #lookUp;
+  /** @type {(() => void) | undefined} */
+  #endLookUp;
 
   /**
    * @param {App} app
-   * @param {() => void} signOut
+   * @param {Layout} layout
    */
-  constructor(app, signOut) {
+  constructor(app, layout) {
+    const { client, signal } = app;
     this.#app = app;
-    this.#banner = new ConnectionBanner(app.client, this.#end.signal);
-    this.#sidebar = new Sidebar(app, signOut);
-    this.#welcome = new Welcome(app, this.#end.signal);
-    const parts = [this.#banner.element, this.#sidebar.element, this.#welcome.element];
-    this.element = h("main", { class: "chat", testid: "chat" }, h("h1", { class: "spoken" }, "Tertulia"), ...parts);
-  }
-
-  /** Once the element is in the page. */
-  start() {
-    const { client } = this.#app;
-    const { signal } = this.#end;
-    guardFocus(() => this.#focusTarget(), signal);
-    addEventListener("hashchange", () => this.#render(), { signal });
-    addEventListener("online", () => client.online(), { signal });
-    addEventListener("offline", () => client.offline(), { signal });
-    addEventListener("pagehide", () => client.background({ timeoutMs: 0 }), { signal });
-    addEventListener("pageshow", () => client.online(), { signal });
-    addEventListener("keydown", (event) => this.#key(event), { signal });
+    this.#banner = new ConnectionBanner(client, signal);
+    this.#sidebar = layout.panes === "chat" ? null : new Sidebar(app, layout);
+    this.#welcome = layout.panes === "list" ? null : new Welcome(app);
+    const parts = [this.#banner.element, this.#sidebar?.element, this.#welcome?.element];
+    this.element = h(
+      "div",
+      { class: `chat panes-${layout.panes}`, testid: "chat", onclick: (event) => this.#click(event) },
+      ...parts,
+    );
     // A file that is dropped beside the conversation must not replace the page.
-    for (const name of /** @type {const} */ (["dragover", "drop"])) {
-      addEventListener(name, (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault(), {
-        signal,
-      });
-    }
-    addEventListener("beforeunload", (event) => this.#app.uploads.hasFiles && event.preventDefault(), { signal });
-    document.addEventListener("close", () => this.#render(), { signal, capture: true });
-    watchActivity((isIdle) => {
-      client.setIdle(isIdle);
-      if (!isIdle) this.#drawing.ask();
-    }, signal);
-    document.addEventListener("visibilitychange", () => this.#cameIntoView(), { signal });
+    this.element.ondragover = this.element.ondrop = (event) => {
+      if (event.dataTransfer?.types.includes(t.files)) event.preventDefault();
+    };
     const endings = [
-      client.on("change", () => this.#drawing.ask()),
       client.on("message", (message, it) => this.#arrived(message, it)),
-      client.on("deleted", (it) => it === this.#open?.conversation && toast("This conversation was deleted.")),
+      client.on("deleted", (it) => it === this.#open?.conversation && toast(t.web.chatDeleted)),
+      () => this.#open?.close(),
+      () => this.#endLookUp?.(),
     ];
     signal.addEventListener("abort", () => endings.forEach((end) => end()));
-    this.#render();
-    if (!this.#open) this.#focusTarget()?.focus();
   }
 
-  close() {
-    this.#open?.close();
-    this.#end.abort();
-    this.#drawing.stop();
+  get conversation() {
+    return this.#open?.conversation;
   }
 
-  /** Shows it at once, so that the next key goes there. */
-  go(/** @type {string} */ hash) {
-    if (hash !== location.hash) history.pushState(null, "", hash || location.pathname);
-    this.#followed = "?";
-    this.#render();
+  /** Takes effect at the next `render`. */
+  go(/** @type {ChatPlace} */ place) {
+    this.#place = place;
+    if (!this.#welcome) return;
+    this.#isPending = true;
+    this.#endLookUp?.();
+    this.#lookUp = place.id && place.view !== "join" ? lookUpView(this.#app.client, place.id) : undefined;
+    this.#endLookUp = this.#lookUp?.subscribe(this.#app.changed);
   }
 
-  #render() {
-    const { client } = this.#app;
+  raise() {
+    this.#open?.raise();
+  }
+
+  render() {
+    const { client, go } = this.#app;
     // A group that could not be made or joined is forgotten, and so is a deleted conversation.
-    if (this.#open && client.shown !== this.#open.conversation) history.replaceState(null, "", location.pathname);
-    if (location.hash !== this.#followed) this.#follow();
-    const conversations = client.list();
-    this.element.classList.toggle("has-open", this.#open !== null);
-    this.element.classList.toggle("is-empty", conversations.length === 0);
+    if (!this.#isPending && this.conversation && client.conversation(this.conversation.id) !== this.conversation) {
+      this.#isPending = true;
+      if (this.#sidebar) go(null, { replace: true });
+    }
+    const inbox = this.#sidebar?.inbox;
+    const isEmpty = inbox?.items.length === 0 && inbox.archivedCount === 0;
+    this.element.classList.toggle("has-open", Boolean(this.#welcome && this.#place.id));
+    this.element.classList.toggle("is-empty", isEmpty);
+    if (this.#isPending) this.#follow();
     this.#banner.render();
-    this.#sidebar.render(conversations);
-    this.#welcome.render(conversations, this.#open === null);
+    this.#sidebar?.render(this.#place.id);
+    const state = this.#lookUp?.getSnapshot() ?? (inbox?.isLoading ? "loading" : isEmpty ? "no-chats" : "none");
+    this.#welcome?.render(this.#open || state === "known" ? "open" : state);
     this.#open?.render();
-    const unread = client.badge;
-    document.title = unread > 0 ? `(${unread}) Tertulia` : "Tertulia";
   }
 
   #follow() {
-    const { client } = this.#app;
-    const route = routeOf(location.hash);
-    const conversation = route && client.conversation(route.id);
-    if (route?.place?.kind === "join" && !conversation?.isMember) return this.#offerToJoin(route.id, route.place.code);
-    if (conversation !== (this.#open?.conversation ?? null)) {
+    const { id, view, code } = this.#place;
+    const conversation = id ? this.#app.client.conversation(id) : null;
+    this.#isPending = false;
+    if (id && view === "join" && !conversation?.isMember) return this.#offerToJoin(id, code);
+    this.#isPending = Boolean(id && !conversation);
+    if (conversation !== (this.conversation ?? null)) {
       this.#open?.close();
       this.#open?.element.remove();
-      client.show(conversation);
-      this.#open = conversation && new ConversationView(this.#app, conversation, () => this.#drawing.ask());
+      this.#open = conversation && new ConversationView(this.#app, conversation);
       if (this.#open) this.element.append(this.#open.element);
-      this.element.classList.toggle("has-open", this.#open !== null);
     }
-    this.#open?.show(route?.place);
-    // After a reload, a conversation is known only when the list has come.
-    this.#followed = route && !conversation ? "?" : location.hash;
+    this.#open?.show(this.#place);
   }
 
   /**
    * @param {string} id
-   * @param {string} code
+   * @param {string} [code]
    */
   #offerToJoin(id, code) {
     const { client, go } = this.#app;
-    history.replaceState(null, "", (this.#followed = hashOf(this.#open?.conversation.id)) || location.pathname);
+    go(this.conversation ?? null, { replace: true });
     const join = async () => {
       const known = client.conversation(id);
       go(known?.isMember ? known : await client.groups.join(id, code || undefined));
     };
-    const text = "You were invited to a group. Its members will see that you have joined.";
-    confirmed({ title: "Join this group?", text, action: "Join" }, () => attempt(join()));
+    confirmed({ title: t.web.joinTitle, text: t.web.joinHint, action: t.web.join }, () => attempt(join()));
   }
 
-  #focusTarget() {
-    return this.#open?.focusTarget() ?? this.#welcome.focusTarget() ?? this.#sidebar.focusTarget();
+  focusTarget() {
+    return this.#open?.focusTarget() ?? this.#sidebar?.focusTarget();
   }
 
   /**
@@ -146,25 +136,27 @@ export class ChatView {
    */
   async #arrived(message, conversation) {
     const { client, encryption } = this.#app;
-    if (conversation !== client.shown) return;
-    await encryption?.device.decrypt(message).catch(() => {});
-    announce(`${nameOf(client, message.sender_id)}: ${messageText(encryption?.readable(message) ?? message)}`);
+    if (conversation !== this.conversation) return;
+    await encryption?.decrypt(message).catch(() => {});
+    announce(`${nameOf(client, message.sender_id)}: ${eventText(client, conversation, message)}`);
   }
 
-  #cameIntoView() {
-    if (document.hidden) return;
-    this.#app.client.online();
-    this.#render();
+  #click(/** @type {MouseEvent} */ event) {
+    const link = /** @type {Element} */ (event.target).closest(".bubble a[href]");
+    const { openLink } = this.#app.options;
+    if (!openLink || !(link instanceof HTMLAnchorElement) || !this.element.contains(link)) return;
+    event.preventDefault();
+    attempt((async () => openLink(link.href))());
   }
 
-  #key(/** @type {KeyboardEvent} */ event) {
-    if (
-      (event.ctrlKey || event.metaKey) &&
-      (/^[a-z]$/i.test(event.key) ? event.key.toLowerCase() === "k" : event.code === "KeyK")
-    ) {
+  key(/** @type {KeyboardEvent} */ event) {
+    if (event.defaultPrevented || composes(event)) return;
+    const isK = /^[a-z]$/i.test(event.key) ? event.key.toLowerCase() === "k" : event.code === "KeyK";
+    if ((event.ctrlKey || event.metaKey) && isK && this.#sidebar) {
       event.preventDefault();
       if (!hasDialog()) openPalette(this.#app);
-    } else if (event.key === "Escape" && !event.defaultPrevented && !composes(event) && !hasDialog() && this.#open) {
+    } else if (event.key === "Escape" && !hasDialog() && this.#open && (this.#open.hasPanel || this.#sidebar)) {
+      event.preventDefault();
       this.#app.go(this.#open.hasPanel ? this.#open.conversation : null);
     }
   }

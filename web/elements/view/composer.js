@@ -1,24 +1,27 @@
 // Where messages are written, in a conversation or in a thread: new ones, replies and edits.
 
-import { may } from "../model/rights.js";
-import { FILES_MAX } from "../model/uploads.js";
-import { attempt, toast } from "../ui/announce.js";
-import { button, composes, h, iconButton, isTouch, redraw, setText } from "../ui/dom.js";
+import { infoOf } from "../model/rights.js";
+import { offersEncryption } from "../model/session.js";
+import { attempt } from "../ui/announce.js";
+import { button, composes, fill, h, iconButton, isTouch, redraw, setText, slot } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
+import * as mediaIcons from "../ui/media-icons.js";
+import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
 import { durationText } from "../words/group-text.js";
-import { isolated, nameOf, titleOf } from "../words/names.js";
+import { isolated, nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
-import { messageText } from "../words/summaries.js";
+import { eventText } from "../words/summaries.js";
+import { format, t } from "../words/texts.js";
 import { DraftField } from "./draft-field.js";
 import { openEmojiPicker } from "./emoji.js";
+import { LinkDraft } from "./link-draft.js";
 import { Mentions } from "./mentions.js";
 import { TrayView } from "./tray.js";
 
 const CONTENT_BYTES_MAX = 16 * 1024;
 /** A text that nobody continues for so long is not being typed. */
 const TYPING_PAUSE_MS = 5_000;
-const CANNOT_ENCRYPT = "This conversation is end-to-end encrypted, and this browser has no keys.";
 
 export class Composer {
   #app;
@@ -28,6 +31,10 @@ export class Composer {
   #mentions;
   #tray;
   #form;
+  #linkDraft;
+  #recorder = h("div", { class: "recorder-area", hidden: true });
+  /** @type {AbortController | undefined} */
+  #recording;
   #about = h("div", { class: "about", testid: "about" });
   #error = errorLine("composer-error");
   #pace = h("p", { class: "pace", testid: "slow-mode" });
@@ -55,31 +62,63 @@ export class Composer {
     input.addEventListener("keydown", (event) => this.#key(event));
     input.addEventListener("paste", (event) => this.#pasted(event));
     this.#mentions = new Mentions(app.client, conversation, this.#field);
-    this.#tray = new TrayView(app.uploads, conversation, options.thread, (text) => this.#giveBack(text));
+    this.#tray = new TrayView(app, conversation, options.thread);
+    this.#linkDraft = new LinkDraft(app.options);
     const chooser = h("input", { type: "file", multiple: true, hidden: true, testid: "file-input" });
     chooser.onchange = () => {
       this.#attach([...(chooser.files ?? [])]);
       chooser.value = "";
     };
-    const emoji = iconButton("Insert an emoji", icons.smile, {
-      onclick: () => openEmojiPicker(app, emoji, (it) => this.#field.insert(it)),
+    const emoji = iconButton(t.web.emoji, icons.smile, {
+      class: "icon-button insert-emoji",
+      onclick: () => openEmojiPicker(emoji, (it) => this.#field.insert(it)),
     });
     // The keyboard of a phone stays open.
-    const send = iconButton("Send", icons.send, {
+    const send = iconButton(t.send, icons.send, {
       class: "icon-button send",
       type: "submit",
+      part: "send",
       testid: "send",
       onmousedown: (event) => event.preventDefault(),
     });
+    const attach = iconButton(t.attach, icons.clip, {
+      hidden: !app.client.files,
+      onclick: () => {
+        const entries = menuEntries(app, { type: "attach", conversation }, [
+          menuEntry("file", "file", () => chooser.click()),
+        ]);
+        if (entries.length === 1) entries[0].run();
+        else openMenu(attach, t.attach, ...entries.map(menuItem));
+      },
+    });
+    const canRecord = app.client.files && navigator.mediaDevices && "MediaRecorder" in globalThis;
+    const microphone =
+      canRecord &&
+      iconButton(t.record, mediaIcons.microphone, {
+        class: "icon-button record",
+        testid: "record",
+        onclick: () => attempt(this.#record()),
+      });
     const line = h(
       "div",
       { class: "composer-line" },
-      iconButton("Attach files", icons.clip, { onclick: () => chooser.click() }),
+      attach,
       input,
+      !options.thread && slot("composer-buttons"),
       emoji,
+      microphone,
       send,
     );
-    const box = h("div", { class: "composer-box" }, this.#mentions.element, this.#about, this.#tray.element, line);
+    const box = h(
+      "div",
+      { class: "composer-box" },
+      this.#mentions.element,
+      this.#about,
+      this.#linkDraft.element,
+      this.#tray.element,
+      this.#recorder,
+      line,
+    );
     this.#form = h(
       "form",
       { onsubmit: (event) => this.#submit(event) },
@@ -89,29 +128,27 @@ export class Composer {
       box,
       chooser,
     );
-    this.element = h("div", { class: "composer" }, this.#form, this.#withheld, this.#notice);
+    this.element = h("div", { class: "composer", part: "composer" }, this.#form, this.#withheld, this.#notice);
     this.#setMode(null);
   }
 
   render() {
     const { client } = this.#app;
-    const { peerId, settings, slowModeS } = this.#conversation;
-    const title = isolated(titleOf(client, this.#conversation));
-    const isBlocked = !settings.closed && peerId !== null && client.blocks.has(peerId);
-    const reason = isBlocked ? `You have blocked ${title}.` : this.#whyClosed();
+    const { peerId, slowModeS, readOnly } = infoOf(client, this.#conversation);
+    const [isBlocked, reason] = [readOnly === "blocked", this.#whyClosed()];
     const unblock = () => peerId && attempt(client.setBlocked(peerId, false));
     redraw(this.#notice, reason, () => [
       reason,
-      isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, "Unblock"),
-      reason === CANNOT_ENCRYPT && this.#encryptionLink("Set up"),
+      isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, t.unblock),
+      reason === t.web.noKeys && this.#encryptionLink(t.web.setUp),
     ]);
     const isEncrypted = client.isEncrypted(this.#conversation);
-    redraw(this.#lock, isEncrypted, () => [isEncrypted && this.#encryptionLink("End-to-end encrypted")]);
-    redraw(this.#pace, slowModeS, () => [
-      slowModeS > 0 && `Slow mode: ${durationText(slowModeS)} between your messages`,
-    ]);
+    redraw(this.#lock, isEncrypted, () => [isEncrypted && this.#encryptionLink(t.web.encrypted)]);
+    redraw(this.#pace, slowModeS, () => [slowModeS > 0 && format(t.slowMode, { duration: durationText(slowModeS) })]);
     this.#form.hidden = reason !== "";
-    this.#field.render(this.#options.thread ? "Reply in the thread" : `Message ${title}`);
+    if (reason) this.#recording?.abort();
+    this.#field.render();
+    this.#tray.render();
     if (client.needsEncryption(this.#conversation)) this.#showWithheld();
   }
 
@@ -123,7 +160,7 @@ export class Composer {
 
   /** What was typed before the conversation was known to be encrypted can still be read and copied. */
   #showWithheld() {
-    this.#tray.cancel();
+    this.#tray.files = [];
     const { text } = this.#field;
     const discard = () => {
       if (this.#mode?.kind === "edit") this.#setMode(null);
@@ -133,9 +170,9 @@ export class Composer {
     redraw(this.#withheld, text, () =>
       text
         ? [
-            h("strong", { class: "accent" }, "Draft:"),
+            h("strong", { class: "accent" }, `${t.draft}:`),
             h("p", { tabindex: 0 }, text),
-            button({ class: "link", onclick: discard }, "Discard"),
+            button({ class: "link", onclick: discard }, t.discard),
           ]
         : [],
     );
@@ -161,7 +198,8 @@ export class Composer {
   /** Files that are dropped anywhere on `area` are attached. */
   takeDropsOn(/** @type {HTMLElement} */ area) {
     const hasFiles = (/** @type {DragEvent} */ event) =>
-      !this.#form.hidden && Boolean(event.dataTransfer?.types.includes("Files"));
+      !this.#form.hidden && Boolean(event.dataTransfer?.types.includes(t.files));
+    area.dataset.dropHint = t.web.dropFiles;
     area.addEventListener("dragover", (event) => area.classList.toggle("takes-drop", hasFiles(event)));
     area.addEventListener("dragleave", () => area.classList.remove("takes-drop"));
     area.addEventListener("drop", (event) => {
@@ -173,18 +211,15 @@ export class Composer {
   close() {
     clearTimeout(this.#typingTimer);
     this.#field.close();
-    this.#tray.close();
+    this.#linkDraft.update("");
+    this.#recording?.abort();
   }
 
   #whyClosed() {
-    const { isMember, role, settings } = this.#conversation;
-    if (!isMember) return "You are no longer a member of this group.";
-    if (settings.closed) return settings.closed_reason.trim() || "This conversation is closed.";
-    if (settings.continued_in) return "An account was merged. Write in a new conversation.";
-    if (this.#app.client.needsEncryption(this.#conversation)) return CANNOT_ENCRYPT;
-    return role === null || may(this.#conversation, "who_writes")
-      ? ""
-      : `Only ${settings.who_writes}s can write in this group.`;
+    const { readOnly, needsEncryption, settings } = infoOf(this.#app.client, this.#conversation);
+    if (readOnly) return (readOnly === "closed" && settings.closed_reason.trim()) || t.readOnly[readOnly];
+    if (!needsEncryption) return "";
+    return offersEncryption(this.#app) ? t.web.noKeys : t.cannotEncrypt;
   }
 
   #setMode(/** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */ mode) {
@@ -193,15 +228,18 @@ export class Composer {
     this.#field.borrow(mode?.kind === "edit" ? (mode.event.content ?? "") : null);
     redraw(this.#about, [mode?.kind, mode?.event.id], () => {
       if (!mode) return [];
+      const [{ client }, sender] = [this.#app, mode.event.sender_id];
       const title =
-        mode.kind === "edit" ? "Edit message" : `Reply to ${isolated(nameOf(this.#app.client, mode.event.sender_id))}`;
+        mode.kind === "edit"
+          ? t.editing
+          : format(t.replyingTo, { who: isolated(nameOf(client, sender)), whoIsMe: String(sender === client.userId) });
       const words = h(
         "span",
         { class: "titles" },
         h("strong", { class: "accent" }, title),
-        h("span", {}, messageText(this.#app.encryption?.readable(mode.event) ?? mode.event)),
+        h("span", {}, eventText(client, this.#conversation, mode.event)),
       );
-      return [words, iconButton("Cancel", icons.close, { testid: "cancel-mode", onclick: () => this.#setMode(null) })];
+      return [words, iconButton(t.cancel, icons.close, { testid: "cancel-mode", onclick: () => this.#setMode(null) })];
     });
   }
 
@@ -214,10 +252,23 @@ export class Composer {
   }
 
   #attach(/** @type {File[]} */ files) {
-    if (this.#mode?.kind === "edit") return setText(this.#error, "Files cannot be added to a message that was sent.");
-    if (this.#tray.model.waiting) return setText(this.#error, "Wait until the files above are uploaded.");
-    setText(this.#error, this.#tray.model.add(files) ? "" : `A message has at most ${FILES_MAX} files.`);
+    if (this.#mode?.kind === "edit") return setText(this.#error, t.web.noFilesInEdit);
+    setText(this.#error, this.#app.client.files ? this.#tray.add(files) : t.errors.refused);
     this.#field.element.focus();
+  }
+
+  async #record() {
+    this.#recording?.abort();
+    const { signal } = (this.#recording = new AbortController());
+    const { record } = await import("./recorder.js");
+    if (signal.aborted) return;
+    this.#recorder.hidden = false;
+    const file = await record(this.#recorder, signal).finally(() => (fill(this.#recorder).hidden = true));
+    if (!file) return;
+    const reply_to = this.#mode?.kind === "reply" ? this.#mode.event.id : undefined;
+    await this.#app.client.send(this.#conversation, { files: [file], reply_to, thread: this.#options.thread });
+    this.#setMode(null);
+    this.#options.sent();
   }
 
   #giveBack(/** @type {string} */ text) {
@@ -231,6 +282,7 @@ export class Composer {
     const isTyping = this.#field.text !== "" && this.#mode?.kind !== "edit";
     clearTimeout(this.#typingTimer);
     tell(isTyping);
+    this.#linkDraft.update(isTyping ? this.#field.text : "");
     if (isTyping) this.#typingTimer = setTimeout(() => tell(false), TYPING_PAUSE_MS);
   }
 
@@ -259,11 +311,10 @@ export class Composer {
   #send() {
     const { client } = this.#app;
     const { text } = this.#field;
-    const { model: tray } = this.#tray;
     const edited = this.#mode?.kind === "edit" ? this.#mode.event : null;
-    const hasFiles = !edited && !tray.waiting && tray.uploads.length > 0;
-    if (!text && !hasFiles) return;
-    const obstacle = this.#obstacle(text, hasFiles);
+    const attached = edited ? [] : this.#tray.files;
+    if (!text && attached.length === 0) return;
+    const obstacle = this.#obstacle(text);
     setText(this.#error, obstacle);
     if (obstacle) return;
     const content = { content: text || undefined, ...this.#mentions.in(text) };
@@ -272,11 +323,9 @@ export class Composer {
       return this.#setMode(null);
     }
     const message = { ...content, reply_to: this.#mode?.event.id, thread: this.#options.thread };
-    const send = (/** @type {Content} */ files) => attempt(client.send(this.#conversation, { ...message, ...files }));
-    const failed = () =>
-      toast(`A file for ${isolated(titleOf(client, this.#conversation))} was not uploaded. Its message waits.`);
-    if (hasFiles) tray.sendWith({ text, send, failed });
-    else send({});
+    this.#enqueue({ ...message, link: this.#linkDraft.link }, attached);
+    this.#tray.files = [];
+    this.#linkDraft.update("");
     clearTimeout(this.#typingTimer);
     this.#setMode(null);
     this.#field.clear();
@@ -284,15 +333,26 @@ export class Composer {
   }
 
   /**
-   * Why it cannot be sent; the text stays in the field then.
-   * @param {string} text
-   * @param {boolean} withFiles
+   * If the outbox does not take the message, its text and files return to the composer.
+   * @param {import("../tertulia-client/protocol.js").NewMessage} message
+   * @param {import("./tray.js").Attached[]} attached
    */
-  #obstacle(text, withFiles) {
-    const bytes = new TextEncoder().encode(text).length;
-    if (bytes > CONTENT_BYTES_MAX) return `This message is too long: ${Math.ceil(bytes / 1024)} KB. At most 16 KB fit.`;
-    if (withFiles && this.#tray.model.hasFailure) return "A file was not uploaded. Try it again, or remove it.";
-    if (this.#app.client.needsEncryption(this.#conversation)) return CANNOT_ENCRYPT;
-    return this.#app.client.isFull ? refusalText({ name: "OutboxFull" }) : "";
+  async #enqueue(message, attached) {
+    const tempId = this.#app.client.newTempId();
+    try {
+      if (attached.length > 0) message.files = await Promise.all(attached.map((it) => it.described));
+      await this.#app.client.send(this.#conversation, message, { tempId });
+    } catch (error) {
+      if (this.#app.client.unsent.some(({ data }) => data.temp_id === tempId)) return;
+      this.#tray.files = [...attached, ...this.#tray.files];
+      this.#giveBack(message.content ?? "");
+      setText(this.#error, refusalText(error));
+    }
+  }
+
+  /** Why it cannot be sent; the text stays in the field then. */
+  #obstacle(/** @type {string} */ text) {
+    if (new TextEncoder().encode(text).length > CONTENT_BYTES_MAX) return t.errors.too_long;
+    return this.#whyClosed() || (this.#app.client.isFull ? t.errors.outbox_full : "");
   }
 }

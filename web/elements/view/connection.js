@@ -1,6 +1,7 @@
 // The line at the top while there is no connection.
 
 import { button, h, setText } from "../ui/dom.js";
+import { format, t } from "../words/texts.js";
 
 const COUNTDOWN_MS = 500;
 /** A connection that comes as quickly as this needs no word. */
@@ -20,10 +21,10 @@ export class ConnectionBanner {
    */
   constructor(client, end) {
     this.#client = client;
-    this.#retry = button({ class: "link", onclick: () => client.online() }, "Try now");
+    this.#retry = button({ class: "link", onclick: () => client.online() }, t.web.retryNow);
     this.element = h(
       "div",
-      { class: "banner", testid: "banner", hidden: true },
+      { class: "banner", part: "connection-banner", testid: "banner", hidden: true },
       this.#text,
       this.#countdown,
       this.#retry,
@@ -39,10 +40,10 @@ export class ConnectionBanner {
     this.element.hidden = !isOutdated && Date.now() - this.#onlineAtMs < GRACE_MS;
     this.#retry.hidden = isOutdated;
     const waitS = Math.ceil((retryInMs ?? 0) / 1000);
+    setText(this.#text, isOutdated ? t.web.outdated : t.offlineBanner);
     setText(
-      this.#text,
-      isOutdated ? "This page is too old. Please reload it." : "No connection. Your messages are kept.",
+      this.#countdown,
+      isOutdated ? "" : waitS > 0 ? format(t.web.retryIn, { count: waitS }) : t.web.connection.connecting,
     );
-    setText(this.#countdown, isOutdated ? "" : waitS > 0 ? `Trying again in ${waitS} s.` : "Connecting…");
   }
 }

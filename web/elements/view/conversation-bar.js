@@ -1,10 +1,12 @@
 // The line above a conversation: with whom it is, whether they are there or typing, and what can be done.
 
+import { infoOf } from "../model/rights.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
-import { h, iconButton, setText } from "../ui/dom.js";
+import { h, iconButton, setText, slot } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { fullTitleOf, isolated, pictureOf, titleOf } from "../words/names.js";
-import { counted, typingText } from "../words/summaries.js";
+import { fullTitleOf, isolated, titleOf } from "../words/names.js";
+import { typingText } from "../words/summaries.js";
+import { format, t } from "../words/texts.js";
 import { lastSeen } from "../words/time.js";
 import { openConversationMenu } from "./conversation-menu.js";
 import { openPalette } from "./palette.js";
@@ -13,7 +15,7 @@ export class ConversationBar {
   #client;
   #conversation;
   #avatar = avatar();
-  #title = h("h2", { id: "conversation-title", tabindex: -1, testid: "peer-name" });
+  #title = h("h2", { tabindex: -1, testid: "peer-name" });
   #status = h("p", { testid: "peer-status" });
   #pins;
 
@@ -24,28 +26,32 @@ export class ConversationBar {
   constructor(app, conversation) {
     this.#client = app.client;
     this.#conversation = conversation;
-    this.#pins = iconButton("Pinned messages", icons.pin, {
+    this.#pins = iconButton(t.web.pins, icons.pin, {
       testid: "pins",
-      onclick: () => app.go(conversation, { kind: "pins" }),
+      onclick: () => app.go(conversation, { view: "pins" }),
     });
     const onclick = () => openConversationMenu(app, conversation, more);
-    const more = iconButton("Conversation menu", icons.more, {
+    const more = iconButton(t.options, icons.more, {
       "aria-haspopup": "menu",
       testid: "conversation-menu",
       onclick,
     });
     this.element = h(
       "div",
-      { class: "bar" },
-      iconButton("Back to the list", icons.back, {
+      { class: "bar", part: "chat-header" },
+      iconButton(t.back, icons.back, {
         class: "icon-button back",
         testid: "back",
         onclick: () => app.go(null),
       }),
-      this.#avatar,
-      h("div", { class: "titles" }, this.#title, this.#status),
+      h(
+        "div",
+        { class: "bar-main" },
+        slot("chat-header", this.#avatar, h("div", { class: "titles" }, this.#title, this.#status)),
+      ),
+      slot("chat-actions"),
       this.#pins,
-      iconButton("Search in this conversation", icons.search, {
+      iconButton(t.searchChat, icons.search, {
         onclick: () => openPalette(app, { within: conversation }),
       }),
       more,
@@ -57,7 +63,7 @@ export class ConversationBar {
     const title = titleOf(this.#client, this.#conversation);
     const presence = peerId && !isNotes ? this.#client.presence.of(peerId) : null;
     const typing = typingText(this.#client, this.#conversation);
-    const pictureUrl = pictureOf(this.#conversation);
+    const pictureUrl = infoOf(this.#client, this.#conversation).avatarUrl;
     setAvatar(this.#avatar, peerId ?? id, title, { isGroup, isOnline: presence?.online, pictureUrl });
     setText(this.#title, fullTitleOf(this.#client, this.#conversation));
     setText(this.#status, typing || this.#statusText(presence));
@@ -66,19 +72,22 @@ export class ConversationBar {
   }
 
   focusTarget() {
-    return this.#title;
+    return this.#title.checkVisibility() ? this.#title : /** @type {HTMLElement} */ (this.element.lastChild);
   }
 
   #statusText(/** @type {import("../tertulia-client/index.js").PresenceState | null | undefined} */ presence) {
     const { peerId, isMember, memberCount, settings } = this.#conversation;
-    if (!isMember) return "You are not a member";
-    if (settings.closed) return "Closed";
+    if (!isMember) return t.web.notMember;
+    if (settings.closed) return t.web.closed;
     if (!peerId)
-      return [memberCount === null ? "Group" : counted(memberCount, "member"), isolated(settings.description)]
+      return [
+        memberCount === null ? t.group : format(t.members, { count: memberCount }),
+        isolated(settings.description),
+      ]
         .filter(Boolean)
         .join(" · ");
-    if (this.#client.blocks.has(peerId)) return "Blocked";
-    if (presence?.online) return "online";
+    if (this.#client.blocks.has(peerId)) return t.web.blocked;
+    if (presence?.online) return t.online;
     return presence?.last_seen_ms ? lastSeen(presence.last_seen_ms) : "";
   }
 }

@@ -1,39 +1,43 @@
 // The list of conversations. It is one stop for the Tab key; arrow keys move in it.
 
-import { isMuted } from "../model/listing.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
-import { KeyedList, button, h, iconButton, redraw, setText, spoken } from "../ui/dom.js";
+import { KeyedList, button, focusNear, h, iconButton, redraw, setText } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
-import { fullTitleOf, pictureOf, titleOf } from "../words/names.js";
-import { messageText, previewText, typingText } from "../words/summaries.js";
+import { fullTitleOf, titleOf } from "../words/names.js";
+import { badgeText, messageText, previewText, typingText } from "../words/summaries.js";
+import { format, t } from "../words/texts.js";
 import { shortTime } from "../words/time.js";
 import { openKeepMenu } from "./conversation-menu.js";
 import { tick } from "./tick.js";
-
-const UNREAD_SHOWN_MAX = 999;
 
 export class ConversationList {
   #rows;
   /** @type {HTMLElement | null} */
   #stop = null;
+  /** @type {string | undefined} */
+  #openId;
 
   constructor(/** @type {App} */ app) {
     this.element = h("ul", { class: "conversations", testid: "conversation-list" });
     this.element.onkeydown = (event) => this.#makeStop(moveFocus(event, this.#buttons()));
     this.#rows = new KeyedList(
       this.element,
-      (/** @type {Conversation} */ it) => it.id,
-      (it) => row(app, it),
+      (/** @type {ConversationRow} */ it) => it.id,
+      (it) => row(app, it, () => it.id === this.#openId),
     );
   }
 
-  render(/** @type {Conversation[]} */ conversations) {
+  /**
+   * @param {ConversationRow[]} conversations
+   * @param {string | undefined} openId
+   */
+  render(conversations, openId) {
+    this.#openId = openId;
     this.#rows.show(conversations);
     const buttons = this.#buttons();
-    const current =
-      buttons.find((it) => it === document.activeElement) ?? buttons.find((it) => it.ariaCurrent === "true");
+    const current = buttons.find((it) => it === focusNear(it)) ?? buttons.find((it) => it.ariaCurrent === "true");
     this.#makeStop(current ?? (this.#stop?.isConnected ? this.#stop : buttons[0]));
   }
 
@@ -55,9 +59,10 @@ export class ConversationList {
 
 /**
  * @param {App} app
- * @param {Conversation} conversation
+ * @param {ConversationRow} first
+ * @param {() => boolean} isOpen
  */
-function row(app, conversation) {
+function row(app, { conversation }, isOpen) {
   const { client } = app;
   const picture = avatar();
   const name = h("strong", { class: "row-name" });
@@ -65,14 +70,18 @@ function row(app, conversation) {
   const time = h("time");
   const preview = h("span", { class: "row-preview", testid: "preview" });
   const count = h("span", { testid: "unread" });
-  const badge = h("span", { class: "badge" }, count, spoken(" unread"));
-  const mention = h("span", { class: "badge", role: "img", "aria-label": "Mentions you", testid: "mentioned" }, "@");
+  const badge = h("span", { class: "badge", part: "badge", role: "img" }, count);
+  const mention = h("span", { class: "badge", role: "img", "aria-label": t.mentioned, testid: "mentioned" }, "@");
   const lines = [
     h("span", { class: "row-line" }, name, marks, time),
     h("span", { class: "row-line" }, preview, mention, badge),
   ];
-  const open = button({ class: "row", tabindex: -1, onclick: () => app.go(conversation) }, picture, ...lines);
-  const more = iconButton("More", icons.more, {
+  const open = button(
+    { class: "row", part: "conversation-item", tabindex: -1, onclick: () => app.go(conversation) },
+    picture,
+    ...lines,
+  );
+  const more = iconButton(t.options, icons.more, {
     tabindex: -1,
     testid: "row-menu",
     onclick: () => openKeepMenu(app, conversation, more),
@@ -80,61 +89,42 @@ function row(app, conversation) {
   onLongPress(open, () => openKeepMenu(app, conversation, open));
   const element = h("li", { testid: "conversation", "data-conversation-id": conversation.id }, open, more);
 
-  const update = () => {
-    const { id, peerId, isGroup, isNotes, unreadVisible: unread, kept, settings } = conversation;
+  const update = (/** @type {ConversationRow} */ chat) => {
+    // A conversation that was deleted and opened again is a new object with the same id.
+    ({ conversation } = chat);
+    const { id, peerId, isGroup, isNotes, unread, preview: newest, atMs, isMuted: muted } = chat;
+    const { kept, settings } = conversation;
     const title = titleOf(client, conversation);
-    const newest = client.preview(conversation);
-    const isOpen = conversation === client.shown;
-    const atMs = newest?.atMs ?? conversation.lastAtMs;
-    const muted = isMuted(conversation);
     element.dataset.name = fullTitleOf(client, conversation);
-    open.ariaCurrent = String(isOpen);
+    open.ariaCurrent = String(isOpen());
     setAvatar(picture, peerId ?? id, title, {
       isGroup,
-      pictureUrl: pictureOf(conversation),
-      isOnline: Boolean(peerId && !isNotes && client.presence.of(peerId)?.online),
+      pictureUrl: chat.avatarUrl,
+      isOnline: chat.isOnline && !isNotes,
     });
     setText(name, element.dataset.name);
     setText(time, atMs ? shortTime(atMs) : "");
     redraw(marks, [kept.pinned, muted, settings.closed], () => [
-      settings.closed && mark("Closed", icons.lock),
-      muted && mark("Muted", icons.bellOff),
-      kept.pinned && mark("Pinned", icons.pin),
+      settings.closed && mark(t.web.closed, icons.lock),
+      muted && mark(t.muted, icons.bellOff),
+      kept.pinned && mark(t.pinned, icons.pin),
     ]);
     const typing = typingText(client, conversation);
-    const draft = isOpen || settings.closed ? "" : kept.draft.trim();
+    const draft = isOpen() || settings.closed ? "" : kept.draft.trim();
     const message = newest?.type === "message" ? newest : null;
-    redraw(
-      preview,
-      [typing, draft, newest?.key, message?.text, message?.progress, message?.isDeleted, nameKey(client, newest)],
-      () => {
-        if (typing) return [h("span", { class: "accent" }, typing)];
-        if (draft) return [h("b", { class: "accent" }, "Draft:"), h("span", {}, messageText({ content: draft }))];
-        return [
-          message?.progress && !message.isDeleted && tick(message.progress),
-          h("span", {}, previewText(client, conversation, newest)),
-        ];
-      },
-    );
+    const summary = previewText(client, conversation, newest);
+    redraw(preview, [typing, draft, summary, message?.progress], () => {
+      if (typing) return [h("span", { class: "accent" }, typing)];
+      if (draft) return [h("b", { class: "accent" }, `${t.draft}:`), h("span", {}, messageText({ text: draft }))];
+      return [message?.progress && !message.isDeleted && tick(message.progress), h("span", {}, summary)];
+    });
     mention.hidden = conversation.unreadMentions === 0;
     badge.hidden = count.hidden = unread === 0 && !kept.marked_unread;
     badge.classList.toggle("muted", muted);
-    setText(count, unread > UNREAD_SHOWN_MAX ? `${UNREAD_SHOWN_MAX}+` : unread ? String(unread) : "");
+    badge.ariaLabel = unread > 0 ? format(t.unread, { count: unread }) : t.markedUnread;
+    setText(count, badgeText(unread));
   };
   return { element, update };
-}
-
-/**
- * What else a preview depends on: names arrive later than messages.
- * @param {Client} client
- * @param {ReturnType<Client["preview"]>} item
- */
-function nameKey(client, item) {
-  const ids =
-    item?.type === "line"
-      ? [item.event.sender_id, ...(item.event.members ?? []).slice(0, 5).map((it) => it.user_id)]
-      : [];
-  return (item?.type === "message" ? [item.sender] : ids).map((id) => client.nameOf(id));
 }
 
 /**

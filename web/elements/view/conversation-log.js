@@ -3,23 +3,27 @@
 // One rule places it. While the user is at the end it follows new messages, but it never scrolls past an unread one.
 // Only what has been in view is marked as read.
 
-import { nextChange } from "../model/waiting.js";
-import { foldThreads, hasUnreadBefore, messageOf } from "../model/rows.js";
+import { messagesView } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { dayOf } from "../words/time.js";
-import { MessageList, isWatched } from "./message-list.js";
+import { format, t } from "../words/texts.js";
+import { MessageList, eventOfRow, isWatched } from "./message-list.js";
 
 const NEAR_TOP_PX = 600;
 
-/** The column fetches no further back by itself, to reach the first unread message or a search hit. */
+/** The column fetches no further back by itself, to reach the first unread message. */
 const REACH_EVENTS = 2_000;
 const LARGE_PAGE = { limit: 200 };
 
 export class ConversationLog {
+  #app;
   #client;
+  #view;
+  #unsubscribe = () => {};
+  /** @type {number | null} the read mark at which `#view` has its line above the unread messages */
+  #lineNo = null;
   #conversation;
   #list;
   #jump;
@@ -32,7 +36,9 @@ export class ConversationLog {
   constructor(surroundings) {
     this.#client = surroundings.app.client;
     this.#conversation = surroundings.conversation;
-    this.#list = new MessageList({ ...surroundings, reveal: (id) => this.reveal(id) }, "Messages", () =>
+    this.#app = surroundings.app;
+    this.#view = this.#newView();
+    this.#list = new MessageList({ ...surroundings, reveal: (id) => this.reveal(id) }, t.messages, () =>
       this.#scrolled(),
     );
     this.#jump = button({ class: "jump", testid: "jump-latest", onclick: () => this.toLatest() });
@@ -43,7 +49,7 @@ export class ConversationLog {
   render() {
     const conversation = this.#conversation;
     // What comes while the user looks elsewhere gets a line of its own.
-    if (isIdle() && conversation.unread > 0) conversation.unreadFromNo = conversation.readNo;
+    if (isIdle() && conversation.unread > 0) this.#moveLine();
     this.#showRows();
     setText(this.#list.head, this.#headText());
     if (this.#lacksUnread) this.#fetchMore();
@@ -53,46 +59,49 @@ export class ConversationLog {
   /** The user skips what is unread. */
   toLatest() {
     this.#follows = true;
-    this.#client.markRead();
+    if (this.#client.shown === this.#conversation) this.#client.markRead();
     this.render();
-  }
-
-  /** Resolves with the event, unless it is too far back. */
-  async loadBackTo(/** @type {number} */ seq) {
-    const found = () => this.#conversation.log.events.find((event) => event.seq === seq);
-    if (this.#conversation.log.knownSeq - seq <= REACH_EVENTS)
-      await this.#loadUntil(() => this.#conversation.log.firstSeq <= seq);
-    return found();
   }
 
   /** Scrolls to a message, and highlights it. */
   async reveal(/** @type {string} */ id) {
-    await this.#loadUntil(() => this.#conversation.log.find(id) !== null);
+    await this.#view.reach(id);
     this.render();
-    if (this.#list.reveal(id)) this.#scrolled();
-    else toast("That message is too far back. Search for it.");
+    if (this.#list.reveal(id)) return this.#scrolled();
+    const seq = this.#conversation.log.find(id) ? null : await this.#view.locate(id);
+    if (seq && this.element.isConnected) this.#app.go(this.#conversation, { view: "at", seq });
+    else toast(t.notReached);
   }
 
   close() {
     this.#resizes.disconnect();
+    this.#unsubscribe();
+  }
+
+  /** A view draws its line where reading has stopped, and leaves it there. */
+  #newView() {
+    const { id, unread, readNo } = this.#conversation;
+    const [view, unsubscribe] = [messagesView(this.#client, id), this.#unsubscribe];
+    this.#lineNo = unread > 0 ? readNo : null;
+    this.#unsubscribe = view.subscribe(this.#app.changed);
+    unsubscribe();
+    return view;
+  }
+
+  #moveLine() {
+    if (this.#lineNo !== this.#conversation.readNo) this.#view = this.#newView();
   }
 
   #showRows() {
-    const rows = foldThreads(this.#client.timeline(this.#conversation, dayOf));
-    this.#list.show([...rows, ...this.#client.streams.in(this.#conversation)]);
+    this.#list.show(this.#view.getSnapshot().items);
   }
 
-  async #loadUntil(/** @type {() => boolean} */ isDone) {
-    const conversation = this.#conversation;
-    while (!isDone() && conversation.hasOlder && conversation.log.events.length <= REACH_EVENTS) {
-      const [before, wasLoading] = [conversation.log.firstSeq, conversation.loadingOlder];
-      await (wasLoading ? nextChange(this.#client) : this.#client.loadOlder(conversation, LARGE_PAGE));
-      if (!wasLoading && conversation.log.firstSeq === before) return;
-    }
-  }
-
+  /** Whether unread messages lie before the oldest event that is held, and within reach. */
   get #lacksUnread() {
-    return hasUnreadBefore(this.#conversation) && this.#conversation.log.events.length < REACH_EVENTS;
+    const { log, hasOlder, readNo } = this.#conversation;
+    const [first] = log.events;
+    if (!first || !hasOlder || log.events.length >= REACH_EVENTS) return false;
+    return first.message_no - Number(first.kind === "message" && !first.silent) > readNo;
   }
 
   /** After anything has changed its size. */
@@ -117,13 +126,12 @@ export class ConversationLog {
 
   #follow() {
     const conversation = this.#conversation;
-    const isUnread = (/** @type {import("../model/rows.js").Row} */ row) =>
-      (messageOf(row)?.message_no ?? 0) > conversation.readNo;
+    const isUnread = (/** @type {Row} */ row) => (eventOfRow(row)?.message_no ?? 0) > conversation.readNo;
     const firstUnread = conversation.unread > 0 && !this.#lacksUnread ? this.#list.rows.find(isUnread) : undefined;
     this.#list.scrollToEndOr(firstUnread);
     this.#follows = this.#list.isAtEnd;
-    if (this.#follows || conversation.unreadFromNo === conversation.readNo) return;
-    conversation.unreadFromNo = conversation.readNo;
+    if (this.#follows || conversation.unread === 0) return;
+    this.#moveLine();
     this.#showRows();
   }
 
@@ -137,9 +145,11 @@ export class ConversationLog {
   #noteSeen() {
     const { unread } = this.#conversation;
     redraw(this.#jump, [this.#follows, unread], () =>
-      this.#follows ? [] : [icons.down(), h("span", {}, unread > 0 ? `${unread} unread` : "Latest")],
+      this.#follows
+        ? []
+        : [icons.down(), h("span", {}, unread > 0 ? format(t.web.unread, { count: unread }) : t.web.latest)],
     );
-    if (!isWatched() || this.#lacksUnread || unread === 0 || this.#client.shown !== this.#conversation) return;
+    if (!isWatched(this.#app) || this.#lacksUnread || unread === 0 || this.#client.shown !== this.#conversation) return;
     const seen = this.#list.lastSeen();
     if (this.#follows) this.#client.markRead();
     else if (seen) this.#client.markRead(seen);
@@ -148,14 +158,13 @@ export class ConversationLog {
   #headText() {
     const { loadingOlder, isMember, hasOlder, joinedSeq, deletedSeq, goneSeq, isActive, log } = this.#conversation;
     const hasRows = this.#list.rows.length > 0;
-    if (!isMember && !hasRows) return "You can no longer read this conversation.";
-    if (hasOlder) return loadingOlder ? "Loading earlier messages…" : "";
+    if (!isMember && !hasRows) return t.readOnly.left;
+    if (hasOlder) return loadingOlder ? t.loading : "";
     const isOnline = this.#client.state === "online";
-    if (!log.last && log.knownSeq > goneSeq) return isOnline ? "" : "The messages load when the connection is back.";
-    if (goneSeq > deletedSeq && goneSeq >= joinedSeq) return "You have cleared the earlier messages.";
-    if (log.firstSeq > joinedSeq) return "Earlier messages have expired.";
-    if (hasRows && log.last)
-      return joinedSeq > deletedSeq + 1 ? "This is where you joined." : "This is where the conversation begins.";
-    return !hasRows && this.#conversation.newestNo === 0 && isActive && isOnline ? "No messages yet. Say hello." : "";
+    if (!log.last && log.knownSeq > goneSeq) return isOnline ? "" : t.offlineHint;
+    if (goneSeq > deletedSeq && goneSeq >= joinedSeq) return t.web.cleared;
+    if (log.firstSeq > joinedSeq) return t.web.expired;
+    if (hasRows && log.last) return joinedSeq > deletedSeq + 1 ? t.web.joinedHere : t.web.beginning;
+    return !hasRows && this.#conversation.newestNo === 0 && isActive && isOnline ? t.noMessages : "";
   }
 }

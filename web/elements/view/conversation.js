@@ -1,19 +1,23 @@
 // One open conversation: its bar, its messages, the composer, and a panel beside them.
 
+import { placeOf } from "../model/place.js";
 import { ThreadCounts } from "../model/thread-counts.js";
-import { hashOf } from "../model/route.js";
 import { isEditable } from "../tertulia-client/index.js";
-import { h, isTouch } from "../ui/dom.js";
+import { showing } from "../tertulia-client/views/index.js";
+import { attempt } from "../ui/announce.js";
+import { h, isTouch, slot } from "../ui/dom.js";
+import { fullTitleOf } from "../words/names.js";
 import { Composer } from "./composer.js";
 import { ConversationBar } from "./conversation-bar.js";
 import { ConversationLog } from "./conversation-log.js";
-import { detailsPanel } from "./details-panel.js";
 import { contextPanel, pinsPanel } from "./message-panels.js";
 import { ThreadPanel } from "./thread-panel.js";
 
 export class ConversationView {
   #app;
-  #changed;
+  #hide;
+  /** Counts navigations, so that a late result of an earlier one is dropped. */
+  #visit = 0;
   #bar;
   #log;
   #composer;
@@ -27,12 +31,11 @@ export class ConversationView {
   /**
    * @param {App} app
    * @param {Conversation} conversation
-   * @param {() => void} changed asks for drawing
    */
-  constructor(app, conversation, changed) {
-    const { client } = app;
+  constructor(app, conversation) {
+    const { client, changed } = app;
     this.#app = app;
-    this.#changed = changed;
+    this.#hide = showing(client, conversation.id);
     this.conversation = conversation;
     this.#counts = new ThreadCounts(client, conversation, changed);
     this.#bar = new ConversationBar(app, conversation);
@@ -42,10 +45,14 @@ export class ConversationView {
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });
-    const parts = [this.#bar.element, this.#log.element, this.#composer.element];
-    this.#column = h("section", { class: "conversation", "aria-labelledby": "conversation-title" }, ...parts);
+    const parts = [this.#bar.element, slot("chat-card"), this.#log.element, this.#composer.element];
+    this.#column = h("section", { class: "conversation", part: "chat" }, ...parts);
     this.#composer.takeDropsOn(this.#column);
-    this.element = h("div", { class: "stage" }, this.#column);
+    this.element = h(
+      "div",
+      { class: "stage", onfocusin: () => this.raise(), onpointerdown: () => this.raise() },
+      this.#column,
+    );
     if (conversation.kept.marked_unread) client.keep(conversation, { marked_unread: false });
   }
 
@@ -53,16 +60,30 @@ export class ConversationView {
     return this.#panel !== null;
   }
 
-  show(/** @type {import("../model/route.js").Place | undefined} */ place) {
-    const context = /** @type {const} */ ([this.#app, this.conversation, this.#changed]);
-    this.#wantedSeq = place?.kind === "at" ? place.seq : null;
-    if (place?.kind === "thread") this.#setPanel(new ThreadPanel(...context, place.id));
-    else if (place?.kind === "pins") this.#setPanel(pinsPanel(...context));
-    else if (place?.kind === "details") this.#setPanel(detailsPanel(this.#app, this.conversation));
-    else this.#setPanel(null);
+  /** The client marks one conversation as read. Of several on the page, that is the one that was raised last. */
+  raise() {
+    const { client } = this.#app;
+    if (client.shown === this.conversation) return;
+    this.#hide();
+    this.#hide = showing(client, this.conversation.id);
+  }
+
+  show(/** @type {ChatPlace} */ { view, messageId, seq }) {
+    this.#visit++;
+    this.#wantedSeq = (view === "at" && Number(seq)) || null;
+    if (view === "thread" && messageId) this.#setPanel(new ThreadPanel(this.#app, this.conversation, messageId));
+    else this.#setPanel(view === "pins" ? pinsPanel(this.#app, this.conversation) : null);
+    if (view === "details" && this.conversation.isGroup) attempt(this.#showDetails());
+  }
+
+  async #showDetails() {
+    const visit = this.#visit;
+    const { detailsPanel } = await import("./details-panel.js");
+    if (visit === this.#visit) this.#setPanel(detailsPanel(this.#app, this.conversation));
   }
 
   render() {
+    this.#column.ariaLabel = fullTitleOf(this.#app.client, this.conversation);
     this.#bar.render();
     this.#composer.render();
     this.#log.render();
@@ -77,6 +98,8 @@ export class ConversationView {
   }
 
   close() {
+    this.#visit++;
+    this.#hide();
     this.#composer.close();
     this.#log.close();
     this.#panel?.close();
@@ -89,20 +112,18 @@ export class ConversationView {
     this.element.classList.toggle("has-panel", panel !== null);
     if (panel) this.element.append(panel.element);
     this.render();
-    this.focusTarget().focus({ preventScroll: true });
+    if (this.#app.mayFocus()) this.focusTarget().focus({ preventScroll: true });
   }
 
   /** In the main column if it is near; in its thread if it is a reply; otherwise in a panel, with its context. */
   async #reveal(/** @type {number} */ seq) {
     const { conversation } = this;
-    const address = location.hash;
+    const visit = this.#visit;
     this.#wantedSeq = null;
-    const message = await this.#log.loadBackTo(seq);
-    if (location.hash !== address) return;
-    if (!message) return this.#setPanel(contextPanel(this.#app, conversation, this.#changed, seq));
-    history.replaceState(null, "", hashOf(conversation.id));
-    if (message.thread) this.#app.go(conversation, { kind: "thread", id: message.thread });
-    else this.#app.go(conversation);
+    const message = await this.#app.client.loadUntil(conversation, { seq });
+    if (visit !== this.#visit) return;
+    if (!message) return this.#setPanel(contextPanel(this.#app, conversation, seq));
+    this.#app.go(conversation, { ...placeOf(conversation.id, message.thread), replace: true });
     (this.#panel ?? this.#log).reveal?.(message.id);
   }
 }

@@ -1,14 +1,14 @@
 // A group's name and description, its members, its invitations, and who may do what.
 
-import { hashOf } from "../model/route.js";
-import { may } from "../model/rights.js";
+import { infoOf } from "../model/rights.js";
 import { attempt, toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import { field, select, setting } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import { durationText } from "../words/group-text.js";
 import { isolated, nameOf } from "../words/names.js";
-import { exactTime } from "../words/time.js";
+import { format, t } from "../words/texts.js";
+import { endTime } from "../words/time.js";
 import { nameInput } from "./group-dialog.js";
 import { membersSection } from "./members.js";
 import { panelFrame } from "./panel.js";
@@ -17,12 +17,7 @@ const INVITATION_MS = 7 * 86_400_000;
 /** 2,048 bytes in any script. */
 const DESCRIPTION_MAX = 680;
 const SLOW_MODE_S = [0, 10, 30, 60, 300, 900, 3_600, 21_600];
-const RIGHTS = /** @type {const} */ ([
-  ["who_writes", "Write"],
-  ["who_adds", "Add and invite"],
-  ["who_changes", "Rename and pin"],
-  ["who_mentions_all", "Mention @all"],
-]);
+const RIGHTS = /** @type {const} */ (["who_writes", "who_adds", "who_changes", "who_mentions_all"]);
 
 /**
  * @param {App} app
@@ -37,7 +32,7 @@ export function detailsPanel(app, group) {
     ...[invitationsSection, rulesSection, rightsSection].map((section) => section(app, group)),
   ];
   const body = h("div", { class: "panel-body" }, ...sections.map(({ element }) => element));
-  const { element, heading } = panelFrame(app, group, "Members and settings", body);
+  const { element, heading } = panelFrame(app, group, t.details, body);
   return {
     element,
     render: () => sections.forEach(({ render }) => render()),
@@ -70,13 +65,19 @@ function aboutSection({ client }, group) {
     if (newName !== group.name) attempt(client.groups.rename(group, newName));
     if (text !== group.settings.description) attempt(client.update(group, { settings: { description: text } }));
   };
-  const save = h("button", { class: "secondary", testid: "rename-submit" }, "Save");
-  const form = h("form", { class: "form", onsubmit }, field("Name", name), field("Description", description), save);
+  const save = h("button", { class: "secondary", testid: "rename-submit" }, t.save);
+  const form = h(
+    "form",
+    { class: "form", onsubmit },
+    field(t.groupName, name),
+    field(t.web.description, description),
+    save,
+  );
   const text = h("p", { class: "description", dir: "auto" });
   const updates = [following(name, () => group.name ?? ""), following(description, () => group.settings.description)];
   const element = h("div", { class: "section" }, form, text);
   const render = () => {
-    form.hidden = !may(group, "who_changes");
+    form.hidden = !infoOf(client, group).may.change;
     text.hidden = !form.hidden;
     element.hidden = form.hidden && !group.settings.description;
     setText(text, group.settings.description);
@@ -89,7 +90,7 @@ function aboutSection({ client }, group) {
  * @param {App} app
  * @param {Conversation} group
  */
-function invitationsSection({ client }, group) {
+function invitationsSection({ client, options }, group) {
   const link = h("input", {
     type: "text",
     readonly: true,
@@ -97,27 +98,23 @@ function invitationsSection({ client }, group) {
     testid: "invitation-link",
     onfocus: () => link.select(),
   });
-  const made = field("Anybody with this link can join for a week. It is shown only now.", link);
+  const made = field(t.web.inviteHint, link);
   const invite = async () => {
     const code = await client.groups.invite(group, Date.now() + INVITATION_MS);
-    link.value = new URL(hashOf(group.id, { kind: "join", code }), location.origin).href;
+    link.value = options.inviteLink?.({ id: group.id, view: "join", code }) ?? "";
     made.hidden = false;
     link.focus();
     navigator.clipboard?.writeText(link.value).then(
-      () => toast("The link is copied."),
+      () => toast(t.copied),
       () => {},
     );
   };
   made.hidden = true;
   const list = h("ul", { class: "members" });
-  const create = button(
-    { class: "secondary", onclick: () => attempt(invite()) },
-    icons.link(),
-    "Create an invitation link",
-  );
-  const element = h("div", { class: "section" }, h("h3", { class: "eyebrow" }, "Invitations"), create, made, list);
+  const create = button({ class: "secondary", onclick: () => attempt(invite()) }, icons.link(), t.web.invite);
+  const element = h("div", { class: "section" }, h("h3", { class: "eyebrow" }, t.web.invitations), create, made, list);
   const render = () => {
-    element.hidden = !may(group, "who_adds");
+    element.hidden = !options.inviteLink || !infoOf(client, group).may.add;
     const open = group.settings.invitations.filter((it) => it.expires_at_ms > Date.now());
     redraw(
       list,
@@ -125,12 +122,12 @@ function invitationsSection({ client }, group) {
       () =>
         open.map(({ id, created_by: by, expires_at_ms: untilMs }) => {
           const words = [
-            h("span", {}, `Link by ${isolated(nameOf(client, by))}`),
-            h("small", {}, `Until ${exactTime(untilMs)}`),
+            h("span", {}, format(t.web.invitedBy, { name: isolated(nameOf(client, by)) })),
+            h("small", {}, format(t.until, { time: endTime(untilMs) })),
           ];
           const withdraw = button(
             { class: "link", onclick: () => attempt(client.update(group, { withdraw: id })) },
-            "Withdraw",
+            t.web.withdraw,
           );
           return h(
             "li",
@@ -149,21 +146,21 @@ function invitationsSection({ client }, group) {
  * @param {Conversation} group
  */
 function rightsSection({ client }, group) {
-  const roles = { member: "Everybody", admin: "Admins", owner: "Owners" };
-  const rows = RIGHTS.map(([right, label]) => {
+  const roles = { member: t.web.everybody, admin: t.web.admins, owner: t.web.owners };
+  const rows = RIGHTS.map((right) => {
     const control = select(roles, group.settings[right], (role) =>
       attempt(client.update(group, { settings: { [right]: role } })),
     );
-    return { element: setting(label, control), update: following(control, () => group.settings[right]) };
+    return { element: setting(t.web.rights[right], control), update: following(control, () => group.settings[right]) };
   });
   const element = h(
     "div",
     { class: "section" },
-    h("h3", { class: "eyebrow" }, "Who may"),
+    h("h3", { class: "eyebrow" }, t.web.whoMay),
     ...rows.map((row) => row.element),
   );
   const render = () => {
-    element.hidden = !group.mayAs("admin") || !may(group, "who_changes");
+    element.hidden = !group.mayAs("admin") || !infoOf(client, group).may.change;
     for (const { update } of rows) update();
   };
   return { element, render };
@@ -175,7 +172,7 @@ function rightsSection({ client }, group) {
  * @param {Conversation} group
  */
 function rulesSection({ client }, group) {
-  const past = select({ joined: "New messages", all: "All messages" }, group.settings.history, (history) =>
+  const past = select({ joined: t.newMessages, all: t.web.allMessages }, group.settings.history, (history) =>
     attempt(client.update(group, { settings: { history } })),
   );
   const pace = select({}, "", (seconds) =>
@@ -188,15 +185,15 @@ function rulesSection({ client }, group) {
   const element = h(
     "div",
     { class: "section" },
-    h("h3", { class: "eyebrow" }, "Rules"),
-    setting("Newcomers read", past),
-    setting("Slow mode", pace),
+    h("h3", { class: "eyebrow" }, t.web.rules),
+    setting(t.web.history, past),
+    setting(t.web.slowMode, pace),
   );
   const render = () => {
     const times = [...new Set([...SLOW_MODE_S, group.settings.slow_mode_s])].sort((a, b) => a - b);
-    redraw(pace, times, () => times.map((value) => h("option", { value }, value > 0 ? durationText(value) : "Off")));
+    redraw(pace, times, () => times.map((value) => h("option", { value }, value > 0 ? durationText(value) : t.off)));
     element.hidden = !client.features.hasAppRules;
-    past.disabled = pace.disabled = !group.mayAs("admin") || !may(group, "who_changes");
+    past.disabled = pace.disabled = !group.mayAs("admin") || !infoOf(client, group).may.change;
     for (const update of updates) update();
   };
   return { element, render };

@@ -1,6 +1,7 @@
 // The composer's text field. It grows with its text, and keeps that text as the draft.
 
 import { h } from "../ui/dom.js";
+import { t } from "../words/texts.js";
 
 const SAVE_MS = 800;
 
@@ -26,7 +27,7 @@ export class DraftField {
     this.#drafts = drafts;
     this.#conversation = conversation;
     this.#thread = thread;
-    this.element.placeholder = thread ? "Reply in the thread" : "Write a message";
+    this.element.placeholder = this.element.ariaLabel = thread ? t.replyInThread : t.message;
     this.element.addEventListener("input", () => {
       this.#resize();
       this.#timer ??= setTimeout(() => this.#save(), SAVE_MS);
@@ -38,8 +39,7 @@ export class DraftField {
     return this.element.value.trim();
   }
 
-  render(/** @type {string} */ label) {
-    this.element.ariaLabel = label;
+  render() {
     const draft = this.#drafts.get(this.#conversation, this.#thread);
     if (!this.#isBorrowed && draft !== this.#saved && this.element.value === this.#saved)
       this.#show((this.#saved = draft));

@@ -1,10 +1,12 @@
 // Chooses an emoji by group or by name.
 
+import { preferences } from "../model/preferences.js";
 import { matches } from "../tertulia-client/text/index.js";
 import { button, composes, fill, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import { choosing, openPopup } from "../ui/menu.js";
 import EMOJI from "../vendor/emoji.js";
+import { t } from "../words/texts.js";
 
 /** @typedef {{ emoji: string, name: string }} Emoji */
 
@@ -13,11 +15,10 @@ const RECENT_MAX = 2 * COLUMNS;
 const FOUND_MAX = 20 * COLUMNS;
 
 /**
- * @param {App} app
  * @param {Element} anchor
  * @param {(emoji: string) => void} picked
  */
-export function showEmojiPicker({ preferences }, anchor, picked) {
+export function showEmojiPicker(anchor, picked) {
   const groups = parseGroups();
   const all = [...groups.values()].flat();
   const { recentEmoji } = preferences.values;
@@ -27,9 +28,9 @@ export function showEmojiPicker({ preferences }, anchor, picked) {
     picked(emoji);
   };
   const title = h("p", { class: "eyebrow", role: "status" });
-  const grid = rovingGroup("emoji-grid", "Emoji", COLUMNS);
+  const grid = rovingGroup("emoji-grid", t.web.emoji, COLUMNS);
   const show = (/** @type {string} */ name, /** @type {Emoji[]} */ list) => {
-    title.textContent = list.length > 0 ? name : "No emoji has this name";
+    title.textContent = list.length > 0 ? name : t.noResults;
     fill(
       grid,
       ...list.map((it, index) =>
@@ -43,11 +44,13 @@ export function showEmojiPicker({ preferences }, anchor, picked) {
   };
   const [[firstName, firstGroup]] = groups;
   const showStart = () =>
-    show(recent.length > 0 ? `Recent, ${firstName}` : firstName, [...new Set([...recent, ...firstGroup])]);
+    show(recent.length > 0 ? `${t.emojiGroups.frequent}, ${firstName}` : firstName, [
+      ...new Set([...recent, ...firstGroup]),
+    ]);
   const find = () => {
     const typed = input.value.trim();
     const found = all.filter(({ emoji, name }) => emoji === typed || matches(name, typed));
-    return typed ? show("Found", found.slice(0, FOUND_MAX)) : showStart();
+    return typed ? show(t.search, found.slice(0, FOUND_MAX)) : showStart();
   };
   const onkeydown = (/** @type {KeyboardEvent} */ event) => {
     if (composes(event) || (event.key !== "Enter" && event.key !== "ArrowDown")) return;
@@ -56,8 +59,8 @@ export function showEmojiPicker({ preferences }, anchor, picked) {
   };
   const input = h("input", {
     type: "text",
-    placeholder: "Find an emoji",
-    "aria-label": "Find an emoji",
+    placeholder: t.searchEmoji,
+    "aria-label": t.searchEmoji,
     autocomplete: "off",
     oninput: find,
     onkeydown,
@@ -68,8 +71,15 @@ export function showEmojiPicker({ preferences }, anchor, picked) {
   showStart();
   openPopup(
     anchor,
-    "Emoji",
-    h("div", { class: "emoji-picker" }, input, title, grid, fill(rovingGroup("emoji-tabs", "Groups", 1), ...tabs)),
+    t.web.emoji,
+    h(
+      "div",
+      { class: "emoji-picker" },
+      input,
+      title,
+      grid,
+      fill(rovingGroup("emoji-tabs", t.web.emojiGroups, 1), ...tabs),
+    ),
   );
 }
 
@@ -79,7 +89,9 @@ function parseGroups() {
     emoji: entry.split(" ")[0],
     name: entry.slice(entry.indexOf(" ") + 1),
   });
-  return new Map(Object.entries(EMOJI).map(([name, entries]) => [name, entries.split("|").map(parse)]));
+  // The texts are in Unicode's order, after the one for frequently used emoji.
+  const titles = Object.values(t.emojiGroups).slice(1);
+  return new Map(Object.values(EMOJI).map((entries, index) => [titles[index], entries.split("|").map(parse)]));
 }
 
 /**

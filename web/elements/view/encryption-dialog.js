@@ -1,13 +1,17 @@
 // Turns encryption on in this browser, and then has the safety number and the recovery key.
 
-import { encryptionFlag } from "../model/accounts.js";
+import { provider } from "../model/provider.js";
+import { encryptionFlag } from "../model/session.js";
+import { browserStorage } from "../model/storage.js";
 import { toast } from "../ui/announce.js";
 import { confirmed, openDialog } from "../ui/dialog.js";
 import { button, h, setText } from "../ui/dom.js";
 import { errorLine, field } from "../ui/fields.js";
+import { isolated, nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
+import { format, t } from "../words/texts.js";
 
-/** @typedef {NonNullable<App["encryption"]>["device"]} Device */
+/** @typedef {NonNullable<App["encryption"]>} Device */
 
 /**
  * @param {App} app
@@ -16,76 +20,79 @@ import { refusalText } from "../words/refusals.js";
 export function openEncryptionDialog({ client, encryption }, conversation) {
   const peerId = conversation?.isNotes ? null : conversation?.peerId;
   const content = encryption
-    ? [peerId && safetyNumber(encryption.device, peerId), recovery(encryption.device)]
+    ? [peerId && safetyNumber(encryption, peerId, nameOf(client, peerId)), recovery(encryption)]
     : offer(client.userId);
-  openDialog({ title: "End-to-end encryption", testid: "encryption-dialog" }, ...content);
+  openDialog({ title: t.web.endToEnd, testid: "encryption-dialog" }, ...content);
 }
 
 function offer(/** @type {string} */ userId) {
-  if (!isSecureContext) return [h("p", {}, "Browsers allow encryption only on pages that are served over HTTPS.")];
+  if (!isSecureContext) return [h("p", {}, t.web.needsHttps)];
   const onclick = () => {
-    localStorage.setItem(encryptionFlag(userId), "1");
-    location.reload();
+    browserStorage.setItem(encryptionFlag(userId), "1");
+    provider.retry();
   };
   return [
-    h("p", {}, "This browser becomes one of your devices until you sign out. Earlier messages need your recovery key."),
-    h("p", {}, "Whoever serves this page could change it to read your messages."),
-    button({ class: "primary", onclick }, "Turn on in this browser"),
+    h("p", {}, t.web.turnOnHint),
+    h("p", {}, t.web.turnOnWarning),
+    button({ class: "primary", onclick }, t.web.turnOn),
   ];
 }
 
 /**
  * @param {Device} device
  * @param {string} userId
+ * @param {string} name
  */
-function safetyNumber(device, userId) {
+function safetyNumber(device, userId, name) {
   const number = h("p", { testid: "safety-number" }, "…");
   device.devices
     .safetyNumber(userId)
     .catch(refusalText)
     .then((text) => setText(number, text));
-  const hint = "If the other person sees the same number, nobody else can read along.";
-  return h("div", { class: "section" }, h("h3", { class: "eyebrow" }, "Safety number"), number, h("small", {}, hint));
+  const hint = format(t.encryption.safetyHint, { name: isolated(name) });
+  return h(
+    "div",
+    { class: "section" },
+    h("h3", { class: "eyebrow" }, t.encryption.safetyNumber),
+    number,
+    h("small", {}, hint),
+  );
 }
 
 function recovery(/** @type {Device} */ device) {
   const [error, created] = [errorLine(), h("div", { role: "status" })];
-  const attempt = async (/** @type {() => Promise<void>} */ work) =>
-    setText(error, await work().then(() => "", refusalText));
+  const attempt = async (/** @type {() => Promise<string | void>} */ work) =>
+    setText(error, await work().then((refusal) => refusal ?? "", refusalText));
   const key = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: false });
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     attempt(async () => {
-      if (!(await device.hasBackup())) throw new Error("You have no backup, so only your other devices have the keys.");
+      if (!(await device.hasBackup())) return t.encryption.nothingToRestore;
       await device.restoreBackup(key.value);
       key.value = "";
-      toast("Your keys are restored.");
+      toast(t.encryption.restored);
     });
   };
   const create = async () =>
     created.replaceChildren(
       h("p", {}, h("strong", { testid: "recovery-key" }, await device.createBackup())),
-      h("small", {}, "Write it down. It is shown only once, and nobody can recover it for you."),
+      h("small", {}, t.encryption.saveKey),
     );
-  const replace = {
-    title: "Replace your recovery key?",
-    text: "The new key opens only the messages that this browser can read.",
-    action: "Replace",
-  };
+  const replace = { title: t.encryption.recoveryKey, text: t.encryption.replaceHint, action: t.encryption.replaceKey };
   const onclick = () =>
     attempt(async () => ((await device.hasBackup()) ? confirmed(replace, () => attempt(create)) : create()));
   return h(
     "div",
     { class: "section" },
-    h("h3", { class: "eyebrow" }, "Earlier messages"),
+    h("h3", { class: "eyebrow" }, t.web.earlierMessages),
     h(
       "form",
       { class: "inline-form", onsubmit },
-      field("Recovery key", key),
-      h("button", { class: "secondary" }, "Restore"),
+      field(t.encryption.recoveryKey, key),
+      h("button", { class: "secondary" }, t.encryption.restore),
     ),
     error,
-    button({ class: "secondary", onclick }, "Create a recovery key"),
+    button({ class: "secondary", onclick }, t.encryption.createKey),
     created,
   );
 }

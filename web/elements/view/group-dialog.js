@@ -4,6 +4,7 @@ import { openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
 import { errorLine, field, setting, toggle } from "../ui/fields.js";
 import { refusalText } from "../words/refusals.js";
+import { t } from "../words/texts.js";
 import { PeopleInput } from "./people-input.js";
 
 /** A name has at most 128 bytes, and a UTF-16 unit takes at most three. */
@@ -20,9 +21,9 @@ export const nameInput = (/** @type {string} */ testid) =>
 
 export function openGroupDialog(/** @type {App} */ app) {
   const name = nameInput("group-name");
-  const people = new PeopleInput(app, { label: "Members", testid: "group-member" });
+  const people = new PeopleInput(app, { label: t.web.members, testid: "group-member" });
   const encrypts = toggle(false, () => {});
-  const option = app.encryption && app.client.features.createsEncrypted && setting("Require encryption", encrypts);
+  const option = app.encryption && app.client.features.createsEncrypted && setting(t.encryption.require, encrypts);
   const error = errorLine();
   const onsubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
@@ -40,16 +41,8 @@ export function openGroupDialog(/** @type {App} */ app) {
       setText(error, refusalText(refusal));
     }
   };
-  const create = h("button", { class: "primary", testid: "group-create" }, "Create group");
-  const form = h(
-    "form",
-    { class: "form", onsubmit },
-    field("Name of the group", name),
-    people.element,
-    option,
-    error,
-    create,
-  );
-  const dialog = openDialog({ title: "New group", testid: "group-dialog" }, form);
+  const create = h("button", { class: "primary", testid: "group-create" }, t.create);
+  const form = h("form", { class: "form", onsubmit }, field(t.groupName, name), people.element, option, error, create);
+  const dialog = openDialog({ title: t.newGroup, testid: "group-dialog" }, form);
   name.focus();
 }

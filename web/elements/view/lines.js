@@ -1,22 +1,15 @@
 // The rows between messages: days, "New messages", what happened to the group, and replies that are folded away.
 
+import { attempt } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { isolated, nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
-import { attempt } from "../ui/announce.js";
-import { changeText, counted, lineText, messageText } from "../words/summaries.js";
-import { clockTime, dayTitle } from "../words/time.js";
+import { lineText, messageText } from "../words/summaries.js";
+import { format, t } from "../words/texts.js";
+import { dayTitle, timeValues } from "../words/time.js";
 
-/** @typedef {Exclude<import("../model/rows.js").Row, MessageItem>} Line */
-
-/** @type {Record<string, string>} */
-const FAILURES = {
-  "dm:send": "Not sent",
-  "dm:edit": "Not changed",
-  "dm:delete": "Not deleted",
-  "dm:react": "No reaction sent",
-};
+/** @typedef {Exclude<Row, MessageItem>} Line */
 
 /**
  * @param {Surroundings} surroundings
@@ -29,19 +22,15 @@ export function lineView({ app, conversation }, first) {
   const element = h("div", { class: name, testid: name, tabindex: isStop ? -1 : undefined });
   const update = (/** @type {Line} */ row) => {
     if (row.type === "day") setText(element, dayTitle(row.atMs));
-    else if (row.type === "unread") setText(element, "New messages");
+    else if (row.type === "unread") setText(element, t.newMessages);
     else if (row.type === "line") setText(element, lineText(client, row.event));
     else if (row.type === "change") {
-      const text = changeText(client, row.outgoing);
-      redraw(element, [text, row.state], () => [text, row.state === "failed" && failureLine(client, row.outgoing)]);
+      redraw(element, row.state, () => [row.state === "failed" ? failureLine(client, row.outgoing) : t.saving]);
     } else {
-      const who = row.last.mine ? "You" : isolated(nameOf(client, row.last.sender));
+      const who = row.last.mine ? t.you : isolated(nameOf(client, row.last.sender));
       redraw(element, [who, row.count, row.last.text], () => {
-        const lead =
-          row.count > 1
-            ? `${counted(row.count, "reply", "replies")} in a thread. ${who}:`
-            : `${who} replied in a thread:`;
-        const onclick = () => app.go(conversation, { kind: "thread", id: row.thread });
+        const lead = `${format(t.inThread, { count: row.count })}. ${who}:`;
+        const onclick = () => app.go(conversation, { view: "thread", messageId: row.thread });
         return [button({ onclick }, icons.bubble(), h("span", {}, `${lead} ${isolated(messageText(row.last))}`))];
       });
     }
@@ -57,17 +46,16 @@ export function lineView({ app, conversation }, first) {
 export function failureLine(client, item) {
   // Sending it again changes nothing, and hiding it does not take it back.
   if (item.reason?.moderation?.kind === "held") {
-    const hide = button({ class: "link", onclick: () => client.discard(item) }, "Hide");
+    const hide = button({ class: "link", onclick: () => client.discard(item) }, t.web.hide);
     return h("p", { class: "failure held", role: "status", testid: "failure" }, `${refusalText(item.reason)} `, hide);
   }
   return h(
     "p",
     { class: "failure", role: "alert", testid: "failure" },
-    `${FAILURES[item.type] ?? "Not done"}. ${refusalText(item.reason)} `,
-    item.reason?.code !== "encrypted" &&
-      button({ class: "link", onclick: () => attempt(client.retry(item)) }, "Try again"),
+    `${item.type === "dm:send" ? t.failed : t.changeFailed}. ${refusalText(item.reason)} `,
+    item.reason?.code !== "encrypted" && button({ class: "link", onclick: () => attempt(client.retry(item)) }, t.retry),
     " ",
-    button({ class: "link", onclick: () => client.discard(item) }, "Discard"),
+    button({ class: "link", onclick: () => client.discard(item) }, t.discard),
   );
 }
 
@@ -77,8 +65,7 @@ export function failureLine(client, item) {
  * @param {Outgoing} item
  */
 export function delayLine(client, item) {
-  const untilMs = item.delayedUntilMs ?? 0;
-  const when = untilMs - Date.now() < 60_000 ? "within a minute" : `at ${clockTime(untilMs)}`;
-  const discard = button({ class: "link", onclick: () => client.discard(item) }, "Discard");
-  return h("p", { class: "failure held", role: "status", testid: "delayed" }, `It will be sent ${when}. `, discard);
+  const text = format(t.delayed, timeValues(item.delayedUntilMs ?? 0));
+  const discard = button({ class: "link", onclick: () => client.discard(item) }, t.discard);
+  return h("p", { class: "failure held", role: "status", testid: "delayed" }, `${text} `, discard);
 }

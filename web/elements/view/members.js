@@ -1,23 +1,23 @@
 // A group's members: who they are, their roles, and adding and removing them.
 
-import { may, mayWriteTo } from "../model/rights.js";
+import { infoOf, mayWriteTo } from "../model/rights.js";
 import { attempt } from "../ui/announce.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { KeyedList, h, iconButton, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { menuItem, openMenu } from "../ui/menu.js";
-import { nameOf } from "../words/names.js";
-import { counted } from "../words/summaries.js";
+import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
+import { nameOf, pictureOf } from "../words/names.js";
+import { format, t } from "../words/texts.js";
 import { PeopleInput } from "./people-input.js";
 
 /** @typedef {import("../tertulia-client/index.js").Member} Member */
 
-/** @type {[Role, string][]} the highest first */
-const ROLES = [
-  ["owner", "Make owner"],
-  ["admin", "Make admin"],
-  ["member", "Make plain member"],
-];
+/** The highest first, with the keys of their texts. */
+const ROLES = /** @type {const} */ ([
+  ["owner", "makeOwner"],
+  ["admin", "makeAdmin"],
+  ["member", "makeMember"],
+]);
 /** The server pushes nothing about who is online in a group. */
 const ONLINE_REFRESH_MS = 20_000;
 const rankOf = (/** @type {Member} */ member) => ROLES.findIndex(([role]) => role === member.role);
@@ -29,7 +29,7 @@ const rankOf = (/** @type {Member} */ member) => ROLES.findIndex(([role]) => rol
 export function membersSection(app, group) {
   const { client } = app;
   const people = new PeopleInput(app, {
-    label: "Add people",
+    label: t.addPeople,
     testid: "add-member",
     isIn: (id) => group.members?.has(id) ?? false,
   });
@@ -44,7 +44,7 @@ export function membersSection(app, group) {
     "form",
     { class: "form add-people", onsubmit },
     people.element,
-    h("button", { class: "secondary", testid: "add-submit" }, "Add"),
+    h("button", { class: "secondary", testid: "add-submit" }, t.add),
   );
   const count = h("h3", { class: "eyebrow", testid: "member-count" });
   const list = h("ul", { class: "members" });
@@ -76,10 +76,10 @@ export function membersSection(app, group) {
       (a, b) => rankOf(a) - rankOf(b) || name(a).localeCompare(name(b)),
     );
     const unlisted = (group.memberCount ?? 0) - members.length;
-    add.hidden = !may(group, "who_adds");
-    setText(count, group.memberCount === null ? "Members" : counted(group.memberCount, "member"));
+    add.hidden = !infoOf(client, group).may.add;
+    setText(count, group.memberCount === null ? t.web.members : format(t.members, { count: group.memberCount }));
     rows.show(members);
-    setText(more, group.hasMoreMembers && unlisted > 0 ? `and ${unlisted.toLocaleString()} more` : "");
+    setText(more, group.hasMoreMembers && unlisted > 0 ? format(t.others, { count: unlisted }) : "");
   };
   return { element: h("div", { class: "section" }, count, list, more, add), render, close: () => clearInterval(timer) };
 }
@@ -99,10 +99,10 @@ function row(app, group, id, isOnline) {
   });
   const update = (/** @type {Member} */ member) => {
     const text = nameOf(client, id);
-    setAvatar(picture, id, text, { isOnline: isOnline() });
-    setText(name, id === client.userId ? `${text} (you)` : text);
-    setText(role, [isOnline() && "online", member.role !== "member" && member.role].filter(Boolean).join(" · "));
-    more.ariaLabel = `Menu of ${text}`;
+    setAvatar(picture, id, text, { isOnline: isOnline(), pictureUrl: pictureOf(client, id) });
+    setText(name, id === client.userId ? `${text} (${t.you})` : text);
+    setText(role, [isOnline() && t.online, member.role !== "member" && t[member.role]].filter(Boolean).join(" · "));
+    more.ariaLabel = `${t.options}: ${text}`;
     more.hidden =
       id === client.userId || !(mayWriteTo(client, id) || group.mayAs(member.role === "member" ? "admin" : "owner"));
   };
@@ -115,18 +115,16 @@ function row(app, group, id, isOnline) {
  * @param {string} id
  * @param {Element} anchor
  */
-function openMemberMenu({ client, go }, group, id, anchor) {
+function openMemberMenu(app, group, id, anchor) {
+  const { client, go } = app;
   const present = group.members?.get(id)?.role;
   const others = group.mayAs("owner") ? ROLES.filter(([role]) => role !== present) : [];
   const mayRemove = group.mayAs(present === "member" ? "admin" : "owner");
   const remove = () => attempt(client.groups.remove(group, [id]));
-  openMenu(
-    anchor,
-    nameOf(client, id),
-    mayWriteTo(client, id) && menuItem("Write directly", icons.bubble, () => go(client.direct(id))),
-    ...others.map(([role, text]) =>
-      menuItem(text, icons.shield, () => attempt(client.groups.setRole(group, id, role))),
-    ),
-    mayRemove && menuItem("Remove from the group", icons.trash, remove, { danger: true, testid: "remove-member" }),
-  );
+  const entries = menuEntries(app, { type: "member", conversation: group, userId: id }, [
+    mayWriteTo(client, id) && menuEntry("writeTo", "bubble", () => go(client.direct(id))),
+    ...others.map(([role, key]) => menuEntry(key, "shield", () => client.groups.setRole(group, id, role))),
+    mayRemove && menuEntry("removeMember", "trash", remove, { isDanger: true, testid: "remove-member" }),
+  ]);
+  openMenu(anchor, nameOf(client, id), ...entries.map(menuItem));
 }

@@ -1,11 +1,12 @@
 // Suggests a group's members after an `@`, and finds whom a text mentions.
 
-import { may } from "../model/rights.js";
+import { infoOf } from "../model/rights.js";
 import { findMentions, suggestMentions, typedMention } from "../tertulia-client/text/index.js";
 import { avatar } from "../ui/avatar.js";
 import { h } from "../ui/dom.js";
 import { Listbox } from "../ui/listbox.js";
-import { nameOf } from "../words/names.js";
+import { nameOf, pictureOf } from "../words/names.js";
+import { contentRules, t } from "../words/texts.js";
 
 export class Mentions {
   #client;
@@ -24,7 +25,7 @@ export class Mentions {
     this.#client = client;
     this.#conversation = conversation;
     this.#field = field;
-    this.#list = new Listbox(field.element, "People to mention");
+    this.#list = new Listbox(field.element, t.web.people);
     this.element = this.#list.element;
     field.element.addEventListener("input", () => this.#suggest());
     for (const name of ["blur", "click"]) field.element.addEventListener(name, () => this.close());
@@ -46,14 +47,17 @@ export class Mentions {
 
   /** The fields of a message that say whom it mentions. */
   in(/** @type {string} */ text) {
-    const options = { picked: [...this.#picked], sender: this.#client.userId };
+    const options = { picked: [...this.#picked], sender: this.#client.userId, markup: contentRules.markup };
     return { mentions: undefined, mentions_all: undefined, ...findMentions(text, this.#people(), options) };
   }
 
   /** @returns {import("../tertulia-client/text/index.js").Mentionable[]} */
   #people() {
     const ids = [...(this.#conversation.members?.keys() ?? [])];
-    const all = may(this.#conversation, "who_mentions_all") ? [{ userId: null, name: "all" }] : [];
+    const all =
+      this.#conversation.isGroup && infoOf(this.#client, this.#conversation).may.mentionAll
+        ? [{ userId: null, name: "all" }]
+        : [];
     return [...ids.map((userId) => ({ userId, name: nameOf(this.#client, userId) })), ...all];
   }
 
@@ -66,9 +70,9 @@ export class Mentions {
     const options = suggestMentions(others, typed).map(({ userId, name }) => ({
       key: userId ?? "",
       content: [
-        avatar(userId ?? "", name),
+        avatar(userId ?? "", name, userId ? pictureOf(this.#client, userId) : ""),
         h("span", { class: "titles" }, h("span", {}, name)),
-        !userId && h("small", {}, "Notifies everybody"),
+        !userId && h("small", {}, t.everybody),
       ],
       choose: () => {
         if (userId) this.#picked.add(userId);

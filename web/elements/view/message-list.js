@@ -1,15 +1,12 @@
 // Rows of messages that scroll: in the main column and in panels. What is in view stays there when rows come or go.
 // The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
-import { messageOf } from "../model/rows.js";
 import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
-import { KeyedList, h } from "../ui/dom.js";
+import { KeyedList, focusNear, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import { lineView } from "./lines.js";
 import { MessageView } from "./message.js";
-
-/** @typedef {import("../model/rows.js").Row} Row */
 
 const NEAR_END_PX = 40;
 /** So much of a row must be in view to count as seen. */
@@ -20,7 +17,11 @@ const FLASH_MS = 2_000;
 const ABOVE_UNREAD_PX = 120;
 
 /** Whether the user is there, and can see the lists. */
-export const isWatched = () => !isIdle() && !hasDialog();
+export const isWatched = (/** @type {App} */ app) => app.isInView() && !isIdle() && !hasDialog();
+
+/** The newest message that a row stands for. */
+export const eventOfRow = (/** @type {Row} */ row) =>
+  row.type === "message" ? row.event : row.type === "replies" ? row.last.event : null;
 
 export class MessageList {
   /** The first row in view, and how far below the top it was, when the list had this width. */
@@ -77,9 +78,7 @@ export class MessageList {
     const stops = this.#stops();
     const bottom = this.element.scrollTop + this.element.clientHeight;
     this.#makeStop(
-      stops.find((it) => it.contains(document.activeElement)) ??
-        stops.findLast((it) => it.offsetTop < bottom) ??
-        stops[0],
+      stops.find((it) => it.contains(focusNear(it))) ?? stops.findLast((it) => it.offsetTop < bottom) ?? stops[0],
     );
   }
 
@@ -92,8 +91,8 @@ export class MessageList {
   /** The newest message that is in view, or above it. */
   lastSeen() {
     const bottom = this.element.scrollTop + this.element.clientHeight - SEEN_PX;
-    const row = this.rows.findLast((it) => messageOf(it) && this.#topOf(it) < bottom);
-    return row && messageOf(row);
+    const row = this.rows.findLast((it) => eventOfRow(it) && this.#topOf(it) < bottom);
+    return row && eventOfRow(row);
   }
 
   /** Returns whether the message is in the list. */
@@ -102,7 +101,7 @@ export class MessageList {
     if (!element) return false;
     this.element.scrollTop = element.offsetTop - this.element.clientHeight / 3;
     this.#keepPlace();
-    element.focus({ preventScroll: true });
+    if (this.#surroundings.app.mayFocus()) element.focus({ preventScroll: true });
     element.classList.add("flash");
     setTimeout(() => element.classList.remove("flash"), FLASH_MS);
     return true;
@@ -135,10 +134,10 @@ export class MessageList {
   #makeStop(/** @type {HTMLElement | undefined} */ stop) {
     this.#stop = stop;
     const controls = /** @type {NodeListOf<HTMLElement>} */ (
-      this.#list.querySelectorAll(':is([tabindex], a, button, audio, video):not([tabindex="-1"])')
+      this.#list.querySelectorAll(':is([tabindex], a, button, input, audio, video):not([tabindex="-1"])')
     );
     for (const control of controls) if (!stop?.contains(control)) control.tabIndex = -1;
-    for (const control of stop ? [stop, ...stop.querySelectorAll("a, button, audio, video")] : [])
+    for (const control of stop ? [stop, ...stop.querySelectorAll("a, button, input, audio, video")] : [])
       control.setAttribute("tabindex", "0");
   }
 

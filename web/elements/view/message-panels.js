@@ -1,85 +1,98 @@
 // The panels that show some of a conversation's messages: the pinned ones, and the context of an old search hit.
 
-import { Excerpt, contextSource, pinsSource } from "../model/excerpts.js";
+import { contextView } from "../tertulia-client/views/index.js";
 import { button, h, redraw } from "../ui/dom.js";
+import { t } from "../words/texts.js";
 import { dayOf } from "../words/time.js";
-import { MessageList } from "./message-list.js";
+import { MessageList, eventOfRow } from "./message-list.js";
 import { panelFrame } from "./panel.js";
 
 /** @typedef {import("./panel.js").Panel} Panel */
+/** @typedef {ReturnType<typeof contextView>} Excerpt */
 
 /**
  * @param {App} app
  * @param {Conversation} conversation
- * @param {() => void} changed
  * @returns {Panel}
  */
-export function pinsPanel(app, conversation, changed) {
-  const excerpt = new Excerpt(conversation, { ...pinsSource(app.client, conversation), changed });
-  const panel = readingPanel(app, conversation, "Pinned messages", excerpt);
-  let { seq } = conversation.settings;
-  const render = () => {
-    if (seq !== conversation.settings.seq) excerpt.load();
-    seq = conversation.settings.seq;
-    panel.render();
+export function pinsPanel(app, conversation) {
+  const { client } = app;
+  const { list, ...panel } = readingPanel(app, conversation, t.web.pins);
+  /** @type {Map<number, { view: Excerpt, unsubscribe: () => void }>} by the `seq` of a pinned message */
+  const watched = new Map();
+  const viewOf = (/** @type {number} */ seq) => {
+    const view = watched.get(seq)?.view ?? contextView(client, conversation.id, seq);
+    if (!watched.has(seq)) watched.set(seq, { view, unsubscribe: view.subscribe(app.changed) });
+    return view;
   };
-  return { ...panel, render };
+  // The server unpins an expired message without an event. Offline, the known pins are shown.
+  client.request("conversation:get", { conversation_id: conversation.id }).then(
+    ({ settings }) => {
+      conversation.applySettings(settings);
+      conversation.dropExpiredPins();
+      app.changed();
+    },
+    () => {},
+  );
+  const render = () => {
+    const seqs = conversation.settings.pinned.map((pin) => pin.message_seq).sort((a, b) => a - b);
+    const rows = seqs.flatMap((seq) => {
+      const { items } = viewOf(seq).getSnapshot();
+      const at = items.findIndex((row) => eventOfRow(row)?.seq === seq);
+      const day = items.slice(0, at).findLast((row) => row.type === "day");
+      return at < 0 ? [] : [...(day ? [day] : []), { ...items[at], startsGroup: true, endsGroup: true }];
+    });
+    const oneLinePerDay = new Map(rows.map((row) => [row.type === "day" ? dayOf(row.atMs) : row.key, row]));
+    showExcerpt(list, seqs.map(viewOf), [...oneLinePerDay.values()]);
+  };
+  return { ...panel, render, close: () => watched.forEach((it) => it.unsubscribe()) };
 }
 
 /**
  * @param {App} app
  * @param {Conversation} conversation
- * @param {() => void} changed
  * @param {number} seq
  * @returns {Panel}
  */
-export function contextPanel(app, conversation, changed, seq) {
-  const excerpt = new Excerpt(conversation, { ...contextSource(app.client, conversation, seq), changed });
-  const panel = readingPanel(app, conversation, "Earlier in this conversation", excerpt);
+export function contextPanel(app, conversation, seq) {
+  const view = contextView(app.client, conversation.id, seq);
+  const { list, ...panel } = readingPanel(app, conversation, t.web.context);
   let isRevealed = false;
   const render = () => {
-    panel.render();
-    const hit = excerpt.events.find((event) => event.seq === seq);
-    if (hit && !isRevealed) isRevealed = panel.reveal(hit.id);
+    showExcerpt(list, [view]);
+    const hit = list.rows.map(eventOfRow).find((event) => event?.seq === seq);
+    if (hit && !isRevealed) isRevealed = list.reveal(hit.id);
   };
-  return { ...panel, render };
+  return { ...panel, render, close: view.subscribe(app.changed) };
 }
 
 /**
  * @param {App} app
  * @param {Conversation} conversation
  * @param {string} title
- * @param {Excerpt} excerpt
  */
-function readingPanel(app, conversation, title, excerpt) {
-  const { client } = app;
+function readingPanel(app, conversation, title) {
   const reveal = (/** @type {string} */ id) => list.reveal(id);
   /** @type {MessageList} */
   const list = new MessageList({ app, conversation, reveal }, title);
   const { element, heading } = panelFrame(app, conversation, title, list.element);
-  const render = () => showExcerpt(client, list, excerpt, client.excerpt(conversation, excerpt.events, { dayOf }));
-  return { element, render, reveal, focusTarget: () => heading, close: () => {} };
+  return { element, list, reveal, focusTarget: () => heading };
 }
 
 /**
- * @param {Client} client
  * @param {MessageList} list
- * @param {Excerpt} excerpt
- * @param {TimelineItem[]} items
- * @param {number} [oldestSeq] where earlier ones would be fetched from
+ * @param {Excerpt[]} views
+ * @param {Row[]} rows
  */
-export function showExcerpt(client, list, excerpt, items, oldestSeq = 0) {
-  if (client.state === "online") excerpt.refresh();
-  list.show(items);
-  const { state, hasOlder } = excerpt;
-  redraw(list.head, [state, hasOlder, items.length === 0, oldestSeq], () => {
-    if (state === "failed")
-      return [
-        "The messages could not be loaded. ",
-        button({ class: "link", onclick: () => excerpt.load() }, "Try again"),
-      ];
-    if (hasOlder)
-      return [button({ class: "link", onclick: () => excerpt.loadOlder(oldestSeq) }, "Show earlier replies")];
-    return items.length > 0 ? [] : [h("span", {}, state === "loaded" ? "There is nothing here." : "Loading…")];
+export function showExcerpt(list, views, rows = views[0].getSnapshot().items) {
+  list.show(rows);
+  const [hasFailed, hasOlder, isLoading] = /** @type {const} */ (["error", "hasOlder", "isLoading"]).map((key) =>
+    views.some((it) => it.getSnapshot()[key]),
+  );
+  const load = (text = "") => button({ class: "link", onclick: () => views.forEach((it) => it.loadOlder()) }, text);
+  redraw(list.head, [hasFailed, hasOlder, isLoading, rows.length === 0], () => {
+    if (hasFailed) return [`${t.error}. `, load(t.retry)];
+    if (hasOlder) return [load(t.loadOlder)];
+    return rows.length > 0 ? [] : [h("span", {}, isLoading ? t.loading : t.noMedia)];
   });
 }

@@ -1,28 +1,21 @@
 // One message: who wrote it, its bubble, its reactions, its thread, and what went wrong with it.
 
-import { isPinned } from "../model/rights.js";
-import { mentionsUser } from "../tertulia-client/index.js";
+import { withType } from "../model/content.js";
 import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
 import { avatar, hueOf } from "../ui/avatar.js";
 import { button, h, iconButton, redraw, spoken } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
 import { durationText } from "../words/group-text.js";
-import { hasRightToLeft, isolated, nameOf } from "../words/names.js";
-import { counted, messageText } from "../words/summaries.js";
+import { hasRightToLeft, isolated, nameOf, pictureOf } from "../words/names.js";
+import { messageText, placeholderOf } from "../words/summaries.js";
+import { contentRules, format, t } from "../words/texts.js";
 import { clockTime, exactTime, shortTime } from "../words/time.js";
 import { attachmentsView } from "./attachments.js";
 import { delayLine, failureLine } from "./lines.js";
 import { markupView } from "./markup.js";
 import { openMessageMenu, openReactionMenu, toggleReaction } from "./message-menu.js";
 import { tick } from "./tick.js";
-
-/** @type {Record<string, string>} by the state of an encrypted message that cannot be read */
-const UNREADABLE = {
-  waiting: "Encrypted message",
-  key_missing: "Encrypted message: this browser has no key for it",
-  failed: "This message cannot be decrypted",
-};
 
 let count = 0;
 
@@ -43,17 +36,29 @@ export class MessageView {
   #reactions = h("div", { class: "reactions", testid: "reactions" });
   #replies = h("div");
   #failures = h("div");
+  #upload = h("div", { class: "sending" });
 
   /**
    * @param {Surroundings} surroundings
-   * @param {MessageItem} item
+   * @param {MessageRow} item
    */
   constructor(surroundings, item) {
     this.#in = surroundings;
     this.#item = item;
     const line = h("div", { class: "line" }, this.#bubble, this.#actions);
-    const stack = h("div", { class: "stack" }, this.#sender, line, this.#reactions, this.#replies, this.#failures);
+    const stack = h(
+      "div",
+      { class: "stack" },
+      this.#sender,
+      line,
+      this.#upload,
+      this.#reactions,
+      this.#replies,
+      this.#failures,
+    );
+    this.#bubble.part.add("bubble", item.mine ? "mine" : "theirs");
     const properties = {
+      part: "message",
       class: `message ${item.fromApp ? "from-app" : item.mine ? "mine" : "theirs"}`,
       tabindex: -1,
       testid: item.isStreaming ? "stream" : "message",
@@ -74,22 +79,17 @@ export class MessageView {
     });
   }
 
-  update(/** @type {MessageItem} */ item) {
+  update(/** @type {MessageRow} */ item) {
     const { app, conversation, unreadReplies } = this.#in;
     const { event, quote } = item;
     const people = [item.sender, quote?.event?.sender_id, event?.forwarded_from?.sender_id, ...(event?.mentions ?? [])];
     const state = [
-      ...[event, item.text, item.state, item.progress, item.isDeleted, item.startsGroup, item.endsGroup, quote?.event],
-      ...[
-        JSON.stringify(item.reactions),
-        item.failures.length,
-        item.delayed?.delayedUntilMs,
-        conversation.isGroup,
-        conversation.isMember,
-        conversation.settings,
-      ],
-      ...[item.decryptState, item.lacksEncryption, quote?.event && app.encryption?.device.read(quote.event).state],
+      item,
+      item.delayed?.delayedUntilMs,
+      conversation.isGroup,
+      conversation.isActive,
       event?.replies && unreadReplies?.(event),
+      pictureOf(app.client, item.sender),
       ...people.map((id) => id && app.client.nameOf(id)),
     ];
     this.#item = item;
@@ -104,6 +104,7 @@ export class MessageView {
     this.#drawActions(item);
     this.#drawReactions(item);
     this.#drawReplies(item);
+    this.#drawUpload(item);
     const failed = item.failures.map(({ data }) => data.temp_id);
     redraw(this.#failures, [failed, item.delayed?.delayedUntilMs], () => [
       ...item.failures.map((failure) => failureLine(app.client, failure)),
@@ -111,19 +112,20 @@ export class MessageView {
     ]);
   }
 
-  #drawFrame(/** @type {MessageItem} */ { event, sender, mine, fromApp, state, startsGroup, endsGroup }) {
+  #drawFrame(/** @type {MessageRow} */ { event, sender, mine, fromApp, state, startsGroup, endsGroup, mentionsMe }) {
     const { app, conversation } = this.#in;
     const { classList, dataset } = this.element;
-    const name = mine ? "You" : nameOf(app.client, sender);
+    const name = mine ? t.you : nameOf(app.client, sender);
     const isNamed = conversation.isGroup && !mine && !fromApp;
     classList.toggle("starts-run", startsGroup);
     classList.toggle("ends-run", endsGroup);
     classList.toggle("named", isNamed);
-    classList.toggle("mentions-me", event !== null && mentionsUser(event, app.client.userId));
+    classList.toggle("mentions-me", mentionsMe);
     Object.assign(dataset, { state }, event && { id: event.id, seq: event.seq });
     // Screen readers always hear who wrote it; the eye needs that once for each run in a group.
     const isShown = (isNamed || fromApp) && startsGroup;
-    redraw(this.#avatar, [isShown, name], () => [isShown && !fromApp && avatar(sender, name)]);
+    const picture = pictureOf(app.client, sender);
+    redraw(this.#avatar, [isShown, name, picture], () => [isShown && !fromApp && avatar(sender, name, picture)]);
     redraw(this.#sender, [isShown, name], () => [
       fromApp && startsGroup
         ? h("span", { class: "sender" }, icons.shield(), name)
@@ -134,53 +136,82 @@ export class MessageView {
   }
 
   /** What it answers, or where it was forwarded from. */
-  #drawOrigin(/** @type {MessageItem} */ { event, quote }) {
+  #drawOrigin(/** @type {MessageRow} */ { event, quote, quoted }) {
     const { app, reveal } = this.#in;
     const from = event?.forwarded_from && nameOf(app.client, event.forwarded_from.sender_id);
-    const [who, what] = quote?.event
-      ? [nameOf(app.client, quote.event.sender_id), messageText(app.encryption?.readable(quote.event) ?? quote.event)]
-      : ["", "An earlier message"];
+    const [who, what] = quoted
+      ? [
+          nameOf(app.client, quoted.sender),
+          messageText({ ...quoted, event: quote?.event, isEncrypted: Boolean(quote?.event?.ciphertext) }),
+        ]
+      : ["", t.earlierMessage];
     redraw(this.#origin, [from, quote?.id, who, what], () => [
-      from && h("p", { class: "forwarded" }, icons.forward(), h("span", {}, `Forwarded from ${isolated(from)}`)),
+      from &&
+        h(
+          "p",
+          { class: "forwarded" },
+          icons.forward(),
+          h("span", {}, format(t.web.forwardedFrom, { name: isolated(from) })),
+        ),
       quote &&
         button(
           { class: "quote", testid: "quote", onclick: () => reveal(quote.id) },
-          spoken("In reply to "),
+          spoken(`${t.web.inReplyTo} `),
           h("strong", {}, who),
           h("span", {}, what),
         ),
     ]);
   }
 
-  #drawContent(/** @type {MessageItem} */ item) {
+  #drawContent(/** @type {MessageRow} */ item) {
     const { app } = this.#in;
-    const { event, text, attachments, decryptState = "key_missing" } = item;
-    const placeholder = item.isDeleted ? messageText(item) : item.isEncrypted && UNREADABLE[decryptState];
+    const { event, text, attachments, decryptState, uploads } = item;
+    const placeholder = placeholderOf(item);
     const mentioned = [
       ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
       ...(event?.mentions_all ? ["all"] : []),
     ];
-    redraw(this.#text, [placeholder, text, mentioned], () =>
-      placeholder ? [h("i", {}, placeholder)] : markupView(parse(text ?? "", { mentions: mentioned })),
+    redraw(this.#text, [placeholder, text, mentioned, withType(item, (_, data) => [data, event?.id])], () => {
+      if (placeholder) return [h("i", {}, placeholder)];
+      const body = withType(item, (type, data) => type.Body({ message: item, data }));
+      return body
+        ? [h("div", { class: "custom" }, body)]
+        : markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
+    });
+    redraw(
+      this.#files,
+      [event?.id, decryptState, attachments.map(({ key }) => key), uploads?.map(({ uri }) => uri), item.link],
+      () => attachmentsView(app.client, item),
     );
-    redraw(this.#files, [event?.id, decryptState, attachments.map(({ key }) => key), item.link], () =>
-      attachmentsView(app, item),
-    );
-    const isAlone = !placeholder && this.#files.hidden && this.#origin.hidden;
+    const isAlone = this.#text.lastChild?.nodeName === "P" && this.#files.hidden && this.#origin.hidden;
     this.#bubble.classList.toggle("lone-emoji", Boolean(isAlone && text && isLoneEmoji(text)));
     const endsInProse = this.#text.lastChild?.nodeName === "P" && !hasRightToLeft(text ?? "");
     this.#bubble.classList.toggle("tucked", endsInProse && !this.#bubble.matches(".lone-emoji"));
   }
 
-  #drawMeta(/** @type {MessageItem} */ { event, atMs, progress, isEdited, isDeleted, isStreaming, lacksEncryption }) {
-    const pinned = event !== null && isPinned(this.#in.conversation, event);
-    const timer = event?.timer && `Disappears after ${durationText(event.timer.after_s)}`;
+  #drawUpload(/** @type {MessageRow} */ { uploads = [], outgoing, state }) {
+    const isUploading = state === "pending" && uploads.some((it) => !it.attachment);
+    const onclick = () => outgoing && this.#in.app.client.discard(outgoing);
+    redraw(this.#upload, isUploading, () =>
+      isUploading
+        ? [h("progress", { "aria-label": t.uploading }), button({ class: "link", onclick }, t.cancelUpload)]
+        : [],
+    );
+    const bar = this.#upload.querySelector("progress");
+    if (!bar) return;
+    bar.max = uploads.reduce((sum, it) => sum + it.size_bytes, 0);
+    bar.value = uploads.reduce((sum, it) => sum + it.size_bytes * it.progress, 0);
+  }
+
+  #drawMeta(/** @type {MessageRow} */ item) {
+    const { event, atMs, progress, isEdited, isDeleted, isStreaming, lacksEncryption, isPinned: pinned } = item;
+    const timer = event?.timer && format(t.web.disappearsAfter, { duration: durationText(event.timer.after_s) });
     redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned, timer, lacksEncryption], () => [
-      lacksEncryption && h("span", {}, "not encrypted"),
+      lacksEncryption && h("span", {}, t.notEncrypted),
       timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
-      pinned && h("span", { role: "img", "aria-label": "Pinned", title: "Pinned" }, icons.pin()),
-      isEdited && !isDeleted && h("span", {}, "edited"),
-      isStreaming ? h("span", { class: "accent" }, "writing…") : h("time", { title: exactTime(atMs) }, clockTime(atMs)),
+      pinned && h("span", { role: "img", "aria-label": t.pinned, title: t.pinned }, icons.pin()),
+      isEdited && !isDeleted && h("span", {}, t.edited),
+      isStreaming ? h("span", { class: "accent" }, t.writing) : h("time", { title: exactTime(atMs) }, clockTime(atMs)),
       progress && tick(progress),
     ]);
     // The last line of the text leaves room for it: see `.tucked`.
@@ -189,20 +220,22 @@ export class MessageView {
     style.setProperty("--meta-icons", String(Number(pinned) + Number(Boolean(timer)) + Number(progress !== null)));
   }
 
-  #drawActions(/** @type {MessageItem} */ { event, isDeleted }) {
+  #drawActions(/** @type {MessageRow} */ { event, isDeleted }) {
     const isOffered = event !== null && !isDeleted;
     const { isActive } = this.#in.conversation;
     const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
       open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
     redraw(this.#actions, [isOffered, isActive], () => [
-      isOffered && isActive && iconButton("React", icons.smile, { onclick: opening(openReactionMenu) }),
       isOffered &&
-        iconButton("Message menu", icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
+        isActive &&
+        this.#in.app.options.reactions?.length !== 0 &&
+        iconButton(t.web.react, icons.smile, { onclick: opening(openReactionMenu) }),
+      isOffered && iconButton(t.options, icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
     ]);
   }
 
-  #drawReactions(/** @type {MessageItem} */ { reactions }) {
-    const had = this.#reactions.contains(document.activeElement) && document.activeElement?.firstChild?.textContent;
+  #drawReactions(/** @type {MessageRow} */ { reactions }) {
+    const had = this.#reactions.querySelector(":focus")?.firstChild?.textContent;
     const disabled = !this.#in.conversation.isActive;
     redraw(this.#reactions, [reactions, disabled], () =>
       reactions.map(({ emoji, count, mine }) => {
@@ -220,20 +253,22 @@ export class MessageView {
       ).focus({ preventScroll: true });
   }
 
-  #drawReplies(/** @type {MessageItem} */ { event }) {
+  #drawReplies(/** @type {MessageRow} */ { event }) {
     const { app, conversation, isThread, unreadReplies } = this.#in;
     const replies = isThread ? undefined : event?.replies;
     const unread = (event && unreadReplies?.(event)) ?? 0;
     redraw(this.#replies, [replies, unread], () => {
       if (!event || !replies) return [];
-      const onclick = () => app.go(conversation, { kind: "thread", id: event.id });
+      const onclick = () => app.go(conversation, { view: "thread", messageId: event.id });
       const last =
-        unread > 0 ? h("span", { class: "badge" }, `${unread} new`) : h("small", {}, shortTime(replies.last_at_ms));
+        unread > 0
+          ? h("span", { class: "badge" }, format(t.web.newReplies, { count: unread }))
+          : h("small", {}, shortTime(replies.last_at_ms));
       return [
         button(
           { class: "replies", testid: "replies", onclick },
           icons.bubble(),
-          h("span", {}, counted(replies.count, "reply", "replies")),
+          h("span", {}, format(t.replies, { count: replies.count })),
           last,
         ),
       ];

@@ -1,6 +1,7 @@
 // One field for conversations, people and messages (Ctrl+K). It also chooses where a message is forwarded to.
 
 import { isNamed } from "../model/people.js";
+import { infoOf } from "../model/rights.js";
 import { matches } from "../tertulia-client/text/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { openModal } from "../ui/dialog.js";
@@ -9,7 +10,7 @@ import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
 import { fullTitleOf, isolated, nameOf, pictureOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
-import { counted } from "../words/summaries.js";
+import { format, t } from "../words/texts.js";
 import { shortTime } from "../words/time.js";
 import { personContent } from "./people-input.js";
 
@@ -50,11 +51,9 @@ class Palette {
   constructor(app, mode) {
     this.#app = app;
     this.#mode = mode;
-    const within = mode.within && `Search in ${isolated(titleOf(app.client, mode.within))}`;
-    const label =
-      within ??
-      mode.choose?.title ??
-      `Find ${app.client.features.opensDirect ? "people, " : ""}conversations and messages`;
+    const label = mode.within
+      ? t.searchChat
+      : (mode.choose?.title ?? (this.#findsPeople ? t.web.searchOrStart : t.search));
     const field = {
       type: "text",
       placeholder: label,
@@ -69,8 +68,8 @@ class Palette {
       oninput: () => this.#typed(),
       onkeydown: (event) => this.#key(event),
     });
-    this.#list = new Listbox(this.#input, "Results");
-    const close = iconButton("Close", icons.close, { onclick: () => this.#dialog.close() });
+    this.#list = new Listbox(this.#input, t.search);
+    const close = iconButton(t.close, icons.close, { onclick: () => this.#dialog.close() });
     const body = h(
       "div",
       { class: "palette" },
@@ -79,7 +78,7 @@ class Palette {
       this.#status,
     );
     this.#dialog = openModal({ class: "dialog top", "aria-label": label, testid: "palette" }, body);
-    this.#show();
+    this.#typed();
   }
 
   get #findsPeople() {
@@ -95,7 +94,8 @@ class Palette {
     clearTimeout(this.#timer);
     const text = this.#input.value.trim();
     const found = (this.#found = this.#nothing());
-    if (text) {
+    // An app's directory may suggest people before anything is typed.
+    if (text || this.#app.options.findPeople) {
       const searches = [this.#findsPeople && this.#findPeople, !this.#mode.choose && this.#findMessages].filter(
         (it) => it !== false,
       );
@@ -113,7 +113,7 @@ class Palette {
    * @param {() => Promise<void>} search
    */
   async #run(found, search) {
-    await search().catch((error) => (found.note = `Messages cannot be searched. ${refusalText(error)}`));
+    await search().catch((error) => (found.note = `${t.web.searchFailed} ${refusalText(error)}`));
     found.waiting--;
     if (found === this.#found && this.#dialog.open) this.#show();
   }
@@ -128,7 +128,7 @@ class Palette {
     const users = (await people.find(text)).filter((user) => !listed.has(user.user_id));
     found.people = users.map((user) => ({
       key: user.user_id,
-      group: "People",
+      group: t.web.people,
       content: personContent(client, user, users),
       choose: () => this.#open(client.direct(user.user_id)),
     }));
@@ -146,7 +146,7 @@ class Palette {
     if (!/[\p{L}\p{N}]/u.test(text)) return;
     const { within } = this.#mode;
     // The words would show the server what the conversation is about.
-    if (within && this.#app.client.isEncrypted(within)) throw new Error("This conversation is encrypted");
+    if (within && this.#app.client.isEncrypted(within)) return void (found.note = t.web.searchEncrypted);
     const earlier = found.messages;
     for (let tries = 1; found === this.#found && this.#dialog.open; tries++) {
       const page = await this.#app.client.search.messages(text, {
@@ -160,9 +160,16 @@ class Palette {
       };
       found.messages = [...earlier, ...page.hits.flatMap((hit) => this.#hit(hit) ?? [])];
       found.more = page.next
-        ? [{ key: "more", group: "Messages", content: [h("span", { class: "accent" }, "Show more")], choose: further }]
+        ? [
+            {
+              key: "more",
+              group: t.messages,
+              content: [h("span", { class: "accent" }, t.web.showMore)],
+              choose: further,
+            },
+          ]
         : [];
-      found.note = page.incomplete ? "Some messages are not indexed yet." : "";
+      found.note = page.incomplete ? t.web.notIndexed : "";
       if (!page.incomplete || tries === INDEXING_TRIES_MAX) return;
       if (found === this.#found) this.#show();
       await new Promise((resolve) => setTimeout(resolve, INDEXING_MS));
@@ -176,21 +183,23 @@ class Palette {
     if (!conversation) return null;
     const sender = nameOf(client, hit.sender_id);
     const isElsewhere = !this.#mode.within && conversation.peerId !== hit.sender_id;
-    const place = isElsewhere
-      ? ` ${conversation.isGroup ? "in" : "to"} ${isolated(titleOf(client, conversation))}`
-      : "";
+    const place = isElsewhere ? ` · ${isolated(titleOf(client, conversation))}` : "";
     const excerpt = h(
       "span",
       { class: "excerpt" },
       ...hit.excerpt.map(({ text, found }) => (found ? h("mark", {}, text) : text)),
     );
     const lines = h("span", { class: "titles" }, h("small", {}, isolated(sender) + place), excerpt);
-    const content = [avatar(hit.sender_id, sender), lines, h("small", {}, shortTime(hit.created_at_ms))];
+    const content = [
+      avatar(hit.sender_id, sender, pictureOf(client, hit.sender_id)),
+      lines,
+      h("small", {}, shortTime(hit.created_at_ms)),
+    ];
     return {
       key: hit.message_id,
-      group: "Messages",
+      group: t.messages,
       content,
-      choose: () => this.#open(conversation, { kind: "at", seq: hit.seq }),
+      choose: () => this.#open(conversation, { view: "at", seq: hit.seq }),
     };
   }
 
@@ -209,25 +218,23 @@ class Palette {
       const [title, picture] = [titleOf(this.#app.client, conversation), avatar()];
       setAvatar(picture, conversation.peerId ?? conversation.id, title, {
         isGroup: conversation.isGroup,
-        pictureUrl: pictureOf(conversation),
+        pictureUrl: infoOf(this.#app.client, conversation).avatarUrl,
       });
       const content = [
         picture,
         h("span", { class: "titles" }, h("span", {}, fullTitleOf(this.#app.client, conversation))),
-        conversation.kept.archived && h("small", {}, "Archived"),
+        conversation.kept.archived && h("small", {}, t.archived),
       ];
-      return { key: conversation.id, group: "Conversations", content, choose: () => this.#open(conversation) };
+      return { key: conversation.id, group: t.chats, content, choose: () => this.#open(conversation) };
     });
     const count = conversations.length + people.length + messages.length;
     this.#list.show([...conversations, ...people, ...messages, ...more]);
-    setText(this.#status, waiting > 0 ? "Searching…" : note || this.#summary(count));
+    setText(this.#status, waiting > 0 ? t.web.searching : note || this.#summary(count));
   }
 
   #summary(/** @type {number} */ count) {
-    if (!this.#input.value.trim())
-      return !this.#findsPeople ? "Type a word, or a part of one." : "Type a name to find somebody.";
-    if (count > 0) return counted(count, "result");
-    return !this.#findsPeople ? "Nothing found." : "Nothing found. People can be found once they have signed in.";
+    if (!this.#input.value.trim()) return !this.#findsPeople ? t.searchHint : t.searchPeopleHint;
+    return count > 0 ? format(t.web.results, { count }) : `${t.noResults}. ${t.noResultsHint}`;
   }
 
   #key(/** @type {KeyboardEvent} */ event) {
@@ -236,7 +243,7 @@ class Palette {
 
   /**
    * @param {Conversation} conversation
-   * @param {import("../model/route.js").Place} [place]
+   * @param {ChatPlace} [place]
    */
   #open(conversation, place) {
     this.#dialog.close();

@@ -2,6 +2,7 @@
 
 import { h, iconButton } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
+import { t } from "../words/texts.js";
 
 /**
  * @typedef {object} Panel
@@ -20,10 +21,13 @@ import * as icons from "../ui/icons.js";
  */
 export function panelFrame(app, conversation, title, ...content) {
   const heading = h("h2", { tabindex: -1 }, title);
-  const close = iconButton("Close the panel", icons.close, {
+  const close = iconButton(t.close, icons.close, {
     testid: "panel-close",
     onclick: () => app.go(conversation),
   });
   const bar = h("div", { class: "bar" }, h("div", { class: "titles" }, heading), close);
-  return { heading, element: h("section", { class: "panel", "aria-label": title, testid: "panel" }, bar, ...content) };
+  return {
+    heading,
+    element: h("section", { class: "panel", part: "panel", "aria-label": title, testid: "panel" }, bar, ...content),
+  };
 }

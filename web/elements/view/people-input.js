@@ -5,7 +5,8 @@ import { composes, fill, h, iconButton, setText } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
-import { nameOf, shortId } from "../words/names.js";
+import { nameOf, pictureOf, shortId } from "../words/names.js";
+import { format, t } from "../words/texts.js";
 
 const PAUSE_MS = 200;
 
@@ -15,10 +16,14 @@ const PAUSE_MS = 200;
  * @param {Profile} user
  * @param {Profile[]} all
  */
-export function personContent(client, { user_id: id, name }, all) {
+export function personContent(client, { user_id: id, name, avatar_url: picture }, all) {
   const shown = name ?? nameOf(client, id);
-  const detail = id === client.userId ? "You" : all.filter((it) => it.name === name).length > 1 && shortId(id);
-  return [avatar(id, shown), h("span", { class: "titles" }, h("span", {}, shown)), detail && h("small", {}, detail)];
+  const detail = id === client.userId ? t.you : all.filter((it) => it.name === name).length > 1 && shortId(id);
+  return [
+    avatar(id, shown, picture ?? pictureOf(client, id)),
+    h("span", { class: "titles" }, h("span", {}, shown)),
+    detail && h("small", {}, detail),
+  ];
 }
 
 export class PeopleInput {
@@ -26,7 +31,7 @@ export class PeopleInput {
   #isIn;
   #input;
   #list;
-  #chips = h("ul", { class: "chips", "aria-label": "Chosen people" });
+  #chips = h("ul", { class: "chips", "aria-label": t.web.chosenPeople });
   #error = errorLine();
   /** @type {number | undefined} */
   #timer;
@@ -44,12 +49,12 @@ export class PeopleInput {
       type: "text",
       autocomplete: "off",
       spellcheck: "false",
-      placeholder: "Type a name",
+      placeholder: t.searchPeople,
       maxlength: 100,
       testid,
     };
     this.#input = h("input", { ...field, oninput: () => this.#typed(), onkeydown: (event) => this.#key(event) });
-    this.#list = new Listbox(this.#input, "People");
+    this.#list = new Listbox(this.#input, t.web.people);
     const labelled = h("label", { class: "field" }, h("span", { class: "label" }, label), this.#input);
     this.element = h("div", { class: "people-input" }, labelled, this.#list.element, this.#error, this.#chips);
   }
@@ -57,7 +62,7 @@ export class PeopleInput {
   /** The ids of the chosen users; `null`, with a hint, while a name is typed and nobody chosen for it. */
   take() {
     if (this.#input.value.trim()) {
-      setText(this.#error, "Choose somebody from the suggestions, or clear the field.");
+      setText(this.#error, t.web.chooseSuggestion);
       this.#input.focus();
       return null;
     }
@@ -91,7 +96,7 @@ export class PeopleInput {
         choose: () => this.#add(user.user_id),
       })),
     );
-    if (users.length === 0) setText(this.#error, found.length > 0 ? "They are in already." : "Nobody has this name.");
+    if (users.length === 0) setText(this.#error, found.length > 0 ? t.web.alreadyMember : t.noResults);
     return users.length;
   }
 
@@ -112,7 +117,7 @@ export class PeopleInput {
       "li",
       { class: "chip", testid: "chosen" },
       h("span", {}, name),
-      iconButton(`Remove ${name}`, icons.close, { onclick: remove }),
+      iconButton(format(t.remove, { name }), icons.close, { onclick: remove }),
     );
     this.#chosen.add(id);
     this.#chips.append(chip);

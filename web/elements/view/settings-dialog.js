@@ -1,47 +1,41 @@
 // The user's profile, which the server keeps, and this browser's preferences. Each change applies at once.
 
 import { canNotify } from "../model/notifications.js";
-import { toast } from "../ui/announce.js";
+import { preferences } from "../model/preferences.js";
+import { provider } from "../model/provider.js";
+import { offersEncryption } from "../model/session.js";
+import { attempt, toast } from "../ui/announce.js";
 import { confirmed, openDialog } from "../ui/dialog.js";
-import { button, h, setText } from "../ui/dom.js";
+import { h, setText } from "../ui/dom.js";
 import { errorLine, field, select, setting, toggle } from "../ui/fields.js";
-import * as icons from "../ui/icons.js";
+import { entryButton, menuEntries, menuEntry } from "../ui/menu.js";
 import { refusalText } from "../words/refusals.js";
+import { t } from "../words/texts.js";
 import { openEncryptionDialog } from "./encryption-dialog.js";
 import { nameInput } from "./group-dialog.js";
 
-/**
- * @param {App} app
- * @param {() => void} signOut
- */
-export function openSettingsDialog(app, signOut) {
-  const { client, preferences } = app;
+export function openSettingsDialog(/** @type {App} */ app) {
+  const { client, encryption, options } = app;
   const warning = {
-    title: "Sign out?",
-    text: "This browser's keys and unsent messages are erased. Without a recovery key or another device, you can never read your encrypted messages again. Create one under “End-to-end encryption”.",
-    action: "Sign out",
+    title: t.signOutTitle,
+    text: `${t.signOutHint} ${encryption ? t.encryption.signOutHint : ""}`,
+    action: t.signOut,
   };
-  const leaving = (/** @type {() => void} */ leave) => () => (app.encryption ? confirmed(warning, leave) : leave());
-  const out = button(
-    { class: "menu-item danger", testid: "sign-out", onclick: leaving(signOut) },
-    icons.signOut(),
-    "Sign out",
-  );
-  const error = errorLine();
-  const onclick = leaving(() =>
-    client.signOut("everywhere").then(
-      () => signOut(),
-      (it) => setText(error, refusalText(it)),
-    ),
-  );
+  const leaving = (/** @type {() => Promise<void>} */ leave) => () =>
+    encryption || client.unsent.length > 0 ? confirmed(warning, () => attempt(leave())) : leave();
+  const here = () => provider.signOut();
+  const everywhere = () => client.signOut("everywhere").then(here);
+  const entries = menuEntries(app, { type: "settings" }, [
+    offersEncryption(app) && menuEntry("endToEnd", "lock", () => openEncryptionDialog(app)),
+    options.onSignIn && menuEntry("signOut", "signOut", leaving(here), { isDanger: true, testid: "sign-out" }),
+    options.onSignIn &&
+      menuEntry("signOutEverywhere", "signOut", leaving(everywhere), { isDanger: true, testid: "sign-out-all" }),
+  ]);
   openDialog(
-    { title: "Settings", testid: "settings-dialog" },
+    { title: t.settings, testid: "settings-dialog" },
     profileSection(client),
-    browserSection(preferences),
-    button({ class: "menu-item", onclick: () => openEncryptionDialog(app) }, icons.lock(), "End-to-end encryption"),
-    out,
-    button({ class: "menu-item danger", testid: "sign-out-all", onclick }, icons.signOut(), "Sign out everywhere"),
-    error,
+    browserSection(options),
+    ...entries.map(entryButton),
   );
 }
 
@@ -49,7 +43,7 @@ function profileSection(/** @type {Client} */ client) {
   const error = errorLine();
   const name = nameInput("profile-name");
   const shares = toggle(true, (checked) => save({ shares_presence: checked }));
-  const adders = { everybody: "Everybody", contacts: "People I have written to", nobody: "Nobody" };
+  const adders = { everybody: t.web.everybody, contacts: t.web.contacts, nobody: t.web.nobody };
   const whoAdds = select(adders, "everybody", (who) => save({ who_adds_me: who }));
   const showSaved = () => {
     shares.checked = client.user.shares_presence !== false;
@@ -63,7 +57,7 @@ function profileSection(/** @type {Client} */ client) {
   };
   const onsubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
-    if (await save({ name: name.value.trim() })) toast("Your name is saved.");
+    if (await save({ name: name.value.trim() })) toast(t.web.nameSaved);
   };
   name.value = client.user.name ?? "";
   showSaved();
@@ -73,39 +67,40 @@ function profileSection(/** @type {Client} */ client) {
     h(
       "form",
       { class: "inline-form", onsubmit },
-      field("Your name", name),
-      h("button", { class: "secondary", testid: "profile-save" }, "Save"),
+      field(t.web.yourName, name),
+      h("button", { class: "secondary", testid: "profile-save" }, t.save),
     ),
-    setting("Show when I am online and typing", shares),
-    setting("Who may add me to groups", whoAdds),
+    setting(t.sharesPresence, shares),
+    setting(t.web.whoAddsMe, whoAdds),
     error,
   );
 }
 
-function browserSection(/** @type {App["preferences"]} */ preferences) {
+function browserSection(/** @type {App["options"]} */ options) {
   const { theme, direction, notifies } = preferences.values;
   const error = errorLine();
   const notifications = toggle(notifies && canNotify() && Notification.permission === "granted", async (isWanted) => {
     const isOn = isWanted && canNotify() && (await Notification.requestPermission()) === "granted";
     preferences.set({ notifies: isOn });
     notifications.checked = isOn;
-    setText(error, isWanted && !isOn ? "The browser does not allow notifications for this site." : "");
+    setText(error, isWanted && !isOn ? t.errors.permission_denied : "");
   });
-  const themes = { auto: "As the system", light: "Light", dark: "Dark" };
-  const directions = { auto: "As the language", ltr: "Left to right", rtl: "Right to left" };
+  const { themes, directions } = t.web;
   return h(
     "div",
     { class: "section" },
-    h("h3", { class: "eyebrow" }, "In this browser"),
-    setting("Notifications", notifications),
+    h("h3", { class: "eyebrow" }, t.web.thisBrowser),
+    setting(t.notifications, notifications),
     error,
-    setting(
-      "Theme",
-      select(themes, theme, (it) => preferences.set({ theme: it })),
-    ),
-    setting(
-      "Direction",
-      select(directions, direction, (it) => preferences.set({ direction: it })),
-    ),
+    !options.scheme &&
+      setting(
+        t.web.theme,
+        select(themes, theme, (it) => preferences.set({ theme: it })),
+      ),
+    !options.direction &&
+      setting(
+        t.web.direction,
+        select(directions, direction, (it) => preferences.set({ direction: it })),
+      ),
   );
 }

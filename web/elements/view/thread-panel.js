@@ -1,12 +1,11 @@
 // A thread beside its conversation. Like the main column, it never scrolls past an unread reply, and marks only what was in view.
 
-import { Excerpt, threadSource } from "../model/excerpts.js";
-import { messageOf } from "../model/rows.js";
 import { isEditable } from "../tertulia-client/index.js";
+import { threadView } from "../tertulia-client/views/index.js";
 import { isTouch } from "../ui/dom.js";
-import { dayOf } from "../words/time.js";
+import { t } from "../words/texts.js";
 import { Composer } from "./composer.js";
-import { MessageList, isWatched } from "./message-list.js";
+import { MessageList, eventOfRow, isWatched } from "./message-list.js";
 import { showExcerpt } from "./message-panels.js";
 import { panelFrame } from "./panel.js";
 
@@ -16,7 +15,8 @@ const REACH_REPLIES = 500;
 export class ThreadPanel {
   #client;
   #conversation;
-  #id;
+  #app;
+  #unsubscribe;
   #excerpt;
   #composer;
   #list;
@@ -28,43 +28,38 @@ export class ThreadPanel {
   /**
    * @param {App} app
    * @param {Conversation} conversation
-   * @param {() => void} changed
    * @param {string} id of its first message
    */
-  constructor(app, conversation, changed, id) {
+  constructor(app, conversation, id) {
     const { client } = app;
     this.#client = client;
     this.#conversation = conversation;
-    this.#id = id;
-    this.#excerpt = new Excerpt(conversation, { ...threadSource(client, conversation, id), changed });
+    this.#app = app;
+    this.#excerpt = threadView(client, conversation.id, id);
+    this.#unsubscribe = this.#excerpt.subscribe(app.changed);
     const composer = new Composer(app, conversation, {
       thread: id,
       sent: () => this.#toLatest(),
-      lastEditable: () => this.#excerpt.events.findLast((event) => isEditable(event, client.userId)) ?? null,
+      lastEditable: () => this.#events.findLast((event) => isEditable(event, client.userId)) ?? null,
     });
     const reveal = (/** @type {string} */ it) => this.reveal(it);
     this.#composer = composer;
-    this.#list = new MessageList(
-      { app, conversation, composer, isThread: true, reveal },
-      "Messages of the thread",
-      () => this.#scrolled(),
+    this.#list = new MessageList({ app, conversation, composer, isThread: true, reveal }, t.thread, () =>
+      this.#scrolled(),
     );
-    const { element, heading } = panelFrame(app, conversation, "Thread", this.#list.element, composer.element);
+    const { element, heading } = panelFrame(app, conversation, t.thread, this.#list.element, composer.element);
     this.element = element;
     this.#heading = heading;
     composer.takeDropsOn(element);
   }
 
   render() {
-    const { events } = this.#excerpt;
-    const items = this.#client.excerpt(this.#conversation, events, { thread: this.#id, dayOf });
-    items.push(...this.#client.streams.in(this.#conversation, this.#id));
     this.#composer.render();
-    showExcerpt(this.#client, this.#list, this.#excerpt, items, this.#oldestReply?.seq);
-    if (this.#lacksUnread) this.#excerpt.loadOlder(this.#oldestReply?.seq ?? 0);
+    showExcerpt(this.#list, [this.#excerpt]);
+    if (this.#lacksUnread && !this.#excerpt.getSnapshot().error) this.#excerpt.loadOlder();
     if (this.#follows && this.#isComplete) {
       const readSeq = this.#readSeq;
-      this.#list.scrollToEndOr(this.#list.rows.find((row) => (messageOf(row)?.seq ?? 0) > readSeq));
+      this.#list.scrollToEndOr(this.#list.rows.find((row) => (eventOfRow(row)?.seq ?? 0) > readSeq));
       this.#follows = this.#list.isAtEnd;
     }
     this.#noteSeen();
@@ -79,17 +74,22 @@ export class ThreadPanel {
   }
 
   close() {
+    this.#unsubscribe();
     this.#composer.close();
+  }
+
+  get #events() {
+    return this.#excerpt.getSnapshot().items.flatMap((row) => eventOfRow(row) ?? []);
   }
 
   /** The first message may be gone, or from before the user joined. */
   get #oldestReply() {
-    return this.#excerpt.events.find((event) => event.thread);
+    return this.#events.find((event) => event.thread);
   }
 
   /** Who replies has read what came before. */
   get #readSeq() {
-    const { events } = this.#excerpt;
+    const events = this.#events;
     const threadSeq = events[0]?.thread_seq ?? events[0]?.seq;
     const mark = this.#conversation.kept.threads_read.find((it) => it.thread_seq === threadSeq);
     const own = events.findLast((event) => event.sender_id === this.#client.userId && !event.on_behalf);
@@ -97,17 +97,18 @@ export class ThreadPanel {
   }
 
   get #lacksUnread() {
-    const { events, hasOlder } = this.#excerpt;
-    return hasOlder && events.length < REACH_REPLIES && (this.#oldestReply?.seq ?? 0) > this.#readSeq;
+    const { hasOlder } = this.#excerpt.getSnapshot();
+    return hasOlder && this.#events.length < REACH_REPLIES && (this.#oldestReply?.seq ?? 0) > this.#readSeq;
   }
 
   /** Whether all that is unread is here, as far as it can be. */
   get #isComplete() {
-    return this.#client.state !== "online" || (this.#excerpt.state === "loaded" && !this.#lacksUnread);
+    const { isLoading, error } = this.#excerpt.getSnapshot();
+    return this.#client.state !== "online" || (!isLoading && !error && !this.#lacksUnread);
   }
 
   #toLatest() {
-    this.#mark(this.#excerpt.events.at(-1));
+    this.#mark(this.#events.at(-1));
     this.#follows = true;
   }
 
@@ -117,7 +118,7 @@ export class ThreadPanel {
   }
 
   #noteSeen() {
-    if (this.#isComplete && isWatched()) this.#mark(this.#list.lastSeen());
+    if (this.#isComplete && isWatched(this.#app)) this.#mark(this.#list.lastSeen());
   }
 
   #mark(/** @type {ChatEvent | null | undefined} */ reply) {

@@ -2,14 +2,8 @@
 
 import { h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
+import { t } from "../words/texts.js";
 
-export const PROGRESS = {
-  pending: "Waiting to be sent",
-  sent: "Sent",
-  delivered: "Delivered",
-  read: "Read",
-  failed: "Not sent",
-};
 const ICONS = {
   pending: icons.clock,
   sent: icons.check,
@@ -18,7 +12,7 @@ const ICONS = {
   failed: icons.warning,
 };
 
-export function tick(/** @type {keyof PROGRESS} */ state) {
-  const label = { role: "img", "aria-label": PROGRESS[state], title: PROGRESS[state] };
+export function tick(/** @type {keyof ICONS} */ state) {
+  const label = { role: "img", "aria-label": t[state], title: t[state] };
   return h("span", { class: "tick", "data-state": state, testid: "tick", ...label }, ICONS[state]());
 }

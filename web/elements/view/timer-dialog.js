@@ -5,6 +5,7 @@ import { openDialog } from "../ui/dialog.js";
 import { h } from "../ui/dom.js";
 import { select, setting } from "../ui/fields.js";
 import { durationText } from "../words/group-text.js";
+import { t } from "../words/texts.js";
 
 const SECONDS = [30, 300, 3_600, 28_800, 86_400, 604_800, 2_419_200, 7_776_000];
 
@@ -15,9 +16,9 @@ const SECONDS = [30, 300, 3_600, 28_800, 86_400, 604_800, 2_419_200, 7_776_000];
 export function openTimerDialog({ client }, conversation) {
   const { disappear_after_s: afterS, disappear_from: from } = conversation.settings;
   // Keys that are numbers keep their order.
-  const times = Object.fromEntries([0, afterS, ...SECONDS].map((it) => [it, it > 0 ? durationText(it) : "Never"]));
+  const times = Object.fromEntries([0, afterS, ...SECONDS].map((it) => [it, it > 0 ? durationText(it) : t.off]));
   const time = select(times, String(afterS), () => {});
-  const start = select({ sending: "Sending", reading: "Reading" }, from, () => {});
+  const start = select({ sending: t.web.sending, reading: t.web.reading }, from, () => {});
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     dialog.close();
@@ -31,10 +32,10 @@ export function openTimerDialog({ client }, conversation) {
   const form = h(
     "form",
     { class: "form", onsubmit },
-    h("p", {}, "New messages leave the server and everybody's devices. People can still copy them before that."),
-    setting("Disappear after", time),
-    conversation.kind !== "large_group" && setting("Counted from", start),
-    h("button", { class: "primary", testid: "timer-save" }, "Save"),
+    h("p", {}, t.timerHint),
+    setting(t.web.timerAfter, time),
+    conversation.kind !== "large_group" && setting(t.web.timerFrom, start),
+    h("button", { class: "primary", testid: "timer-save" }, t.save),
   );
-  const dialog = openDialog({ title: "Disappearing messages", testid: "timer-dialog" }, form);
+  const dialog = openDialog({ title: t.timer, testid: "timer-dialog" }, form);
 }

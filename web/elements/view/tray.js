@@ -1,82 +1,91 @@
-// The files in a composer: a preview, the progress of the upload, and a button that cancels or removes.
+// The files in a composer. They stay while another conversation is open, and go to the outbox with their message.
 
-import { KeyedList, button, h, iconButton, redraw, setText } from "../ui/dom.js";
+import { describeFile } from "../model/media.js";
+import { fill, h, iconButton } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { isolated } from "../words/names.js";
-import { messageText, sizeText } from "../words/summaries.js";
+import { refusalText } from "../words/refusals.js";
+import { sizeText } from "../words/summaries.js";
+import { format, t } from "../words/texts.js";
 
-/** @typedef {import("../model/uploads.js").Upload} Upload */
+/** @typedef {{ file: File, described: Promise<NewFile> }} Attached */
+
+/** The protocol's limit for one message. */
+const FILES_MAX = 10;
 
 export class TrayView {
-  #release;
-  #giveBack;
-  #waiting = h("small", { role: "status" });
+  #app;
+  #key;
+  /** @type {Attached[] | undefined} */
+  #drawn;
+  #list = h("ul", { "aria-label": t.files });
+  element = h("div", { class: "tray", hidden: true }, this.#list);
 
   /**
-   * @param {App["uploads"]} uploads
+   * @param {App} app
    * @param {Conversation} conversation
-   * @param {string | undefined} thread
-   * @param {(text: string) => void} giveBack takes the text of a waiting message whose file was removed
+   * @param {string} [thread]
    */
-  constructor(uploads, conversation, thread, giveBack) {
-    this.#giveBack = giveBack;
-    const list = h("ul", { "aria-label": "Attached files" });
-    const rows = new KeyedList(
-      list,
-      (/** @type {Upload} */ it) => it.key,
-      (it) => this.#row(it),
-    );
-    const render = () => {
-      this.element.hidden = this.model.uploads.length === 0;
-      rows.show(this.model.uploads);
-      const { waiting } = this.model;
-      const what = waiting?.text ? `“${isolated(messageText({ content: waiting.text }))}”` : "The message";
-      setText(this.#waiting, waiting ? `${what} is sent when its files are uploaded.` : "");
+  constructor(app, conversation, thread = "") {
+    this.#app = app;
+    this.#key = conversation.id + thread;
+  }
+
+  get files() {
+    return this.#app.trays.get(this.#key) ?? [];
+  }
+
+  set files(files) {
+    if (files.length > 0) this.#app.trays.set(this.#key, files);
+    else this.#app.trays.delete(this.#key);
+    this.render();
+  }
+
+  /** Returns why files were left out, for people; empty if none was. */
+  add(/** @type {File[]} */ files) {
+    const refusals = [];
+    for (const file of files) {
+      const refusal = this.#refusalOf(file);
+      if (refusal) refusals.push(refusal);
+      else this.files = [...this.files, { file, described: describeFile(file) }];
+    }
+    return [...new Set(refusals)].join(" ");
+  }
+
+  render() {
+    const files = this.#app.trays.get(this.#key);
+    if (files === this.#drawn) return;
+    this.#drawn = files;
+    this.element.hidden = !files;
+    fill(this.#list, ...this.files.map((it) => this.#row(it)));
+  }
+
+  #refusalOf(/** @type {File} */ { name, type, size }) {
+    if (this.files.length >= FILES_MAX) return t.errors.too_many_files;
+    try {
+      this.#app.client.files?.check({ name, content_type: type, size });
+      return size === 0 ? `${isolated(name)}: ${t.errors.empty_file}` : "";
+    } catch (error) {
+      return `${isolated(name)}: ${refusalText(error)}`;
+    }
+  }
+
+  #row(/** @type {Attached} */ attached) {
+    const { name, size, type } = attached.file;
+    const src = type.startsWith("image/") ? URL.createObjectURL(attached.file) : "";
+    const onload = () => URL.revokeObjectURL(src);
+    const onerror = () => {
+      onload();
+      preview.replaceWith(icons.file());
     };
-    this.element = h("div", { class: "tray" }, list, this.#waiting);
-    this.model = uploads.trayOf(conversation, thread);
-    this.model.changed = render;
-    this.#release = () => uploads.release(conversation, thread);
-    render();
-  }
-
-  close() {
-    this.#release();
-  }
-
-  /** Cancels all files, and gives back the text that waited for them. */
-  cancel() {
-    for (const upload of this.model.uploads) this.#remove(upload);
-  }
-
-  #remove(/** @type {Upload} */ upload) {
-    this.#giveBack(this.model.remove(upload)?.text ?? "");
-  }
-
-  #row(/** @type {Upload} */ upload) {
-    const { name, size } = upload.file;
-    const progress = h("progress", { max: 1, "aria-label": `Upload of ${name}` });
-    const state = h("small");
-    const onerror = (/** @type {Event} */ { target }) => /** @type {Element} */ (target).replaceWith(icons.file());
-    const preview = upload.previewUrl ? h("img", { src: upload.previewUrl, alt: "", onerror }) : icons.file();
-    const remove = iconButton(`Remove ${name}`, icons.close, { onclick: () => this.#remove(upload) });
-    const element = h(
+    const preview = src ? h("img", { src, alt: "", onload, onerror }) : icons.file();
+    const onclick = () => (this.files = this.files.filter((it) => it !== attached));
+    return h(
       "li",
       { class: "upload", testid: "upload" },
       preview,
-      h("span", { class: "titles" }, h("span", {}, name), state, progress),
-      remove,
+      h("span", { class: "titles" }, h("span", {}, name), h("small", {}, sizeText(size))),
+      iconButton(format(t.remove, { name }), icons.close, { onclick }),
     );
-    const update = () => {
-      const { failure, attachment } = upload;
-      element.dataset.state = failure ? "failed" : attachment ? "done" : "uploading";
-      progress.hidden = element.dataset.state !== "uploading";
-      progress.value = upload.progress;
-      const again = () => button({ class: "link", onclick: () => this.model.start(upload) }, "Try again");
-      redraw(state, failure, () =>
-        failure ? [h("span", { class: "form-error", role: "alert" }, failure), " ", again()] : [sizeText(size)],
-      );
-    };
-    return { element, update };
   }
 }

@@ -1,14 +1,14 @@
 // What happened to a group, as a sentence. Pure.
 
-import { APP_ID } from "../tertulia-client/model/ids.js";
-import { APP_NAME, isolated } from "./names.js";
+import { APP_ID } from "../tertulia-client/index.js";
+import { isolated } from "./names.js";
+import { format, t, textLanguage } from "./texts.js";
 
-/** `nameOf` gives the name of anybody but `me`. @typedef {{ me: string, nameOf: (userId: string) => string }} Naming */
+/** @typedef {{ me: string, nameOf: (userId: string) => string }} Naming */
 /** @typedef {NonNullable<ChatEvent["members"]>} Members */
 
 /** More names than this become a number. */
 const NAMES_MAX = 4;
-const ROLES = { member: "a plain member", admin: "an admin", owner: "an owner" };
 const UNITS = { week: 604_800, day: 86_400, hour: 3_600, minute: 60 };
 
 const idsOf = (/** @type {Members} */ members) => members.map((member) => member.user_id);
@@ -19,32 +19,45 @@ const idsOf = (/** @type {Members} */ members) => members.map((member) => member
  */
 export function groupText({ kind, name = "", sender_id: sender, members = [], settings, merged }, naming) {
   const { me, nameOf } = naming;
-  const who = sender === APP_ID ? APP_NAME : sender === me ? "You" : nameOf(sender);
-  const list = (/** @type {Members} */ some) => names(idsOf(some), me, nameOf);
-  if (merged)
-    return `Another account was merged into ${merged.into === me ? "yours" : `that of ${nameOf(merged.into)}`}`;
+  const person = (/** @type {string} */ id) => ({
+    who: id === APP_ID ? t.theApp : nameOf(id),
+    whoIsMe: String(id === me),
+  });
+  const isOnly = (/** @type {Members} */ some, /** @type {string} */ id) => some.length === 1 && some[0].user_id === id;
+  const list = (/** @type {Members} */ some) => listOfNames(idsOf(some), me, nameOf);
+  const roles = (/** @type {Members} */ some) =>
+    some.map(({ user_id: id, role }) => format(t.hasRole, { ...person(id), role }));
+  // An owner among those who left is the one who inherits the group.
+  const heirs = kind === "left" ? members.filter(({ role }) => role === "owner") : [];
+  const affected = members.filter((it) => !heirs.includes(it));
+  const values = {
+    ...person(sender),
+    name: isolated(name),
+    whom: list(affected),
+    whomIsMe: String(isOnly(affected, me)),
+  };
+  if (merged) return format(t.merged, person(merged.into));
   switch (kind) {
     case "created": {
-      const added = list(members.filter((member) => member.user_id !== sender));
-      return `${who} created the group “${isolated(name)}”${added ? ` with ${added}` : ""}`;
+      const [created, added] = [format(t.created, values), members.filter((it) => it.user_id !== sender)];
+      if (added.length === 0) return created;
+      return format(t.web.createdWith, { created, names: list(added), onlyMe: String(isOnly(added, me)) });
     }
     case "renamed":
-      return `${who} named the group “${isolated(name)}”`;
+      return format(t.renamed, values);
     case "joined":
-      return members[0]?.user_id === sender ? `${who} joined` : `${who} added ${list(members)}`;
-    case "left": {
-      const gone = members.filter((member) => member.role !== "owner");
-      const text = gone.length === 1 && gone[0].user_id === sender ? `${who} left` : `${who} removed ${list(gone)}`;
-      const heir = members.find((member) => member.role === "owner")?.user_id;
-      return heir ? `${text}. ${heir === me ? "You are" : `${nameOf(heir)} is`} the owner now` : text;
-    }
+      return format(isOnly(affected, sender) ? t.joined : t.added, values);
+    case "left":
+      return [format(isOnly(affected, sender) ? t.left : t.removed, values), ...roles(heirs)].join(". ");
     case "role_changed":
-      return members.map((member) => `${who} made ${list([member])} ${ROLES[member.role] ?? member.role}`).join(". ");
-    case "updated": {
-      if (!settings?.disappear_after_s) return `${who} turned off disappearing messages`;
-      const start = settings.disappear_from === "reading" ? "read" : "sent";
-      return `${who} set messages to disappear ${durationText(settings.disappear_after_s)} after they are ${start}`;
-    }
+      return roles(members).join(". ");
+    case "updated":
+      if (!settings?.disappear_after_s) return format(t.timerOff, values);
+      return format(t.timerOn, {
+        ...values,
+        duration: durationText(settings.disappear_after_s),
+        from: settings.disappear_from,
+      });
     default:
       return "";
   }
@@ -53,7 +66,7 @@ export function groupText({ kind, name = "", sender_id: sender, members = [], se
 /** `90 seconds`, `1 week`: in the largest unit that fits. */
 export function durationText(/** @type {number} */ seconds) {
   const [unit, length] = Object.entries(UNITS).find(([, it]) => seconds % it === 0) ?? ["second", 1];
-  return `${seconds / length} ${unit}${seconds === length ? "" : "s"}`;
+  return format(t.duration, { count: seconds / length, unit });
 }
 
 /**
@@ -62,10 +75,13 @@ export function durationText(/** @type {number} */ seconds) {
  * @param {string} me
  * @param {Naming["nameOf"]} nameOf
  */
-export function names(ids, me, nameOf) {
+export function listOfNames(ids, me, nameOf) {
   const sorted = [...ids.filter((id) => id !== me), ...ids.filter((id) => id === me)];
   const shown = sorted.length > NAMES_MAX ? sorted.slice(0, NAMES_MAX - 1) : sorted;
-  const texts = shown.map((id) => (id === me ? "you" : nameOf(id)));
-  if (sorted.length > shown.length) texts.push(`${sorted.length - shown.length} others`);
-  return texts.length > 1 ? `${texts.slice(0, -1).join(", ")} and ${texts.at(-1)}` : (texts[0] ?? "");
+  // Only English has one form of "you" for every place in a sentence.
+  const texts = shown.map((id) => (id === me && textLanguage.startsWith("en") ? t.you.toLowerCase() : nameOf(id)));
+  const last =
+    sorted.length > shown.length ? format(t.others, { count: sorted.length - shown.length }) : (texts.pop() ?? "");
+  const lastSound = /^h?[ií](?![aeo])/i.test(last) ? "i" : "other";
+  return texts.length > 0 ? format(t.and, { first: texts.join(", "), last, lastSound }) : last;
 }

@@ -1,22 +1,20 @@
 // What people and conversations are called here, even before their names are known.
 
-import { APP_ID, isDirectId } from "../tertulia-client/model/ids.js";
-import { withoutControls } from "../tertulia-client/text/characters.js";
+import { APP_ID } from "../tertulia-client/index.js";
+import { withoutControls } from "../tertulia-client/text/index.js";
+import { format, t } from "./texts.js";
 
 export { withoutControls };
-
-/** The sender of the app's own messages and changes. */
-export const APP_NAME = "Tertulia";
 
 /**
  * @param {Client} client
  * @param {string} userId
  */
 export function nameOf(client, userId) {
-  if (userId === APP_ID) return APP_NAME;
+  if (userId === APP_ID) return t.appName;
   const known = client.nameOf(userId);
   if (known) return known;
-  return userId === client.userId ? "you" : `user ${shortId(userId)}`;
+  return userId === client.userId ? t.you : format(t.unnamed, { id: shortId(userId) });
 }
 
 /** The end of a ULID or UUID. Other ids are made for people. */
@@ -39,10 +37,9 @@ export function isolated(/** @type {string} */ name) {
  */
 export function titleOf(client, conversation) {
   if (!conversation.isGroup && conversation.settings.title) return conversation.settings.title;
-  if (conversation.isNotes) return "Notes to myself";
+  if (conversation.isNotes) return t.notes;
   if (conversation.peerId) return nameOf(client, conversation.peerId);
-  if (isDirectId(conversation.id)) return "New conversation";
-  return conversation.name ?? `Group ${shortId(conversation.id)}`;
+  return conversation.name ?? (conversation.isGroup ? t.group : t.newChat);
 }
 
 /**
@@ -56,5 +53,8 @@ export function fullTitleOf(client, conversation) {
   return detail ? `${isolated(title)} · ${isolated(detail)}` : title;
 }
 
-/** Only the back end's picture: a member could set a group's to an address that tracks who looks. */
-export const pictureOf = (/** @type {Conversation} */ { isGroup, settings }) => (isGroup ? "" : settings.picture_url);
+/**
+ * @param {Client} client
+ * @param {string} userId
+ */
+export const pictureOf = (client, userId) => (userId === APP_ID ? undefined : client.profileOf(userId)?.avatar_url);

@@ -1,8 +1,10 @@
 // Things in one line: for the list, a quote, a notification, a screen reader.
 
-import { plainText, truncate } from "../tertulia-client/text/index.js";
-import { groupText, names } from "./group-text.js";
+import { filesOf, kindOf, withType } from "../model/content.js";
+import { plainText, truncate, withoutControls } from "../tertulia-client/text/index.js";
+import { groupText, listOfNames } from "./group-text.js";
 import { isolated, nameOf } from "./names.js";
+import { contentRules, currentLocale, format, t } from "./texts.js";
 
 const PREVIEW_CHARACTERS_MAX = 160;
 
@@ -11,26 +13,45 @@ function cut(/** @type {string} */ text) {
   return start === text ? text : `${start}…`;
 }
 
-/** `1 reply`, `2 replies`. */
-export const counted = (/** @type {number} */ count, one = "", many = `${one}s`) =>
-  `${count.toLocaleString()} ${count === 1 ? one : many}`;
-
 export function sizeText(/** @type {number} */ bytes) {
   const power = Math.min(3, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  return `${(bytes / 1000 ** power).toLocaleString(undefined, { maximumFractionDigits: 1 })} ${["bytes", "kB", "MB", "GB"][power]}`;
+  return `${(bytes / 1000 ** power).toLocaleString(currentLocale, { maximumFractionDigits: 1 })} ${["B", "kB", "MB", "GB"][power]}`;
 }
 
-export function messageText(/** @type {Partial<ChatEvent> & Partial<MessageItem>} */ message) {
-  if (message.isDeleted || message.deleted_at_ms)
-    return (message.event ?? message).timer ? "Message disappeared" : "Message deleted";
-  const isDecrypted = message.decryptState === "decrypted";
-  if (!isDecrypted && (message.isEncrypted || message.ciphertext)) return "Encrypted message";
-  const text = message.text ?? message.content;
-  if (text) return cut(plainText(text));
-  if (message.link) return cut(message.link.title);
-  const [attachment] = (isDecrypted ? message.files : message.attachments) ?? [];
-  if (!attachment) return "";
-  return `${attachment.content_type.startsWith("image/") ? "Picture" : "File"}: ${attachment.name}`;
+/** What stands in for a message that cannot be read; empty for any other. */
+export function placeholderOf(/** @type {Partial<MessageItem>} */ message) {
+  if (message.isDeleted) return message.event?.timer ? t.disappeared : t.deleted;
+  const state = message.decryptState ?? (message.isEncrypted && "key_missing");
+  if (state === "key_missing") return t.web.keyMissing;
+  return state === "failed" ? t.cannotDecrypt : state === "waiting" ? t.encrypted : "";
+}
+
+export function fileLabel(/** @type {import("../model/content.js").ShownFile} */ file) {
+  const kind = kindOf(file);
+  return kind === "voice" ? t.voiceMessage : `${t[kind === "audio" ? "file" : kind]}: ${file.name}`;
+}
+
+export function messageText(/** @type {Partial<MessageItem>} */ message) {
+  const [file] = filesOf(message);
+  return cut(
+    placeholderOf(message) ||
+      withType(message, (type, data) => withoutControls(type.preview(data))) ||
+      plainText(message.text ?? "", contentRules) ||
+      message.link?.title ||
+      (file ? fileLabel(file) : t.message),
+  );
+}
+
+/**
+ * The same for an event, with its decrypted text and its unsent edits.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {ChatEvent} event
+ */
+export function eventText(client, conversation, event) {
+  return messageText(
+    client.excerpt(conversation, [event]).find((it) => it.type === "message") ?? { event, isDeleted: true },
+  );
 }
 
 /**
@@ -42,7 +63,7 @@ export function messageText(/** @type {Partial<ChatEvent> & Partial<MessageItem>
 export function previewText(client, conversation, item) {
   if (!item) return "";
   if (item.type === "line") return lineText(client, item.event);
-  if (item.type === "change") return changeText(client, item.outgoing);
+  if (item.type === "change") return t.saving;
   const sender =
     item.fromApp || (conversation.isGroup && !item.mine) ? `${isolated(nameOf(client, item.sender))}: ` : "";
   return sender + messageText(item);
@@ -62,28 +83,7 @@ export function lineText(client, event) {
  * @param {string[]} userIds
  */
 export function namesText(client, userIds) {
-  return names(userIds, client.userId, (id) => isolated(nameOf(client, id)));
-}
-
-/**
- * A change of a conversation that is not confirmed yet.
- * @param {Client} client
- * @param {Outgoing} outgoing
- */
-export function changeText(client, { type, data }) {
-  const who = namesText(client, data.user_ids ?? (data.user_id ? [data.user_id] : []));
-  const name = isolated(data.name ?? "");
-  /** @type {Record<string, string>} */
-  const texts = {
-    "conversation:create": `Creating the group “${name}”…`,
-    "conversation:rename": `Naming the group “${name}”…`,
-    "conversation:add": `Adding ${who}…`,
-    "conversation:remove": `Removing ${who}…`,
-    "conversation:role": `Changing the role of ${who}…`,
-    "conversation:join": "Joining the group…",
-    "conversation:leave": "Leaving the group…",
-  };
-  return texts[type] ?? "Saving the change…";
+  return listOfNames(userIds, client.userId, (id) => isolated(nameOf(client, id)));
 }
 
 /**
@@ -91,8 +91,11 @@ export function changeText(client, { type, data }) {
  * @param {Conversation} conversation
  */
 export function typingText(client, conversation) {
-  const userIds = client.typing.in(conversation.id);
-  if (userIds.length === 0) return "";
-  if (!conversation.isGroup) return "typing…";
-  return `${namesText(client, userIds)} ${userIds.length > 1 ? "are" : "is"} typing…`;
+  const ids = client.typing.in(conversation.id);
+  if (ids.length === 0) return "";
+  return conversation.isGroup
+    ? format(t.typingInGroup, { names: namesText(client, ids), count: ids.length })
+    : t.typing;
 }
+/** A count that fits a badge; empty for 0. */
+export const badgeText = (/** @type {number} */ count) => (count > 999 ? "999+" : String(count || ""));

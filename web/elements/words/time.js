@@ -1,11 +1,21 @@
 // Times as people read them, in their own language and zone.
 
-const clock = new Intl.DateTimeFormat(undefined, { hour: "numeric", minute: "2-digit" });
-const weekday = new Intl.DateTimeFormat(undefined, { weekday: "long" });
-const date = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
-const fullDate = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "long", year: "numeric" });
-const exact = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
-const minute = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+import { currentLocale, format, t } from "./texts.js";
+
+/** Follows the locale. */
+function formatter(/** @type {Intl.DateTimeFormatOptions} */ options) {
+  /** @type {Record<string, Intl.DateTimeFormat>} */
+  const byLocale = {};
+  return (/** @type {number} */ ms) =>
+    (byLocale[currentLocale ?? ""] ??= new Intl.DateTimeFormat(currentLocale, options)).format(ms);
+}
+
+export const clockTime = formatter({ hour: "numeric", minute: "2-digit" });
+export const exactTime = formatter({ dateStyle: "full", timeStyle: "medium" });
+const weekday = formatter({ weekday: "long" });
+const date = formatter({ day: "numeric", month: "short" });
+const fullDate = formatter({ day: "numeric", month: "long", year: "numeric" });
+const minute = formatter({ dateStyle: "medium", timeStyle: "short" });
 const DAY_MS = 86_400_000;
 
 /** Local days since some day, to compare by. */
@@ -14,31 +24,33 @@ export function dayOf(/** @type {number} */ ms) {
   return Math.floor((ms - day.getTimezoneOffset() * 60_000) / DAY_MS);
 }
 
-export const clockTime = (/** @type {number} */ ms) => clock.format(ms);
-export const exactTime = (/** @type {number} */ ms) => exact.format(ms);
+/** The values of a text with a time. Spanish chooses its article by the hour. */
+export const timeValues = (/** @type {number} */ ms) => ({ time: clockTime(ms), hour: parseInt(clockTime(ms)) || 0 });
+/** Of a recording, as in 1:05. */
+export const lengthText = (/** @type {number} */ ms) =>
+  `${Math.floor(ms / 60_000)}:${String(Math.floor(ms / 1000) % 60).padStart(2, "0")}`;
 /** The end of a sanction, which may be later than any `Date`. */
-export const endTime = (/** @type {number} */ ms) => minute.format(Math.min(ms, 8.64e15));
+export const endTime = (/** @type {number} */ ms) => minute(Math.min(ms, 8.64e15));
 
 /** For the list: a time today, a weekday this week, a date before. */
 export function shortTime(/** @type {number} */ ms, nowMs = Date.now()) {
   const age = dayOf(nowMs) - dayOf(ms);
-  if (age <= 0) return clock.format(ms);
-  if (age === 1) return "Yesterday";
-  return age < 7 ? weekday.format(ms) : date.format(ms);
+  if (age <= 0) return clockTime(ms);
+  if (age === 1) return t.yesterday;
+  return age < 7 ? weekday(ms) : date(ms);
 }
 
 /** For the line between two days. */
 export function dayTitle(/** @type {number} */ ms, nowMs = Date.now()) {
   const age = dayOf(nowMs) - dayOf(ms);
-  if (age <= 0) return "Today";
-  if (age === 1) return "Yesterday";
-  return age < 7 ? weekday.format(ms) : fullDate.format(ms);
+  if (age <= 0) return t.today;
+  if (age === 1) return t.yesterday;
+  return age < 7 ? weekday(ms) : fullDate(ms);
 }
 
 /** For a user who is offline. */
 export function lastSeen(/** @type {number} */ ms, nowMs = Date.now()) {
   const age = dayOf(nowMs) - dayOf(ms);
-  if (age <= 0) return `last seen at ${clock.format(ms)}`;
-  if (age === 1) return `last seen yesterday at ${clock.format(ms)}`;
-  return `last seen on ${age < 7 ? weekday.format(ms) : date.format(ms)}`;
+  if (age <= 0) return format(t.lastSeenToday, timeValues(ms));
+  return format(t.lastSeenOn, { date: age < 7 ? `${weekday(ms)}, ${clockTime(ms)}` : date(ms) });
 }

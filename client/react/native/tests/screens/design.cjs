@@ -45,7 +45,7 @@ function colors(side) {
     return hexOf(Number(lightness), Number(chroma), Number(hue));
   };
   return {
-    ...table(/--([\w-]+): light-dark\((#\w+), (#\w+)\)/g, (values) => values[side]),
+    ...table(/--([\w-]+): (?:var\([\w-]+, )*light-dark\((#\w+), (#\w+)\)/g, (values) => values[side]),
     people: [...css.matchAll(/--hue: (\d+)/g)].map(([, hue]) => ({
       text: person("text", hue),
       ground: person("ground", hue),

@@ -1,0 +1,124 @@
+// One user's client, and the state that all elements of the page share with it.
+
+import { browserFiles, files, memoryFiles } from "../tertulia-client/files/index.js";
+import { Client, webStorage } from "../tertulia-client/index.js";
+import { watchActivity } from "../ui/activity.js";
+import { toast } from "../ui/announce.js";
+import { VERSION } from "../version.js";
+import { t } from "../words/texts.js";
+import { Drafts } from "./drafts.js";
+import { browserStorage, isPersistent, tabStorage } from "./storage.js";
+import { fetchToken, tokenProblem } from "./tokens.js";
+
+/** @typedef {import("../options.js").Options} Options */
+/** @typedef {import("../options.js").Problem} Problem */
+/** @typedef {Exclude<Options["encryption"], boolean | null>} Encryption */
+/** @typedef {{ url: string, userId: string, token: Options["token"], encrypts: boolean }} Account */
+
+/** The key in `localStorage` that is set while the user has encryption in this browser. */
+export const encryptionFlag = (/** @type {string} */ userId) => `tertulia.encrypts.${userId}`;
+
+/** Whether encryption is on, or the user may turn it on. */
+export const offersEncryption = (/** @type {App} */ { encryption, options }) =>
+  Boolean(encryption) || (options.encryption !== false && !options.client);
+
+export class Session {
+  #end = new AbortController();
+  /** @type {Map<string, import("../view/tray.js").Attached[]>} the files of drafts, by conversation id + thread id */
+  trays = new Map();
+
+  /**
+   * Opens a client of the elements' own. It does not connect yet.
+   * @param {Account} account its `token` may be replaced later
+   * @param {(problem: Problem) => void} report
+   * @param {string | null} [firstToken] one that was just fetched
+   */
+  static async open(account, report, firstToken) {
+    const { url, userId } = account;
+    // Without its encryption the chat still works, and encrypted conversations are read-only.
+    const failed = (/** @type {unknown} */ error) =>
+      void report({
+        code: "encryption_failed",
+        message: `\`encryption\` needs HTTPS, IndexedDB, and 'wasm-unsafe-eval' in the page's script-src: ${error}`,
+      });
+    const encryption = account.encrypts
+      ? await import("./encryption.js").then((it) => it.openEncryption(userId)).catch(failed)
+      : undefined;
+    const token = async (/** @type {string | null} */ refused) => {
+      try {
+        return firstToken ?? (await fetchToken(account.token, refused));
+      } catch (error) {
+        report(tokenProblem(error));
+        throw error;
+      } finally {
+        firstToken = null;
+      }
+    };
+    const client = await Client.open({
+      url,
+      userId,
+      token,
+      encryption,
+      platform: "web",
+      version: VERSION,
+      previews: true,
+      files: files({ store: isPersistent ? browserFiles() : memoryFiles() }),
+      storage: webStorage(browserStorage),
+      // Each tab has its own cache, so that two of them do not overwrite each other's.
+      cache: webStorage(tabStorage),
+    });
+    return new Session(client, encryption, account);
+  }
+
+  /**
+   * @param {Client} client
+   * @param {Encryption} encryption
+   * @param {Account} [account] absent if the client is the app's, which then starts and stops it
+   */
+  constructor(client, encryption, account) {
+    this.client = client;
+    this.encryption = encryption;
+    this.account = account;
+    this.drafts = new Drafts(client, tabStorage);
+    this.onClose(
+      client.on("storage", () => toast(t.web.storageFull)),
+      client.on("deleted", (conversation) => {
+        this.drafts.forget(conversation);
+        for (const key of this.trays.keys()) if (key.startsWith(conversation.id)) this.trays.delete(key);
+      }),
+    );
+  }
+
+  onClose(/** @type {(() => void)[]} */ ...endings) {
+    for (const end of endings) this.#end.signal.addEventListener("abort", end);
+  }
+
+  start() {
+    const [{ client }, { signal }] = [this, this.#end];
+    addEventListener("beforeunload", (event) => this.trays.size > 0 && event.preventDefault(), { signal });
+    if (!this.account) return;
+    addEventListener("online", () => client.online(), { signal });
+    addEventListener("offline", () => client.offline(), { signal });
+    addEventListener("pagehide", () => client.background({ timeoutMs: 0 }), { signal });
+    addEventListener("pageshow", () => client.online(), { signal });
+    document.addEventListener("visibilitychange", () => document.hidden || client.online(), { signal });
+    watchActivity((idle) => client.setIdle(idle), signal);
+    client.start();
+  }
+
+  async close() {
+    this.#end.abort();
+    if (!this.account) return;
+    await this.client.stop();
+    this.encryption?.close();
+  }
+
+  /** Removes the user's data from this browser. */
+  async wipe() {
+    const { client } = this;
+    this.drafts.forget();
+    // The server must forget a device with keys, or others would go on encrypting for it.
+    await (this.encryption ? client.signOutAndWipe() : client.wipe()).finally(() => this.close());
+    browserStorage.removeItem(encryptionFlag(client.userId));
+  }
+}

@@ -1,0 +1,99 @@
+// The public types, and the check of what an app passes. The options are described in `elements/base.js`.
+
+/** @typedef {import("./tertulia-client/index.js").Conversation} Conversation */
+/** @typedef {import("./tertulia-client/views/index.js").MessageRow} MessageRow */
+
+/** @typedef {Partial<Pick<import("./elements/base.js").TertuliaElement, keyof typeof OPTION_TYPES>>} Options */
+/** @typedef {"loading" | "ready" | "signed-out" | "error"} Status */
+/** @typedef {{ [key: string]: string | Translation | null | undefined }} Translation */
+
+/**
+ * @typedef {object} Problem
+ * @property {string} code Such as `unauthorized` or `token_failed`.
+ * @property {string} message For developers. It names the setting to check.
+ * @property {import("./tertulia-client/index.js").CommandError["moderation"]} [ban] The sanction that bars the user.
+ */
+
+/**
+ * @typedef {object} ChatPlace
+ * @property {string} [id] A conversation's id. Without it, the list.
+ * @property {"details" | "pins" | "thread" | "at" | "join"} [view] Without it, the messages.
+ * @property {string} [messageId] For `thread`: its first message.
+ * @property {number | string} [seq] For `at`: the message to show.
+ * @property {string} [code] For `join`: the invitation.
+ * @property {boolean} [replace] In `tertulia-open`: it corrects the last place, and needs no history entry.
+ */
+
+/**
+ * @typedef {object} MessageType
+ * @property {(props: { message: MessageRow, data: any }) => Node | string} Body Draws the inside of the bubble. If it throws, the message's text is shown.
+ * @property {(data: any) => string} preview One line for the list, quotes and screen readers.
+ * @property {boolean} [fromUsers] Takes the data from `custom`, where any member can write anything. By default only the back end's `app_data` counts.
+ */
+
+/**
+ * @typedef {object} MenuEntry
+ * @property {string} id Of a built-in entry: the key of its text.
+ * @property {string} label The entry's text.
+ * @property {string} [icon] The name of a built-in icon, such as `flag`.
+ * @property {string} [detail] Shown after the label.
+ * @property {boolean} [isDanger] Shows it in red.
+ * @property {() => unknown} run A rejection is shown to the user.
+ */
+
+/**
+ * @typedef {{ type: "message", conversation: Conversation, message: MessageRow }
+ *   | { type: "member", conversation: Conversation, userId: string }
+ *   | { type: "conversation" | "details" | "attach", conversation: Conversation }
+ *   | { type: "settings" }} MenuSubject
+ */
+
+/**
+ * @typedef {object} LinkPreview
+ * @property {string} title The page's title.
+ * @property {string} [description] Shown below the title.
+ * @property {import("./tertulia-client/files/index.js").NewFile} [picture] It is sent as an attachment, so that recipients fetch nothing from the site.
+ */
+
+/** These apply to all elements of the page, on whichever they are set. */
+export const SHARED_TYPES = {
+  url: ["string"],
+  token: ["string", "function"],
+  userId: ["string", "number"],
+  client: ["object"],
+  encryption: ["boolean", "object"],
+  locale: ["string"],
+  texts: ["object"],
+  markup: ["boolean"],
+  messageTypes: ["object"],
+};
+
+/** What each option may be, besides `null` and `undefined`: a type, or a quoted value. */
+export const OPTION_TYPES = {
+  ...SHARED_TYPES,
+  scheme: ['"light"', '"dark"'],
+  direction: ['"ltr"', '"rtl"'],
+  menu: ["function"],
+  findPeople: ["function"],
+  openLink: ["function"],
+  linkPreview: ["function"],
+  reactions: ["array"],
+  onSignIn: ["function"],
+  inviteLink: ["function"],
+};
+
+/** Describes the first invalid option; `undefined` if all are valid. */
+export function invalidOption(/** @type {Options} */ options) {
+  for (const [name, value] of Object.entries(options)) {
+    if (!Object.hasOwn(OPTION_TYPES, name))
+      return `\`${name}\` is not an option. These are: ${Object.keys(OPTION_TYPES).join(", ")}.`;
+    const allowed = Reflect.get(OPTION_TYPES, name);
+    const type = Array.isArray(value) ? "array" : value instanceof Promise ? "promise" : typeof value;
+    if (value != null && !allowed.includes(type) && !(type === "string" && allowed.includes(`"${value}"`)))
+      return `\`${name}\` must be ${allowed.join(" or ")}${type === "string" ? "" : `, not ${type}`}.`;
+  }
+  if (options.url && !/^(http|ws)s?:\/\/./i.test(options.url))
+    return "`url` must be the router's address, such as https://chat.example.org.";
+  if (options.client && !options.client.on) return "`client` must be the result of `await Client.open(…)`.";
+  return undefined;
+}

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
+import { test } from "node:test";
+
+import english from "../texts/web/en.json" with { type: "json" };
+import spanish from "../texts/web/es.json" with { type: "json" };
+import { listOfNames } from "../words/group-text.js";
+import { format, setLanguage, t } from "../words/texts.js";
+
+const keysOf = (texts) => Object.entries(texts).map(([key, it]) => (typeof it === "string" ? key : [key, keysOf(it)]));
+
+test("each of the web's texts is translated and used", () => {
+  assert.deepEqual(keysOf(spanish), keysOf(english));
+  const folders = ["model", "view", "words"].map((name) => `${import.meta.dirname}/../${name}`);
+  const code = folders.flatMap((it) => readdirSync(it).map((name) => readFileSync(`${it}/${name}`, "utf8"))).join();
+  const isUsed = (key) => new RegExp(`t\\.web\\.${key}\\b|menuEntry\\("${key}"|${key}.*= t\\.web`).test(code);
+  assert.deepEqual(
+    Object.keys(english).filter((key) => !isUsed(key)),
+    [],
+  );
+});
+
+test("Spanish has its own plurals and conjunctions", async () => {
+  await setLanguage("es-MX");
+  assert.deepEqual(
+    [1, 2].map((count) => format(t.members, { count })),
+    ["1 miembro", "2 miembros"],
+  );
+  assert.equal(listOfNames(["Ana", "Inés"], "me", String), "Ana e Inés");
+});
+
+test("an app's texts replace the built-in ones, unless they are missing or invalid", async (context) => {
+  const warn = context.mock.method(console, "warn", () => {});
+  await setLanguage("de", { send: "Senden", back: null, members: "{count", errors: "no", web: { latest: "Neueste" } });
+  assert.deepEqual(
+    [t.send, t.back, t.web.latest, t.web.hide, t.errors.too_large],
+    ["Senden", "Back", "Neueste", "Hide", "It is too large."],
+  );
+  assert.equal(format(t.members, { count: 1200 }), "1.200 members");
+  assert.equal(warn.mock.callCount(), 1);
+});

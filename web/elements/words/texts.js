@@ -1,0 +1,85 @@
+// The texts in the page's language: the phone's JSON files, and under `web` what only the elements need.
+
+import phone from "../texts/phone/en.json" with { type: "json" };
+import encryption from "../texts/encryption/en.json" with { type: "json" };
+import web from "../texts/web/en.json" with { type: "json" };
+import { IntlMessageFormat } from "../vendor/intl-messageformat.js";
+
+/** @typedef {import("../options.js").Options} Options */
+/** @typedef {import("../options.js").Translation} Translation */
+
+const ENGLISH = { ...phone, encryption, web };
+
+/** Replaced when the language changes, so do not copy a text into a module's constant. */
+export let t = ENGLISH;
+/** @type {string | undefined} formats times and numbers; the browser's if undefined */
+export let currentLocale;
+/** The language that `t` is in. */
+export let textLanguage = "en";
+/** @type {Pick<Options, "markup" | "messageTypes">} */
+export const contentRules = {};
+
+/** @type {Map<string, InstanceType<typeof IntlMessageFormat>>} */
+const compiled = new Map();
+/** @type {Map<string, string>} an app's text → the built-in text that it replaces */
+const replaced = new Map();
+
+/** `undefined` for anything but a language tag. */
+export function validLocale(/** @type {unknown} */ tag) {
+  try {
+    return typeof tag === "string" ? Intl.getCanonicalLocales(tag.replaceAll("_", "-"))[0] : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Falls back to English if the language is not built in, or cannot be loaded.
+ * @param {string} locale
+ * @param {Translation} [translation]
+ */
+export async function setLanguage(locale, translation) {
+  const spanish = /^es\b/.test(locale) && (await import("./spanish.js").catch(console.warn));
+  compiled.clear();
+  replaced.clear();
+  t = translated(spanish ? spanish.SPANISH : ENGLISH, translation);
+  currentLocale = locale;
+  textLanguage = spanish || translation ? locale : "en";
+}
+
+/**
+ * @template {Translation} Texts
+ * @param {Texts} base
+ * @param {Translation | null} [translation]
+ */
+function translated(base, translation) {
+  const entries = Object.entries(base).map(
+    /** @returns {[string, unknown]} */ ([key, text]) => {
+      const given = translation?.[key];
+      if (typeof text !== "string") return [key, typeof given === "object" ? translated(text ?? {}, given) : text];
+      if (typeof given !== "string" || (given === "" && text.includes("{"))) return [key, text];
+      replaced.set(given, text);
+      return [key, given];
+    },
+  );
+  return /** @type {Texts} */ (Object.fromEntries(entries));
+}
+
+/**
+ * Fills in a text in ICU MessageFormat. An app's invalid text is reported, and the built-in one is used.
+ * @param {string} text
+ * @param {Record<string, string | number>} values
+ */
+export function format(text, values) {
+  for (const candidate of new Set([text, replaced.get(text) ?? text])) {
+    try {
+      const message =
+        compiled.get(candidate) ?? new IntlMessageFormat(candidate, currentLocale, {}, { ignoreTag: true });
+      compiled.set(candidate, message);
+      return String(message.format(values));
+    } catch (error) {
+      console.warn(`tertulia: "${candidate}" in \`texts\` is invalid: ${error}`);
+    }
+  }
+  return text;
+}
