@@ -12,9 +12,10 @@ import { parseArgs } from "node:util";
 
 const USAGE = `Makes the tarballs of the npm packages, and prints their paths.
 
-  node scripts/pack-npm.mjs [--out DIR] [npm] [react] [encryption]
+  node scripts/pack-npm.mjs [--out DIR] [npm] [elements] [react] [encryption]
 
   npm         the JavaScript client and back-end packages
+  elements    the JavaScript client, and the custom elements for web pages. The first run downloads their compiler
   react       the JavaScript client, and the packages for React and React Native. The first run downloads their compiler,
               React Native and Expo into the checkout, about 850 MB
   encryption  those of react, and the two for end-to-end encryption. Build their engines first: scripts/phone-encryption
@@ -26,8 +27,14 @@ const ROOT = resolve(fileURLToPath(import.meta.url), "../..");
 const REACT = ["client/typescript", "client/react/hooks", "client/react/native"];
 const GROUPS = new Map([
   ["npm", ["client/typescript", "backend/node"]],
+  ["elements", ["client/typescript", "web/elements"]],
   ["react", REACT],
   ["encryption", [...REACT, "client/web-encryption", "client/react/encryption"]],
+]);
+/** The packages that are compiled, and where their tools are installed. */
+const TOOLS = new Map([
+  ["client/react/native", { folder: "client/react", megabytes: 850 }],
+  ["web/elements", { folder: "web", megabytes: 100 }],
 ]);
 const ENGINES = ["vodozemac.js", "android", "TertuliaVodozemac.xcframework"];
 
@@ -63,7 +70,7 @@ function isHeld(file) {
   }
 }
 
-/** The React packages are compiled inside the checkout, so concurrent runs take turns. */
+/** Packages are compiled inside the checkout, so concurrent runs take turns. */
 async function lockCheckout() {
   const file = join(ROOT, "target/pack-npm.lock");
   mkdirSync(dirname(file), { recursive: true });
@@ -81,13 +88,16 @@ async function lockCheckout() {
   }
 }
 
-/** Shares its marker with install_node_tools in lib/install.sh, so that neither repeats the other's installation. */
-function installReactTools() {
-  const workspace = join(ROOT, "client/react");
+/**
+ * Shares its marker with install_node_tools in lib/install.sh, so that neither repeats the other's installation.
+ * @param {{ folder: string, megabytes: number }} tools
+ */
+function installTools({ folder, megabytes }) {
+  const workspace = join(ROOT, folder);
   const marker = join(workspace, "node_modules/installed");
   const wanted = `${sha256(readFileSync(join(workspace, "package-lock.json")))}  -\n`;
   if (existsSync(marker) && readFileSync(marker, "utf8") === wanted) return;
-  console.error(`installing about 850 MB of build tools in ${workspace}; this takes a few minutes, once`);
+  console.error(`installing about ${megabytes} MB of build tools in ${workspace}; this can take a few minutes, once`);
   npm(workspace, "ci", "--include=dev");
   writeFileSync(marker, wanted);
 }
@@ -186,7 +196,7 @@ async function main() {
   const groups = positionals.length > 0 ? positionals : ["npm", "react"];
   const folders = groups.flatMap((name) => {
     const group = GROUPS.get(name);
-    if (!group) throw new Error(`unknown package "${name}": expected npm, react or encryption`);
+    if (!group) throw new Error(`unknown package "${name}": expected npm, elements, react or encryption`);
     return group;
   });
   // `npm run package` starts in the checkout, and names the caller's folder in INIT_CWD.
@@ -200,10 +210,9 @@ async function main() {
     !ENGINES.every((it) => existsSync(join(ROOT, "client/react/encryption/engine", it)))
   )
     throw new Error("the engines are not built: run scripts/phone-encryption, which needs Rust");
-  if (folders.includes("client/react/native")) {
-    await lockCheckout();
-    installReactTools();
-  }
+  const tools = folders.flatMap((folder) => TOOLS.get(folder) ?? []);
+  if (tools.length > 0) await lockCheckout();
+  tools.forEach(installTools);
   for (const folder of new Set(folders)) {
     const tarball = pack(folder, out);
     console.log(tarball);

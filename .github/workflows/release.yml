@@ -74,7 +74,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476
         with: {init-shell: none, generate-run-shell: false}
       - run: scripts/phone-encryption
-      - run: node scripts/pack-npm.mjs npm encryption
+      - run: node scripts/pack-npm.mjs npm elements encryption
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with: {name: packages-npm, path: target/packages/tertulia*, overwrite: true, if-no-files-found: error}
 

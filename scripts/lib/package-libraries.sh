@@ -36,4 +36,6 @@ make_wheel() {
 
 make_npm() { node scripts/pack-npm.mjs --out "$OUT" npm >/dev/null; }
 
+make_elements() { node scripts/pack-npm.mjs --out "$OUT" elements >/dev/null; }
+
 make_react() { node scripts/pack-npm.mjs --out "$OUT" react >/dev/null; }

@@ -67,11 +67,11 @@ export NPM_CONFIG_REGISTRY=http://127.0.0.1:4873/ npm_config_registry=http://127
 listens "$npm_config_registry"
 GITHUB_SERVER_URL=https://git.example GITHUB_REPOSITORY=owner/chat node "$CHECKOUT/scripts/pack-npm.mjs" --out packages npm
 refuses "there is no $PWD/packages/tertulia-react-$VERSION.tgz" release npm
-# Only their manifests, because compiling them writes to the checkout. The mobile guide's test packs the real ones.
-(cd packages && npm pack --silent --offline --ignore-scripts "$CHECKOUT"/client/{react/{hooks,native,encryption},web-encryption})
+# Only their manifests, because compiling them writes to the checkout. The guides' tests pack the real ones.
+(cd packages && npm pack --silent --offline --ignore-scripts "$CHECKOUT"/client/{react/{hooks,native,encryption},web-encryption} "$CHECKOUT/web/elements")
 refuses "the first upload fails" release npm
 prints "tertulia-backend@$VERSION is already published" release npm
-equal 6 "$(release npm | grep -c 'already published')"
+equal 7 "$(release npm | grep -c 'already published')"
 equal git+https://git.example/owner/chat.git "$(npm view tertulia-client repository.url)"
 
 step "the GitHub release"
@@ -93,6 +93,6 @@ FAIL=yes refuses "" release github
 equal true "$(jq '.[0].isDraft' releases.json)"
 release github
 equal false "$(jq '.[0].isDraft' releases.json)"
-(cd assets && sha256sum --check --quiet SHA256SUMS && equal 9 "$(wc -l <SHA256SUMS)")
+(cd assets && sha256sum --check --quiet SHA256SUMS && equal 10 "$(wc -l <SHA256SUMS)")
 prints "already published" release github
 step "done"

@@ -1,4 +1,4 @@
-// The marketplace's API, and its web export. Its sign-in takes any name, so it is only for trying things out.
+// The marketplace's API, its web page and the app's web export. The sign-in takes any name: it is only for trying out.
 
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
@@ -27,6 +27,10 @@ async function answer(request) {
   if (pathname.startsWith("/pictures/")) {
     const shapes = PICTURES[basename(pathname, ".svg")] ?? refuse("not_found");
     return ["image/svg+xml", `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 96 96">${shapes}</svg>`];
+  }
+  if (pathname === "/web") {
+    const page = await readFile(new URL("../web.html", import.meta.url), "utf8");
+    return ["text/html", page.replace("http://127.0.0.1:8001", new URL(process.env.TERTULIA_URL ?? "").origin)];
   }
   const path = extname(pathname) ? pathname : "/index.html";
   return [TYPES[extname(path)] ?? "application/octet-stream", await exported(path)];
