@@ -9,9 +9,10 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import { sampleVideo } from "../browser/screens/people.mjs";
+import { samplePhotos, sampleVideo } from "../browser/screens/people.mjs";
 import { MICROPHONE, Phone } from "../browser/screens/phone.mjs";
 import { launch } from "../browser/support/chromium.mjs";
+import { messageWith, violations, write } from "../browser/support/stage.mjs";
 import { ROOT, run, WORK } from "./commands.mjs";
 
 const EXAMPLE = join(ROOT, "examples/marketplace");
@@ -26,6 +27,14 @@ test("the app has at most 120 lines for chat", () => {
   const elsewhere = others.flatMap((it) => read(it).match(/.*(tertulia|chat|inbox|unread|ContactSeller).*/gi) ?? []);
   const count = read("chat.tsx").split("\n").length - 1 + elsewhere.length;
   assert.ok(count <= 120, `${count} lines`);
+});
+
+test("the web page has at most 40 lines for chat", () => {
+  const [shop, chat] = read("web.html").split("<!-- The chat -->\n");
+  assert.doesNotMatch(shop, /tertulia|chat|offer|launcher/i);
+  const lines = chat.trimEnd().split("\n");
+  assert.ok(lines.length <= 40, `${lines.length} lines`);
+  assert.ok(lines.every((it) => it.length <= 120));
 });
 
 test("the README's commands build it", { skip: Boolean(TERTULIA_KEEP_EXPORT) }, async () => {
@@ -155,4 +164,91 @@ test("a guest buys a lamp", { timeout: 600_000 }, async (t) => {
   await bruno.role("textbox", "Name").waitFor();
   assert.equal(await bruno.page.getByText("Voice message").count(), 0);
   assert.deepEqual([...ana.problems, ...bruno.problems], []);
+});
+
+/** Saves the web page in target/screenshots/marketplace at three widths, light and dark, and checks it with axe. */
+async function inspect(page) {
+  for (const width of [360, 720, 1100]) {
+    await page.setViewportSize({ width, height: 760 });
+    for (const colorScheme of ["dark", "light"]) {
+      await page.emulateMedia({ colorScheme });
+      await page.screenshot({ path: join(ROOT, `target/screenshots/marketplace/${width}-${colorScheme}.png`) });
+      assert.deepEqual(await violations(page), []);
+    }
+  }
+}
+
+test("a buyer on the web page makes an offer to the phone", { timeout: 600_000 }, async (t) => {
+  const [{ url }, browser] = [await startBackEnd(t), await launch(MICROPHONE)];
+  const desktop = { viewport: { width: 1100, height: 760 }, isMobile: false, hasTouch: false };
+  const ana = await Phone.open(browser, null, { url });
+  const carla = await Phone.open(browser, null, { url: `${url}/web`, isInstalled: true, ...desktop });
+  const { page } = carla;
+  t.after(async () => {
+    await carla.picture("light", join(ROOT, "target/test-logs/marketplace-carla.png"));
+    await browser.close();
+  });
+  const attach = async (file) => {
+    await page.getByTestId("file-input").setInputFiles(file);
+    await page.getByTestId("upload").waitFor();
+  };
+  const contactSeller = () => page.getByRole("article").filter({ hasText: "Blue sofa" }).getByRole("button").click();
+  await ana.page.getByRole("tab", { name: /Inbox/ }).click();
+  await ana.tap("Sign in");
+  await logIn(ana, "ana");
+  await Promise.all([page.waitForEvent("load"), logIn(carla, "carla")]);
+  await contactSeller();
+  await carla.shows("Price: 240 €");
+  await write(page, "Is it still for sale?");
+  await ana.tap(/^Blue sofa, Carla, 1 unread message/);
+
+  // The photo waits in the outbox, and outlasts the page.
+  await carla.disconnect();
+  await page.getByTestId("banner").waitFor();
+  await attach((await samplePhotos(browser))[0]);
+  await write(page, "It would have this view");
+  await messageWith(page, "this view").and(page.locator("[data-state=pending]")).waitFor();
+  await ana.write("Yes, it is");
+  assert.equal(await ana.message(/this view/).count(), 0);
+  await page.goto("about:blank");
+  await carla.goOnline();
+  await page.goto(`${url}/web`);
+  await ana.message(/this view/).waitFor();
+  await ana.page.waitForFunction(() => [...globalThis.document.images].some((it) => it.naturalWidth === 1200));
+  await contactSeller();
+  await messageWith(page, "Yes, it is").waitFor();
+
+  await page.getByLabel("Amount in €").fill("200");
+  await carla.tap("Offer");
+  await ana.message(/Offer: 200 €/).waitFor();
+  await ana.tap("Accept");
+  await page.getByTestId("message").getByText("Offer: 200 € · Accepted").waitFor();
+  assert.equal(await ana.message(/this view/).count(), 1);
+
+  await ana.holdToRecord(/0:0[3-9]/);
+  await ana.page.mouse.up();
+  await carla.tap("Play, Voice message");
+  await carla.plays("audio");
+  await inspect(page);
+  await carla.tap("Record a voice message");
+  await page.getByRole("timer").getByText(/0:0[3-9]/).waitFor();
+  await carla.picture("light", join(ROOT, "target/screenshots/marketplace/recording.png"));
+  await page.getByTestId("send-recording").click();
+  await ana.button(/^Play, Voice message/).nth(1).click();
+  await ana.plays("audio");
+  await attach(await sampleVideo(browser));
+  await page.getByTestId("send").click();
+  await ana.tap(/^Video/);
+  await ana.plays("video");
+
+  // After a log-out nothing of the chat is left, and the seller can answer in the same browser.
+  await page.getByLabel("Amount in €").fill("150");
+  await carla.tap("Offer");
+  await page.getByTestId("message").getByText("Offer: 150 €").waitFor();
+  await Promise.all([page.waitForEvent("load"), carla.tap("Log out")]);
+  assert.doesNotMatch(await page.evaluate("JSON.stringify([localStorage, sessionStorage])"), /sofa|Offer/);
+  await Promise.all([page.waitForEvent("load"), logIn(carla, "ana")]);
+  await carla.tap(/^Chats/, /^Blue sofa.*Offer: 150/, "Decline");
+  await page.getByTestId("message").getByText("Offer: 150 € · Declined").waitFor();
+  assert.deepEqual([...ana.problems, ...carla.problems], []);
 });

@@ -1,6 +1,6 @@
 // Builds web/elements/dist, the content of the npm package. The router embeds the sources instead: see router/build.rs.
 
-import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { build } from "esbuild";
@@ -9,6 +9,9 @@ import { manifest, SOURCE } from "./manifest.mjs";
 import { CLIENT_PATH, declarationFiles } from "./types.mjs";
 
 const OUT = join(SOURCE, "dist");
+const WASM = "vendor/vodozemac.wasm";
+/** Of the crates in that module. scripts/web-encryption collects them with Cargo, and a release runs it first. */
+const LICENCES = join(SOURCE, "../../client/web-encryption/dist/THIRD-PARTY-LICENSES");
 
 /** @type {import("esbuild").Plugin} */
 const imports = {
@@ -20,6 +23,10 @@ const imports = {
       if (name.startsWith(".")) throw new Error(`${path} is not an entry point of the client`);
       return { path: name, external: true };
     });
+    // An app's bundler fails on the encryption's default URL of its WebAssembly module, unless the file is there.
+    onLoad({ filter: /encryption.*browser\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace("../dist/vodozemac.wasm", `../${WASM}`),
+    }));
     onResolve({ filter: /\/sheet\.js$/ }, () => ({ path: "style/index.css", namespace: "sheet" }));
     onLoad({ filter: /./, namespace: "sheet" }, async ({ path }) => {
       const css = await build({ entryPoints: [join(SOURCE, path)], bundle: true, minifyWhitespace: true, write: false });
@@ -49,7 +56,7 @@ await build({
   charset: "utf8",
   plugins: [imports],
 });
-// The modules find it at `../vendor`, as in the source.
-cpSync(join(SOURCE, "vendor/vodozemac.wasm"), join(OUT, "vendor/vodozemac.wasm"));
+cpSync(join(SOURCE, WASM), join(OUT, WASM));
+if (existsSync(LICENCES)) cpSync(LICENCES, join(OUT, "vendor/THIRD-PARTY-LICENSES"));
 write("custom-elements.json", JSON.stringify(manifest, null, 2));
 for (const [path, text] of declarationFiles()) write(`types/${path}`, text);

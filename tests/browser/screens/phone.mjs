@@ -129,9 +129,13 @@ export class Phone {
     this.#held = null;
   }
 
-  async goOffline() {
+  async disconnect() {
     this.#isOffline = true;
     await Promise.all(this.#sockets.splice(0).map((socket) => socket.close()));
+  }
+
+  async goOffline() {
+    await this.disconnect();
     await this.button(/^No connection/).waitFor();
   }
 

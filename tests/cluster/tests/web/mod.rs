@@ -4,6 +4,7 @@ pub mod app_rules;
 pub mod client_files;
 pub mod console;
 pub mod desk;
+pub mod elements;
 pub mod mobile;
 pub mod page;
 pub mod reference;

@@ -1,0 +1,39 @@
+//! The custom elements, in pages of another origin than the router's. The cases are in `tests/browser/elements`.
+
+use tertulia_test_support::{Cluster, PortBlock, browser};
+
+use crate::clients::backend::{API_KEY, API_KEY_HASH};
+
+/// `list` is the setting that has the site's origin.
+async fn run(file: &str, list: &str) {
+    let mut ports = PortBlock::reserve();
+    let site = format!("http://127.0.0.1:{}", ports.take());
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).with_bucket().patient();
+    let builder = builder.set("limits.enabled", false).set("auth.api_keys.test", API_KEY_HASH);
+    let cluster = builder.set(list, &site).start().await;
+    cluster.wait_for_level().await;
+    let url = cluster.router_url(1);
+    let variables = [("TERTULIA_URL", url.as_str()), ("TERTULIA_SITE", &site), ("TERTULIA_API_KEY", API_KEY)];
+    browser::run_tests(&format!("elements/{file}"), &variables).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_guides_page_chats_under_a_strict_policy() {
+    run("guide.test.mjs", "router.allowed_origins").await;
+}
+
+#[tokio::test]
+async fn they_and_their_host_page_do_not_disturb_each_other() {
+    run("host.test.mjs", "router.allowed_origins").await;
+}
+
+#[tokio::test]
+async fn the_npm_package_works_in_react_and_vue() {
+    run("package.test.mjs", "router.allowed_origins").await;
+}
+
+#[tokio::test]
+async fn with_the_default_origins_they_chat_and_name_the_setting() {
+    run("default-origins.test.mjs", "router.dev_origins").await;
+}
