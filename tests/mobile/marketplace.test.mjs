@@ -231,10 +231,16 @@ test("a buyer on the web page makes an offer to the phone", { timeout: 600_000 }
   await carla.plays("audio");
   await inspect(page);
   await carla.tap("Record a voice message");
-  await page.getByRole("timer").getByText(/0:0[3-9]/).waitFor();
+  await page
+    .getByRole("timer")
+    .getByText(/0:0[3-9]/)
+    .waitFor();
   await carla.picture("light", join(ROOT, "target/screenshots/marketplace/recording.png"));
   await page.getByTestId("send-recording").click();
-  await ana.button(/^Play, Voice message/).nth(1).click();
+  await ana
+    .button(/^Play, Voice message/)
+    .nth(1)
+    .click();
   await ana.plays("audio");
   await attach(await sampleVideo(browser));
   await page.getByTestId("send").click();

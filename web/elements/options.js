@@ -3,7 +3,8 @@
 /** @typedef {import("./tertulia-client/index.js").Conversation} Conversation */
 /** @typedef {import("./tertulia-client/views/index.js").MessageRow} MessageRow */
 
-/** @typedef {Partial<Pick<import("./elements/base.js").TertuliaElement, keyof typeof OPTION_TYPES>>} Options */
+/** @typedef {Partial<Pick<import("./elements/base.js").TertuliaElement, OptionName>>} Options */
+/** @typedef {keyof (typeof SHARED_TYPES & typeof OPTION_TYPES)} OptionName both, because declaration files lose a spread */
 /** @typedef {"loading" | "ready" | "signed-out" | "error"} Status */
 /** @typedef {{ [key: string]: string | Translation | null | undefined }} Translation */
 

@@ -6,9 +6,11 @@ import { dirname, join } from "node:path";
 import { build } from "esbuild";
 
 import { manifest, SOURCE } from "./manifest.mjs";
-import { CLIENT_PATH, declarationFiles } from "./types.mjs";
+import { declarationFiles } from "./types.mjs";
 
 const OUT = join(SOURCE, "dist");
+/** An entry point of the client, as the source imports it through its link. */
+const CLIENT_PATH = /^[./]+\/(tertulia-client(?:\/\w+)?)\/index\.js$/;
 const WASM = "vendor/vodozemac.wasm";
 /** Of the crates in that module. scripts/web-encryption collects them with Cargo, and a release runs it first. */
 const LICENCES = join(SOURCE, "../../client/web-encryption/dist/THIRD-PARTY-LICENSES");
@@ -29,7 +31,12 @@ const imports = {
     }));
     onResolve({ filter: /\/sheet\.js$/ }, () => ({ path: "style/index.css", namespace: "sheet" }));
     onLoad({ filter: /./, namespace: "sheet" }, async ({ path }) => {
-      const css = await build({ entryPoints: [join(SOURCE, path)], bundle: true, minifyWhitespace: true, write: false });
+      const css = await build({
+        entryPoints: [join(SOURCE, path)],
+        bundle: true,
+        minifyWhitespace: true,
+        write: false,
+      });
       return { contents: css.outputFiles[0].text, loader: "text" };
     });
   },

@@ -4,13 +4,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+// @ts-expect-error Its declarations lack these exports.
 import { create, ts } from "@custom-elements-manifest/analyzer";
 
 /**
  * The fields that we read of a class, a member, an event or anything else in the manifest.
  * @typedef {{ name: string, description?: string, kind?: string, type?: { text: string }, optional?: boolean }} Named
  * @typedef {{ static?: boolean, readonly?: boolean, privacy?: string, attribute?: string, fieldName?: string }} Traits
- * @typedef {Named & Traits & { parameters?: Named[], inheritedFrom?: object }} Entry
+ * @typedef {Named & Traits & { parameters?: Named[], return?: Pick<Named, "type"> }} Entry
  * @typedef {Partial<Record<(typeof LISTS)[number], Entry[]>>} Lists
  * @typedef {Entry & Lists & { tagName?: string, superclass?: { name: string } }} Declaration
  */
@@ -19,8 +20,15 @@ export const SOURCE = fileURLToPath(new URL("../elements", import.meta.url));
 const BUNDLE = "dist/modules/index.js";
 const LISTS = /** @type {const} */ (["members", "attributes", "events", "slots", "cssParts", "cssProperties"]);
 
-const paths = ["index.js", ...readdirSync(join(SOURCE, "elements")).sort().map((name) => `elements/${name}`)];
-const modules = paths.map((path) => ts.createSourceFile(path, readFileSync(join(SOURCE, path), "utf8"), ts.ScriptTarget.Latest, true));
+const paths = [
+  "index.js",
+  ...readdirSync(join(SOURCE, "elements"))
+    .sort()
+    .map((name) => `elements/${name}`),
+];
+const modules = paths.map((path) =>
+  ts.createSourceFile(path, readFileSync(join(SOURCE, path), "utf8"), ts.ScriptTarget.Latest, true),
+);
 const analysed = /** @type {{ declarations: Declaration[] }[]} */ (create({ modules }).modules);
 
 /** Functions and classes, base classes too. */
@@ -32,7 +40,14 @@ export const declarations = analysed.flatMap((it) => it.declarations);
  * @param {keyof Lists} list
  */
 export function own(declaration, list) {
-  return (declaration[list] ?? []).filter((it) => it.description && !it.privacy && !it.static && !it.inheritedFrom);
+  // The analyzer also marks an override as inherited, and gives a getter no type.
+  const inherited =
+    ancestry(declaration)
+      .at(-2)
+      ?.[list]?.map((it) => it.description) ?? [];
+  return (declaration[list] ?? [])
+    .filter((it) => it.description && !it.privacy && !it.static && !inherited.includes(it.description))
+    .map((it) => ({ ...it, inheritedFrom: undefined, type: it.readonly ? it.return?.type : it.type }));
 }
 
 /** @returns {Declaration[]} a class after its base classes */

@@ -14,7 +14,12 @@ const BASE_CLASSES = { TertuliaElement: "All elements", TertuliaScreen: "All ele
 
 const code = (text = "") => text && `\`${text}\``;
 const typeText = (text = "") =>
-  code(text.replace(/import\(".*?"\)\.| \| undefined$/g, "").replace(/^\((\(.*)\)$/, "$1").replace(/\s+(\*\s+)?/g, " "));
+  code(
+    text
+      .replace(/import\(".*?"\)\.| \| undefined$/g, "")
+      .replace(/^\((\(.*)\)$/, "$1")
+      .replace(/\s+(\*\s+)?/g, " "),
+  );
 const signature = (/** @type {Entry} */ { name, parameters = [] }) =>
   code(`${name}(${parameters.map((it) => it.name + (it.optional ? "?" : "")).join(", ")})`);
 
@@ -24,14 +29,19 @@ const signature = (/** @type {Entry} */ { name, parameters = [] }) =>
  * @param {(entry: Entry) => string[]} cellsOf
  */
 function table(headings, entries, cellsOf = (it) => [code(it.name)]) {
-  const line = (/** @type {string[]} */ cells) => `| ${cells.map((it) => it.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
+  const line = (/** @type {string[]} */ cells) =>
+    `| ${cells.map((it) => it.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
   const rows = entries.map((it) => line([...cellsOf(it), it.description ?? ""]));
-  return rows.length > 0 ? [line([...headings, "description"]), `${"|---".repeat(headings.length + 1)}|`, ...rows].join("\n") : "";
+  return rows.length > 0
+    ? [line([...headings, "description"]), `${"|---".repeat(headings.length + 1)}|`, ...rows].join("\n")
+    : "";
 }
 
 function classSection(/** @type {Declaration} */ declaration) {
   const members = (/** @type {string} */ kind) => own(declaration, "members").filter((it) => it.kind === kind);
-  const attributes = own(declaration, "attributes").filter((it) => !it.fieldName).map((it) => ({ ...it, attribute: it.name }));
+  const attributes = own(declaration, "attributes")
+    .filter((it) => !it.fieldName)
+    .map((it) => ({ ...it, attribute: it.name }));
   const baseTag = ancestry(declaration).at(-2)?.tagName;
   return [
     `## ${code(declaration.tagName) || BASE_CLASSES[declaration.name]}`,
@@ -42,7 +52,10 @@ function classSection(/** @type {Declaration} */ declaration) {
       typeText(it.type?.text),
     ]),
     table(["method"], members("method"), (it) => [signature(it)]),
-    table(["event", "`detail`"], own(declaration, "events"), (it) => [code(it.name), typeText(it.type?.text.replace(/^CustomEvent<(.*)>$/, "$1"))]),
+    table(["event", "`detail`"], own(declaration, "events"), (it) => [
+      code(it.name),
+      typeText(it.type?.text.replace(/^CustomEvent<(.*)>$/, "$1")),
+    ]),
     table(["slot"], own(declaration, "slots")),
     table(["part"], own(declaration, "cssParts")),
     table(["custom property"], own(declaration, "cssProperties")),
@@ -51,12 +64,18 @@ function classSection(/** @type {Declaration} */ declaration) {
 
 /** The types of `options.js` that have fields or alternatives. The manifest has no place for them. */
 function typeSections() {
-  const file = ts.createSourceFile("options.js", readFileSync(join(SOURCE, "options.js"), "utf8"), ts.ScriptTarget.Latest, true);
+  const file = ts.createSourceFile(
+    "options.js",
+    readFileSync(join(SOURCE, "options.js"), "utf8"),
+    ts.ScriptTarget.Latest,
+    true,
+  );
   const tags = file.statements.flatMap((it) => it.getChildren().filter(ts.isJSDoc)).flatMap((it) => it.tags ?? []);
   return tags.filter(ts.isJSDocTypedefTag).flatMap(({ name, typeExpression: type }) => {
     const heading = `### ${code(name?.text)}`;
     if (!type) return [];
-    if (ts.isJSDocTypeExpression(type)) return ts.isUnionTypeNode(type.type) ? [heading, typeText(type.type.getText())] : [];
+    if (ts.isJSDocTypeExpression(type))
+      return ts.isUnionTypeNode(type.type) ? [heading, typeText(type.type.getText())] : [];
     const fields = (type.jsDocPropertyTags ?? []).map((it) => ({
       name: it.name.getText() + (it.isBracketed ? "?" : ""),
       type: { text: it.typeExpression?.type.getText() ?? "" },
@@ -68,6 +87,12 @@ function typeSections() {
 
 export function reference() {
   const classes = new Set(declarations.filter((it) => it.tagName).flatMap(ancestry));
-  const blocks = ["## Functions", table(["function"], functions, (it) => [signature(it)]), ...[...classes].flatMap(classSection), "## Types", ...typeSections()];
+  const blocks = [
+    "## Functions",
+    table(["function"], functions, (it) => [signature(it)]),
+    ...[...classes].flatMap(classSection),
+    "## Types",
+    ...typeSections(),
+  ];
   return blocks.filter(Boolean).join("\n\n");
 }

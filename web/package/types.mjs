@@ -6,8 +6,6 @@ import ts from "typescript";
 
 import { elements, SOURCE } from "./manifest.mjs";
 
-/** An entry point of the client, as the source imports it through its link. */
-export const CLIENT_PATH = /[./]+\/(tertulia-client(?:\/\w+)?)\/index\.js/;
 /** The package of this type is optional, so the declarations have the client's interface for it. */
 const ENCRYPTION_TYPE = /^export type Encryption = .*$/m;
 
@@ -54,7 +52,7 @@ export function declarationFiles() {
   const paths = new Set(["index.js"]);
   for (const path of paths) {
     const text = declarationOf(program, path)
-      .replace(new RegExp(CLIENT_PATH, "g"), "$1")
+      .replace(/"[./]+\/tertulia-client\//g, '"tertulia-client/dist/')
       .replace(ENCRYPTION_TYPE, 'export type Encryption = import("tertulia-client").EncryptionHook;');
     files.set(path.replace(/\.js$/, ".d.ts"), path === "index.js" ? text + DOM_TYPES : text);
     for (const { fileName } of ts.preProcessFile(text).importedFiles)
@@ -68,8 +66,6 @@ export function declarationFiles() {
  * @param {string} path
  */
 function declarationOf(program, path) {
-  // A copy of one of the client's classes would be another type than the app's.
-  if (path.startsWith("tertulia-")) throw new Error(`a public type refers to ${path}: import it from an entry point`);
   let declaration = "";
   const { diagnostics } = program.emit(program.getSourceFile(join(SOURCE, path)), (_, text) => (declaration = text));
   if (diagnostics.length > 0) throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost({})));

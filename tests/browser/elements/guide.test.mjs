@@ -35,15 +35,24 @@ test("it chats, sends a photo, and shows the app's own content", async () => {
   const { attachments, placeholders } = await sendTo(bruno, id, page, "My shop");
   assert.deepEqual([attachments[0].size_bytes, attachments[0].width, placeholders.length], [buffer.length, 1100, 1]);
 
-  const style = (part, name) => page.locator(`[part~=${part}]`).first().evaluate((it, key) => getComputedStyle(it)[key], name);
+  const style = (part, name) =>
+    page
+      .locator(`[part~=${part}]`)
+      .first()
+      .evaluate((it, key) => getComputedStyle(it)[key], name);
   assert.equal(await style("bubble", "borderRadius"), "4px");
   await page.getByTestId("composer").fill("A draft");
   await page.mouse.move(0, 0);
   assert.equal(await style("send", "backgroundColor"), "rgb(11, 107, 88)");
 
-  await asBackEnd("PATCH", `/conversations/${id}/settings`, { change: { settings: { app_data: { order: "Order 17" } } } });
+  await asBackEnd("PATCH", `/conversations/${id}/settings`, {
+    change: { settings: { app_data: { order: "Order 17" } } },
+  });
   await page.getByText("Order 17").waitFor();
-  await asBackEnd("POST", `/conversations/${id}/messages`, { content: "Parcel", app_data: { type: "parcel", day: "Monday" } });
+  await asBackEnd("POST", `/conversations/${id}/messages`, {
+    content: "Parcel",
+    app_data: { type: "parcel", day: "Monday" },
+  });
   await page.getByText("📦 Your parcel arrives on Monday").waitFor();
   await choose(page, "Hello", "Get help");
   await page.waitForURL(`${SITE}/#help`);

@@ -25,7 +25,9 @@ const stylesBelow = (root) =>
     .filter((it) => it.checkVisibility())
     .flatMap((it, index) => {
       const style = getComputedStyle(it);
-      return [...style].map((name) => `${index} ${it.localName}.${it.classList} ${name}: ${style.getPropertyValue(name)}`);
+      return [...style].map(
+        (name) => `${index} ${it.localName}.${it.classList} ${name}: ${style.getPropertyValue(name)}`,
+      );
     });
 
 test("styles pass neither in nor out", async () => {
@@ -83,7 +85,9 @@ test("the page keeps its address, title, focus, scroll position and keys", async
 test("several elements share one connection and one outbox", async () => {
   const { ana, bruno, id } = await twoUsers();
   const tags = ["unread", "conversation-list", "chat", "chat", "launcher"];
-  const page = await visit(tags.map((it) => `<tertulia-${it}></tertulia-${it}>`).join(""), { css: "main { display: grid; grid: 600px / 40px 1fr 1fr 1fr }" });
+  const page = await visit(tags.map((it) => `<tertulia-${it}></tertulia-${it}>`).join(""), {
+    css: "main { display: grid; grid: 600px / 40px 1fr 1fr 1fr }",
+  });
   await signIn(page, ana);
   for (const tag of ["tertulia-unread", "tertulia-launcher"]) await page.locator(`${tag} [part~=badge]`).waitFor();
   const chats = page.locator("tertulia-chat");
@@ -108,7 +112,9 @@ test("users' text stays text", async () => {
   const page = await visit(MESSENGER);
   await signIn(page, ana);
   await openConversation(page, markup);
-  await page.getByTestId("file-input").setInputFiles({ name: "<marquee>.pdf", mimeType: "application/pdf", buffer: Buffer.from("%PDF") });
+  await page
+    .getByTestId("file-input")
+    .setInputFiles({ name: "<marquee>.pdf", mimeType: "application/pdf", buffer: Buffer.from("%PDF") });
   for (const place of ["peer-name", "preview", "message-text", "card", "upload"])
     await page.getByTestId(place).filter({ hasText: "<marquee>" }).waitFor();
   assert.equal(await page.locator("marquee, [onerror], [href^=javascript]").count(), 0);
@@ -168,8 +174,13 @@ test("encryption loads from the router only when it is asked for", async () => {
   await signIn(page, ana);
   await openConversation(page, "Bruno");
   await messageWith(page, "Hello").waitFor();
-  assert.deepEqual(page.urls.filter((it) => /tertulia-encryption|wasm|emoji-picker|recorder|\/v1\/dev/.test(it)), []);
-  const registered = page.waitForResponse((it) => it.url().includes("/v1/keys") && it.request().method() === "PUT" && it.ok());
+  assert.deepEqual(
+    page.urls.filter((it) => /tertulia-encryption|wasm|emoji-picker|recorder|\/v1\/dev/.test(it)),
+    [],
+  );
+  const registered = page.waitForResponse(
+    (it) => it.url().includes("/v1/keys") && it.request().method() === "PUT" && it.ok(),
+  );
   await Promise.all([registered, signIn(page, ana, { encryption: true })]);
   assert.deepEqual(page.warnings, []);
 });
@@ -177,7 +188,12 @@ test("encryption loads from the router only when it is asked for", async () => {
 for (const [mistake, origin, optionsOf, advice] of [
   ["an unlisted origin", UNLISTED_SITE, () => ({}), `Add "${UNLISTED_SITE}" to router.allowed_origins`],
   ["the site's own address as the router's", SITE, () => ({ url: SITE }), /no Tertulia router.*url/],
-  ["a token with a wrong signature", SITE, (token) => ({ token: token.replace(/[^.]+$/, "A".repeat(86)) }), /token.*auth/],
+  [
+    "a token with a wrong signature",
+    SITE,
+    (token) => ({ token: token.replace(/[^.]+$/, "A".repeat(86)) }),
+    /token.*auth/,
+  ],
   ["an error page in place of a token", SITE, () => ({ token: "<h1>Not found</h1>" }), /token.*JWT/],
 ]) {
   test(`${mistake} gets a message that names the setting`, async () => {

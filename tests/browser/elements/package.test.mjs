@@ -1,7 +1,16 @@
 // The guide's React and Vue components, in a project that has installed the packed tarballs.
 
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, test } from "node:test";
@@ -37,10 +46,22 @@ test("it has a manifest, and every file that its modules name", () => {
   const [{ declarations }] = JSON.parse(read(JSON.parse(read("package.json")).customElements)).modules;
   assert.equal(declarations.filter((it) => it.tagName).length, 5);
   const launcher = declarations.find((it) => it.tagName === "tertulia-launcher");
-  const expected = { attributes: "user-id", members: "token", events: "tertulia-open", slots: "chat-card", cssParts: "bubble" };
-  for (const [list, name] of Object.entries(expected)) assert.ok(launcher[list].some((it) => it.name === name), name);
+  const expected = {
+    attributes: "user-id",
+    members: "token",
+    events: "tertulia-open",
+    slots: "chat-card",
+    cssParts: "bubble",
+  };
+  for (const [list, name] of Object.entries(expected))
+    assert.ok(
+      launcher[list].some((it) => it.name === name),
+      name,
+    );
 
-  const source = readdirSync(join(PACKAGE, "dist/modules")).map((it) => read("dist/modules", it)).join("\n");
+  const source = readdirSync(join(PACKAGE, "dist/modules"))
+    .map((it) => read("dist/modules", it))
+    .join("\n");
   const assets = [...source.matchAll(/new URL\("(.*?)", import\.meta\.url\)/g)].map((it) => it[1]);
   assert.ok(assets.length > 0);
   for (const asset of assets) assert.ok(existsSync(join(PACKAGE, "dist/modules", asset)), asset);
@@ -65,7 +86,13 @@ test("its types accept the guide, and reject mistakes", async () => {
 });
 
 const bundle = (contents, options) =>
-  build({ stdin: { contents, resolveDir: APP, loader: "jsx" }, bundle: true, format: "esm", jsx: "automatic", ...options });
+  build({
+    stdin: { contents, resolveDir: APP, loader: "jsx" },
+    bundle: true,
+    format: "esm",
+    jsx: "automatic",
+    ...options,
+  });
 
 test("both frameworks render it on a server", async () => {
   const source = `import { renderToString } from "react-dom/server";
@@ -105,8 +132,17 @@ for (const [name, source] of Object.entries(APPS)) {
     await sendTo(bruno, id, page, `From ${name}`);
     // The menu and its styles are in the bundle too.
     await messageWith(page, "Hello").press("Enter");
-    assert.equal(await page.getByRole("menuitem").first().evaluate((it) => getComputedStyle(it).cursor), "pointer");
-    assert.deepEqual(page.urls.filter((it) => it.startsWith(URL_OF_ROUTER) && !it.includes("/v1/")), []);
+    assert.equal(
+      await page
+        .getByRole("menuitem")
+        .first()
+        .evaluate((it) => getComputedStyle(it).cursor),
+      "pointer",
+    );
+    assert.deepEqual(
+      page.urls.filter((it) => it.startsWith(URL_OF_ROUTER) && !it.includes("/v1/")),
+      [],
+    );
     assert.equal(page.sockets.length, 1);
     assert.deepEqual(page.errors, []);
   });

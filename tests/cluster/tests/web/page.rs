@@ -71,6 +71,11 @@ async fn the_tests_of_its_encryption_pass() {
     run_tests("chat-encryption.test.mjs").await;
 }
 
+#[tokio::test]
+async fn the_tests_of_its_sessions_pass() {
+    run_tests("chat-session.test.mjs").await;
+}
+
 async fn run_tests(file: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket();
     let cluster = builder.set("search.people", true).set("limits.enabled", false).patient().start().await;
@@ -111,7 +116,7 @@ async fn without_the_development_sign_in_the_page_takes_an_apps_tokens_and_user_
     let bruno = browser.page(&format!("{url}/#token={}", his.token)).await;
     for page in [&ana, &bruno] {
         page.wait_for(&online("==='online'")).await;
-        page.wait_for("query('[data-testid=meet-samples]').hidden").await;
+        page.wait_for("!query('[data-testid=meet-samples]')").await;
         assert_eq!(page.eval::<String>("location.href").await, format!("{url}/"));
         assert!(!page.eval::<bool>("'tertulia.session' in localStorage").await);
     }
