@@ -63,6 +63,7 @@ fn read_folder(folder: &Path, files: &mut Files) -> io::Result<()> {
             files.insert(path + ".js", format!("export default {json};").into_bytes());
         } else if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("elements/vendor/") {
             let source = with_browser_imports(&path, &fs::read_to_string(file)?);
+            let source = if path.ends_with(".js") { source.lines().map(without_spaces).collect() } else { source };
             files.insert(path, stripped(&source).into_bytes());
         } else {
             files.insert(path, fs::read(file)?);
@@ -133,6 +134,24 @@ fn stripped(source: &str) -> String {
         }
     }
     kept
+}
+
+/// Removes the spaces around punctuation in a line of JavaScript, which saves 3% after compression. It keeps plain strings,
+/// and everything from the first character that may begin a comment, a regular expression or another kind of string.
+fn without_spaces(line: &str) -> String {
+    let is_punctuation = |it| "=,:;{}()[]?|&<>".contains(it);
+    let (code, rest) = line.split_at(line.find(['/', '\'', '`', '\\']).unwrap_or(line.len()));
+    let (mut kept, mut in_string) = (String::new(), false);
+    for (at, character) in code.char_indices() {
+        in_string ^= character == '"';
+        if character != ' '
+            || in_string
+            || !(kept.ends_with(is_punctuation) || code[at + 1..].starts_with(is_punctuation))
+        {
+            kept.push(character);
+        }
+    }
+    kept + rest + "\n"
 }
 
 fn push_without_types(kept: &mut String, mut text: &str) {

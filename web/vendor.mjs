@@ -34,13 +34,7 @@ function bundle(name, exports, licence) {
   return `/*! ${name}\n${licence}*/\n// @ts-nocheck\n${text}`;
 }
 
-const FORMATJS = [
-  "intl-messageformat",
-  "@formatjs/icu-messageformat-parser",
-  "@formatjs/icu-skeleton-parser",
-  "@formatjs/fast-memoize",
-];
-const formatJsLicences = () => [...new Set(FORMATJS.map((name) => read(`${name}/LICENSE.md`)))].join("\n");
+const parserLicences = () => `${read("@messageformat/parser/LICENSE")}\nmoo\n${read("moo/LICENSE")}`;
 /** Its package names the MIT licence, and lacks the text. */
 const thumbHashLicence = () => read("linkify-it/LICENSE").replace(/^Copyright.*/m, "Copyright (c) 2023 Evan Wallace");
 
@@ -49,7 +43,7 @@ const TEXT = "tertulia-client/text/vendor";
 /** Path in `elements` → content. */
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
-  "vendor/intl-messageformat.js": bundle("intl-messageformat", "IntlMessageFormat", formatJsLicences()),
+  "vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
   "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.

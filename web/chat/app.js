@@ -4,6 +4,7 @@ import { TertuliaMessenger, configure, getClient } from "../elements/index.js";
 import { clusterSearches } from "../elements/model/people.js";
 import { preferences } from "../elements/model/preferences.js";
 import { h } from "../elements/ui/dom.js";
+import { styleSheet } from "../elements/ui/styles.js";
 import { moderationText } from "../elements/words/refusals.js";
 import { AppAccounts, DevAccounts, NoSignIn, Session, loginOf } from "./accounts.js";
 import { hashOf, routeOf } from "./route.js";
@@ -76,6 +77,8 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
   root.replaceChildren(h("main", {}, h("h1", { class: "spoken" }, "Tertulia"), messenger));
 }
 
+// For the sign-in and the welcome, which are outside the shadow tree.
+document.adoptedStyleSheets = [styleSheet()];
 document.documentElement.dataset.theme = preferences.values.theme;
 const givenToken = () => /^#token=([\w.-]*)/.exec(location.hash)?.[1];
 addEventListener("hashchange", () => givenToken() && location.reload());

@@ -3,10 +3,11 @@
 import phone from "../texts/phone/en.json" with { type: "json" };
 import encryption from "../texts/encryption/en.json" with { type: "json" };
 import web from "../texts/web/en.json" with { type: "json" };
-import { IntlMessageFormat } from "../vendor/intl-messageformat.js";
+import { parse } from "../vendor/messageformat.js";
 
 /** @typedef {import("../options.js").Options} Options */
 /** @typedef {import("../options.js").Translation} Translation */
+/** @typedef {import("@messageformat/parser").Token} Token */
 
 const ENGLISH = { ...phone, encryption, web };
 
@@ -19,8 +20,8 @@ export let textLanguage = "en";
 /** @type {Pick<Options, "markup" | "messageTypes">} */
 export const contentRules = {};
 
-/** @type {Map<string, InstanceType<typeof IntlMessageFormat>>} */
-const compiled = new Map();
+/** @type {Map<string, Token[]>} */
+const parsed = new Map();
 /** @type {Map<string, string>} an app's text → the built-in text that it replaces */
 const replaced = new Map();
 
@@ -40,7 +41,6 @@ export function validLocale(/** @type {unknown} */ tag) {
  */
 export async function setLanguage(locale, translation) {
   const spanish = /^es\b/.test(locale) && (await import("./spanish.js").catch(console.warn));
-  compiled.clear();
   replaced.clear();
   t = translated(spanish ? spanish.SPANISH : ENGLISH, translation);
   currentLocale = locale;
@@ -73,13 +73,37 @@ function translated(base, translation) {
 export function format(text, values) {
   for (const candidate of new Set([text, replaced.get(text) ?? text])) {
     try {
-      const message =
-        compiled.get(candidate) ?? new IntlMessageFormat(candidate, currentLocale, {}, { ignoreTag: true });
-      compiled.set(candidate, message);
-      return String(message.format(values));
+      const tokens = parsed.get(candidate) ?? parse(candidate);
+      parsed.set(candidate, tokens);
+      return evaluate(tokens, values);
     } catch (error) {
       console.warn(`tertulia: "${candidate}" in \`texts\` is invalid: ${error}`);
     }
   }
   return text;
+}
+
+/**
+ * @param {Token[]} tokens
+ * @param {Record<string, string | number>} values
+ * @param {number} count of the enclosing plural, for `#`
+ * @returns {string}
+ */
+function evaluate(tokens, values, count = 0) {
+  const parts = tokens.map((token) => {
+    if (token.type === "content") return token.value;
+    if (token.type === "octothorpe") return count.toLocaleString(currentLocale);
+    const value = values[token.arg];
+    if (value === undefined) throw new Error(`there is no value "${token.arg}"`);
+    if (token.type === "argument") return value;
+    if (token.type === "function") return value.toLocaleString(currentLocale);
+    const number = token.type === "select" ? count : Number(value) - (token.pluralOffset ?? 0);
+    const type = token.type === "plural" ? "cardinal" : "ordinal";
+    const keys =
+      token.type === "select" ? [value] : [`=${value}`, new Intl.PluralRules(textLanguage, { type }).select(number)];
+    const [chosen] = [...keys, "other"].flatMap((key) => token.cases.filter((it) => it.key === key));
+    if (!chosen) throw new Error(`"${token.arg}" has no case "other"`);
+    return evaluate(chosen.tokens, values, number);
+  });
+  return parts.join("");
 }
