@@ -190,7 +190,7 @@ test("a closed launcher and a hidden chat read nothing, and the launcher works b
   const [badge, launcher] = [page.locator("tertulia-unread").getByTestId("badge"), page.locator("tertulia-launcher")];
   await set(page, { token, conversationId: id });
   await load(page);
-  await messageWith(page, "Hello").waitFor({ state: "attached" });
+  await page.getByTestId("composer").waitFor({ state: "attached" });
   await bruno.write(ana, "Again");
   await badge.getByText("2").waitFor();
   await page.getByRole("button", { name: "Chats 2 unread messages" }).press("Enter");

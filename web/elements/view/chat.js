@@ -74,8 +74,9 @@ export class ChatView {
     this.#endLookUp = this.#lookUp?.subscribe(this.#app.changed);
   }
 
-  raise() {
-    this.#open?.raise();
+  setInView(/** @type {boolean} */ isInView) {
+    if (isInView) this.#open?.raise();
+    else this.#open?.lower();
   }
 
   render() {

@@ -97,7 +97,8 @@ export class Composer {
       iconButton(t.record, mediaIcons.microphone, {
         class: "icon-button record",
         testid: "record",
-        onclick: () => attempt(this.#record()),
+        // It replaces the send button, and may get the second half of a double click.
+        onclick: (event) => event.detail < 2 && attempt(this.#record()),
       });
     const line = h(
       "div",

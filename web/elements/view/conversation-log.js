@@ -149,7 +149,13 @@ export class ConversationLog {
         ? []
         : [icons.down(), h("span", {}, unread > 0 ? format(t.web.unread, { count: unread }) : t.web.latest)],
     );
-    if (!isWatched(this.#app) || this.#lacksUnread || unread === 0 || this.#client.shown !== this.#conversation) return;
+    if (
+      !isWatched(this.#app, this.#list) ||
+      this.#lacksUnread ||
+      unread === 0 ||
+      this.#client.shown !== this.#conversation
+    )
+      return;
     const seen = this.#list.lastSeen();
     if (this.#follows) this.#client.markRead();
     else if (seen) this.#client.markRead(seen);

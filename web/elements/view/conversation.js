@@ -15,6 +15,7 @@ import { ThreadPanel } from "./thread-panel.js";
 
 export class ConversationView {
   #app;
+  /** @type {(() => void) | undefined} */
   #hide;
   /** Counts navigations, so that a late result of an earlier one is dropped. */
   #visit = 0;
@@ -35,7 +36,7 @@ export class ConversationView {
   constructor(app, conversation) {
     const { client, changed } = app;
     this.#app = app;
-    this.#hide = showing(client, conversation.id);
+    if (app.isInView()) this.#hide = showing(client, conversation.id);
     this.conversation = conversation;
     this.#counts = new ThreadCounts(client, conversation, changed);
     this.#bar = new ConversationBar(app, conversation);
@@ -63,9 +64,14 @@ export class ConversationView {
   /** The client marks one conversation as read. Of several on the page, that is the one that was raised last. */
   raise() {
     const { client } = this.#app;
-    if (client.shown === this.conversation) return;
-    this.#hide();
+    if (this.#hide && client.shown === this.conversation) return;
+    this.lower();
     this.#hide = showing(client, this.conversation.id);
+  }
+
+  lower() {
+    this.#hide?.();
+    this.#hide = undefined;
   }
 
   show(/** @type {ChatPlace} */ { view, messageId, seq }) {
@@ -99,7 +105,7 @@ export class ConversationView {
 
   close() {
     this.#visit++;
-    this.#hide();
+    this.lower();
     this.#composer.close();
     this.#log.close();
     this.#panel?.close();

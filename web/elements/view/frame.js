@@ -108,15 +108,19 @@ export class Frame {
       emit,
       changed,
       people: new People(client, options),
-      go: (conversation, place) =>
-        signal.aborted || navigate({ ...place, ...(conversation && { id: conversation.id }) }),
-      isInView: () => this.#isInView && this.element.checkVisibility({ visibilityProperty: true }),
+      go: (conversation, place) => {
+        if (signal.aborted) return;
+        // Choosing the open conversation again moves the focus there.
+        this.#placeKey = "";
+        navigate({ ...place, ...(conversation && { id: conversation.id }) });
+      },
+      isInView: () => this.#isInView,
       mayFocus: () => host.autofocus || isInUse(this.element),
     };
     const view = new ChatView(app, layout);
     const viewport = new IntersectionObserver((entries) => {
       this.#isInView = entries[entries.length - 1].isIntersecting;
-      if (this.#isInView) view.raise();
+      view.setInView(this.#isInView);
       changed();
     });
     viewport.observe(this.element);

@@ -17,7 +17,11 @@ const FLASH_MS = 2_000;
 const ABOVE_UNREAD_PX = 120;
 
 /** Whether the user is there, and can see the lists. */
-export const isWatched = (/** @type {App} */ app) => app.isInView() && !isIdle() && !hasDialog();
+export const isWatched = (/** @type {App} */ app, /** @type {MessageList} */ list) =>
+  app.isInView() &&
+  list.element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
+  !isIdle() &&
+  !hasDialog();
 
 /** The newest message that a row stands for. */
 export const eventOfRow = (/** @type {Row} */ row) =>

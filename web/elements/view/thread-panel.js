@@ -118,7 +118,7 @@ export class ThreadPanel {
   }
 
   #noteSeen() {
-    if (this.#isComplete && isWatched(this.#app)) this.#mark(this.#list.lastSeen());
+    if (this.#isComplete && isWatched(this.#app, this.#list)) this.#mark(this.#list.lastSeen());
   }
 
   #mark(/** @type {ChatEvent | null | undefined} */ reply) {
