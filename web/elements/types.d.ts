@@ -15,7 +15,6 @@ type Role = import("./tertulia-client/index.js").Role;
 type NewFile = import("./tertulia-client/files/index.js").NewFile;
 type Row = import("./tertulia-client/views/index.js").Row;
 type MessageRow = import("./tertulia-client/views/index.js").MessageRow;
-type ConversationRow = import("./tertulia-client/views/index.js").ConversationRow;
 type ConversationInfo = import("./tertulia-client/views/index.js").ConversationInfo;
 type ChatPlace = import("./options.js").ChatPlace;
 

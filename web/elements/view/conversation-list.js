@@ -12,6 +12,8 @@ import { shortTime } from "../words/time.js";
 import { openKeepMenu } from "./conversation-menu.js";
 import { tick } from "./tick.js";
 
+/** @typedef {import("../tertulia-client/views/index.js").ConversationRow} ConversationRow */
+
 export class ConversationList {
   #rows;
   /** @type {HTMLElement | null} */
