@@ -254,7 +254,7 @@ test("a buyer on the web page makes an offer to the phone", { timeout: 600_000 }
   await Promise.all([page.waitForEvent("load"), carla.tap("Log out")]);
   assert.doesNotMatch(await page.evaluate("JSON.stringify([localStorage, sessionStorage])"), /sofa|Offer/);
   await Promise.all([page.waitForEvent("load"), logIn(carla, "ana")]);
-  await carla.tap(/^Chats/, /^Blue sofa.*Offer: 150/, "Decline");
+  await carla.tap(/^Chats/, /Blue sofa.*Carla/, "Decline");
   await page.getByTestId("message").getByText("Offer: 150 € · Declined").waitFor();
   assert.deepEqual([...ana.problems, ...carla.problems], []);
 });

@@ -25,7 +25,7 @@ const stylesBelow = (root) =>
     .filter((it) => it.checkVisibility())
     .flatMap((it, index) => {
       const style = getComputedStyle(it);
-      return [...style].map(
+      return [...style].filter((name) => !name.startsWith("--")).map(
         (name) => `${index} ${it.localName}.${it.classList} ${name}: ${style.getPropertyValue(name)}`,
       );
     });

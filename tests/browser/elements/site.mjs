@@ -37,7 +37,7 @@ export function blocksOf(page, testFile) {
 /** Ana has one unread message from Bruno. */
 export async function twoUsers() {
   const [ana, bruno] = await Promise.all([User.named("Ana"), User.named("Bruno")]);
-  return { ana, bruno, id: (await bruno.write(ana, "Hello")).conversation_id };
+  return { ana, bruno, id: (await bruno.write(ana, "Hello")).message.conversation_id };
 }
 
 /** Opens a page with this body in a new profile. It records its `errors`, `warnings`, `urls` and `sockets`. */
