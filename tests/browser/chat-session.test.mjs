@@ -12,7 +12,6 @@ import {
   choose,
   messageWith,
   openConversation,
-  openPage,
   rowOf,
   violations,
   write,
@@ -28,7 +27,7 @@ const NOTE = { name: "note.txt", mimeType: "text/plain", buffer: Buffer.from("A 
 async function begin(context, body = MESSENGER) {
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
   const { message } = await bruno.write(ana, "Hello");
-  const page = await openPage(browser, null);
+  const page = await (await browser.newContext({ bypassCSP: true })).newPage();
   const thrown = [];
   page.on("pageerror", (error) => thrown.push(error.stack));
   context.after(async () => {
@@ -40,10 +39,11 @@ async function begin(context, body = MESSENGER) {
 }
 
 async function showApp(page, body = MESSENGER) {
-  await page.goto(`${URL_OF_ROUTER}/health/live`);
-  await page.setContent(
-    `<!doctype html><html lang="en"><title>Shop</title><main><h1>Shop</h1><input aria-label="Find" />${body}</main>`,
-  );
+  const html = `<!doctype html><html lang="en"><title>Shop</title><main><h1>Shop</h1><input aria-label="Find" />${body}</main>`;
+  // Any HTML document of the router's origin will do. This one does not load the elements.
+  await page.goto(`${URL_OF_ROUTER}/docs`);
+  await page.locator("#send_message").waitFor({ state: "attached" });
+  await page.setContent(html);
   await page.evaluate(() => {
     globalThis.events = [];
     addEventListener("tertulia-error", ({ detail }) => events.push(detail.code));

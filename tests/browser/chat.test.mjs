@@ -293,6 +293,8 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await messageWith(other, "Look").getByLabel("Photo: el gato ñ.png").waitFor();
     await other.waitForFunction(() => messenger().querySelector("[data-testid=picture]").naturalWidth === 1);
     assert.equal(await other.getByTestId("picture").count(), 1);
+    // After the reload, the client first asks whether the interrupted upload has arrived.
+    page.errors = page.errors.filter((error) => !/status of 404/.test(error));
   });
 
   test("an encrypted conversation is read-only, and what was typed for it stays in the browser", async (context) => {
