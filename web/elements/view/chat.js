@@ -49,7 +49,7 @@ export class ChatView {
     );
     // A file that is dropped beside the conversation must not replace the page.
     this.element.ondragover = this.element.ondrop = (event) => {
-      if (event.dataTransfer?.types.includes(t.files)) event.preventDefault();
+      if (event.dataTransfer?.types.includes("Files")) event.preventDefault();
     };
     const endings = [
       client.on("message", (message, it) => this.#arrived(message, it)),

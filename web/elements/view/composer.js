@@ -199,7 +199,7 @@ export class Composer {
   /** Files that are dropped anywhere on `area` are attached. */
   takeDropsOn(/** @type {HTMLElement} */ area) {
     const hasFiles = (/** @type {DragEvent} */ event) =>
-      !this.#form.hidden && Boolean(event.dataTransfer?.types.includes(t.files));
+      !this.#form.hidden && Boolean(event.dataTransfer?.types.includes("Files"));
     area.dataset.dropHint = t.web.dropFiles;
     area.addEventListener("dragover", (event) => area.classList.toggle("takes-drop", hasFiles(event)));
     area.addEventListener("dragleave", () => area.classList.remove("takes-drop"));

@@ -113,6 +113,7 @@ export class Frame {
         // Choosing the open conversation again moves the focus there.
         this.#placeKey = "";
         navigate({ ...place, ...(conversation && { id: conversation.id }) });
+        if (!conversation && isInUse(this.element) && document.activeElement === document.body) this.focus();
       },
       isInView: () => this.#isInView,
       mayFocus: () => host.autofocus || isInUse(this.element),
