@@ -129,6 +129,12 @@ export class Frame {
     signal.addEventListener("abort", client.on("change", changed));
     guardFocus(this.element, () => view.focusTarget(), signal);
     watchActivity(changed, signal);
+    // The observer does not notice that the page fades the element in.
+    for (const name of ["pointerenter", "focusin"]) this.element.addEventListener(name, changed, { signal });
+    for (const name of ["transitionend", "animationend"])
+      document.addEventListener(name, ({ target }) => target instanceof Node && target.contains(host) && changed(), {
+        signal,
+      });
     this.element.addEventListener("close", changed, { signal, capture: true });
     (layout.shortcuts ? document.documentElement : this.element).addEventListener(
       "keydown",
