@@ -25,9 +25,9 @@ const stylesBelow = (root) =>
     .filter((it) => it.checkVisibility())
     .flatMap((it, index) => {
       const style = getComputedStyle(it);
-      return [...style].filter((name) => !name.startsWith("--")).map(
-        (name) => `${index} ${it.localName}.${it.classList} ${name}: ${style.getPropertyValue(name)}`,
-      );
+      return [...style]
+        .filter((name) => !name.startsWith("--"))
+        .map((name) => `${index} ${it.localName}.${it.classList} ${name}: ${style.getPropertyValue(name)}`);
     });
 
 test("styles pass neither in nor out", async () => {

@@ -34,7 +34,7 @@ test("the guide's commands install it", async () => {
   symlinkSync(join(ROOT, "tests/browser/node_modules"), join(WORK, "node_modules"));
   mkdirSync(APP);
   save("package.json", '{ "type": "module" }');
-  await run(commands, APP, { npm_config_offline: "true", npm_config_audit: "false" });
+  await run(commands, APP, { npm_config_prefer_offline: "true", npm_config_audit: "false" });
   save("Inbox.tsx", react);
   const templateOptions = { compilerOptions: { isCustomElement: (tag) => tag.startsWith("tertulia-") } };
   const { descriptor } = parse(vue, { templateParseOptions: templateOptions.compilerOptions });
