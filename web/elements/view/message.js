@@ -210,7 +210,7 @@ export class MessageView {
       lacksEncryption && h("span", {}, t.notEncrypted),
       timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
       pinned && h("span", { role: "img", "aria-label": t.pinned, title: t.pinned }, icons.pin()),
-      isEdited && !isDeleted && h("span", {}, t.edited),
+      isEdited && !isDeleted && !withType(item, () => true) && h("span", {}, t.edited),
       isStreaming ? h("span", { class: "accent" }, t.writing) : h("time", { title: exactTime(atMs) }, clockTime(atMs)),
       progress && tick(progress),
     ]);

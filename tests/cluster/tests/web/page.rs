@@ -56,7 +56,7 @@ fn picture(name: &str) -> PathBuf {
 
 /// Errors other than those of connections that the test itself cut.
 async fn unexpected_errors(page: &Page) -> Vec<String> {
-    let requests = ["WebSocket connection to", "/v1/poll", "/v1/openapi.json", "/elements.js)"];
+    let requests = ["WebSocket connection to", "in CLOSING or CLOSED", "/v1/poll", "/v1/openapi.json", "/elements.js)"];
     let errors = page.errors().await;
     errors.into_iter().filter(|error| !requests.iter().any(|request| error.contains(request))).collect()
 }
