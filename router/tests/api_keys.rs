@@ -3,11 +3,11 @@
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use tertulia_runtime::config::Sha256Hash;
-use tertulia_test_support::eventually;
+use tertulia_test_support::{HttpResponse, eventually};
 
 use crate::fake::{
     Cluster,
-    rest::{Answer, GROUP, RestClient, raw},
+    rest::{GROUP, RestClient, raw},
 };
 
 fn hash(key: &str) -> Sha256Hash {
@@ -23,7 +23,7 @@ async fn start(keys: &[(&str, &str)], more: &[&str]) -> Cluster {
     Cluster::start(&settings.iter().map(String::as_str).chain(more.iter().copied()).collect::<Vec<_>>()).await
 }
 
-async fn read_history(cluster: &Cluster, key: &str, forwarded_for: Option<&str>) -> Answer {
+async fn read_history(cluster: &Cluster, key: &str, forwarded_for: Option<&str>) -> HttpResponse {
     let headers =
         [Some(format!("authorization: Bearer {key}")), forwarded_for.map(|it| format!("x-forwarded-for: {it}"))];
     let headers: Vec<&str> = headers.iter().flatten().map(String::as_str).collect();
@@ -31,7 +31,7 @@ async fn read_history(cluster: &Cluster, key: &str, forwarded_for: Option<&str>)
 }
 
 #[track_caller]
-fn assert_refused(answer: &Answer, status: u16, detail: &str) {
+fn assert_refused(answer: &HttpResponse, status: u16, detail: &str) {
     answer.problem(status);
     assert!(answer.json()["detail"].as_str().unwrap().contains(detail), "{answer:?}");
 }

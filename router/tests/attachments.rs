@@ -10,7 +10,7 @@ use reqwest::{Client, StatusCode};
 use rusty_s3::{Credentials, S3Action, UrlStyle};
 use serde_json::{Value, json};
 use tertulia_shard_map::AttachmentId;
-use tertulia_test_support::eventually;
+use tertulia_test_support::{HttpResponse, eventually};
 use tertulia_wire::{
     EventKind, EventRecord, Since,
     client::{Command, ErrorCode, FileAttachment, Format, Reply, SendMessage},
@@ -22,7 +22,7 @@ use crate::fake::{
     Cluster,
     client::{TestClient, user},
     node::{FakeNode, event},
-    rest::{Answer, GROUP, RestClient, api_key},
+    rest::{GROUP, RestClient, api_key},
 };
 
 /// A router with a bucket, which may be anything that listens.
@@ -43,7 +43,7 @@ async fn cluster(endpoint: &str, more: &[&str]) -> Cluster {
 
 /// What a client does with files.
 impl RestClient {
-    async fn announce(&self, filename: &str, content_type: &str, size: usize) -> Answer {
+    async fn announce(&self, filename: &str, content_type: &str, size: usize) -> HttpResponse {
         let body = json!({ "filename": filename, "content_type": content_type, "size_bytes": size });
         self.post("/v1/attachments", body).await
     }
@@ -53,7 +53,7 @@ impl RestClient {
         put(announced["upload_url"].as_str().unwrap(), announced, bytes, others).await
     }
 
-    async fn complete(&self, announced: &Value, filename: &str) -> Answer {
+    async fn complete(&self, announced: &Value, filename: &str) -> HttpResponse {
         let path = format!("/v1/attachments/{}/complete", announced["attachment_id"].as_str().unwrap());
         self.post(&path, json!({ "filename": filename, "ticket": announced["ticket"] })).await
     }
@@ -65,12 +65,12 @@ impl RestClient {
         self.complete(&announced, filename).await.success()
     }
 
-    async fn send(&self, temp_id: &str, attachments: Value) -> Answer {
+    async fn send(&self, temp_id: &str, attachments: Value) -> HttpResponse {
         let body = json!({ "temp_id": temp_id, "attachments": attachments });
         self.post(&format!("/v1/conversations/{GROUP}/messages"), body).await
     }
 
-    async fn link(&self, seq: u64, index: usize) -> Answer {
+    async fn link(&self, seq: u64, index: usize) -> HttpResponse {
         self.get(&format!("/v1/conversations/{GROUP}/messages/{seq}/attachments/{index}")).await
     }
 }

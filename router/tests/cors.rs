@@ -1,22 +1,19 @@
 //! What pages of other origins may do.
 
+use tertulia_test_support::HttpResponse;
 use tokio::net::TcpStream;
 use tokio_tungstenite::{
     client_async,
     tungstenite::{Error, client::IntoClientRequest},
 };
 
-use crate::fake::{
-    Cluster,
-    polling::ENGINE_IO,
-    rest::{Answer, raw},
-};
+use crate::fake::{Cluster, polling::ENGINE_IO, rest::raw};
 
 const APP: &str = "https://app.example.org";
 const OTHER: &str = "https://other.example";
 const ALLOW_ORIGIN: &str = "access-control-allow-origin";
 
-async fn ask(cluster: &Cluster, origin: &str, method: &str, path: &str) -> Answer {
+async fn ask(cluster: &Cluster, origin: &str, method: &str, path: &str) -> HttpResponse {
     let origin = format!("origin: {origin}");
     let asked = ["access-control-request-method: PUT", "access-control-request-headers: authorization,content-type"];
     let headers = [&[origin.as_str()][..], if method == "OPTIONS" { &asked[..] } else { &[] }].concat();

@@ -59,7 +59,7 @@ async fn handshakes_beyond_the_rate_limit_get_a_retry_delay() {
         waits.push(retry_after(&head));
     }
     assert!(waits[4] > waits[0] && waits[4] >= 4, "a storm comes back as a stream: {waits:?}");
-    assert!(get(address, "/health/live").await.starts_with("HTTP/1.1 200"), "only handshakes are paced");
+    assert_eq!(get(address, "/health/live").await.status, 200, "only handshakes are paced");
     cluster.stop().await;
 }
 
@@ -138,7 +138,7 @@ async fn a_stopping_router_lets_its_sessions_go_a_few_at_a_time() {
         began.elapsed()
     });
     let unready = get(address, "/health/ready").await;
-    assert!(unready.starts_with("HTTP/1.1 503") && unready.contains("the router is stopping"), "{unready}");
+    assert!(unready.status == 503 && unready.body.contains("the router is stopping"), "{unready:?}");
     let (_, refused) = handshake(address, "").await;
     assert!(refused.starts_with("HTTP/1.1 503") && retry_after(&refused) >= 1, "{refused}");
 
@@ -204,7 +204,7 @@ async fn a_stopping_router_is_open_for_a_while_also_without_sessions() {
     let began = Instant::now();
     cluster.supervisor.shut_down();
     let unready = get(address, "/health/ready").await;
-    assert!(unready.starts_with("HTTP/1.1 503") && unready.contains("the router is stopping"), "{unready}");
+    assert!(unready.status == 503 && unready.body.contains("the router is stopping"), "{unready:?}");
     cluster.supervisor.drain(WITHIN).await;
     let took = began.elapsed();
     assert!(took >= Duration::from_secs(1) && took < Duration::from_secs(4), "{took:?}");

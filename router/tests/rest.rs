@@ -15,7 +15,7 @@ use tokio::{
 
 use crate::fake::{
     Cluster, WITHIN,
-    client::{http, user},
+    client::user,
     node::{Act, event},
     rest::{GROUP, RestClient, api_key, raw},
 };
@@ -80,18 +80,18 @@ async fn what_is_left_of_a_limit_is_in_the_headers_and_the_app_has_none() {
         let sent = ana.ask("POST", &path, text(&format!("t{left}"), "hi")).await;
         sent.good(201);
         assert_eq!(sent.header("ratelimit-policy"), Some("\"sends\";q=2;w=60"));
-        assert!(sent.header("ratelimit").unwrap().starts_with(&format!("\"sends\";r={left};t=")), "{}", sent.head);
+        assert!(sent.header("ratelimit").unwrap().starts_with(&format!("\"sends\";r={left};t=")), "{sent:?}");
     }
     let refused = ana.ask("POST", &path, text("t2", "hi")).await;
     assert_eq!(refused.problem(429), "rate_limited");
     let wait = refused.json()["retry_after_ms"].as_u64().unwrap();
     assert!((50_000..=60_000).contains(&wait), "{wait}");
     assert_eq!(refused.header("retry-after"), Some(wait.div_ceil(1000).to_string().as_str()));
-    assert!(refused.header("ratelimit").unwrap().starts_with("\"sends\";r=0;t="), "{}", refused.head);
+    assert!(refused.header("ratelimit").unwrap().starts_with("\"sends\";r=0;t="), "{refused:?}");
     for (path, left) in [("/v1/conversations".to_owned(), 1), (path, 0)] {
         let page = ana.get(&path).await;
         page.good(200);
-        assert!(page.header("ratelimit").unwrap().starts_with(&format!("\"reads\";r={left};t=")), "{}", page.head);
+        assert!(page.header("ratelimit").unwrap().starts_with(&format!("\"reads\";r={left};t=")), "{page:?}");
     }
     assert_eq!(ana.get("/v1/conversations").await.problem(429), "rate_limited");
 
@@ -350,7 +350,9 @@ async fn a_body_that_does_not_come_is_given_up() {
     let _node = cluster.node(1).await;
     let ana = RestClient::user(&cluster, "ana").await;
     let head = format!("POST /v1/conversations HTTP/1.1\r\ncontent-length: 9\r\nauthorization: Bearer {}", ana.token);
-    let answer = http(ana.address, &head, "{").await;
+    let (mut stream, mut answer) = (TcpStream::connect(ana.address).await.unwrap(), String::new());
+    stream.write_all(format!("{head}\r\nhost: test\r\nconnection: close\r\n\r\n{{").as_bytes()).await.unwrap();
+    timeout(WITHIN, stream.read_to_string(&mut answer)).await.expect("no response").unwrap();
     assert!(answer.starts_with("HTTP/1.1 408"), "{answer}");
     assert!(answer.contains(r#""retryable":true"#), "{answer}");
     // A connection that is dropped early does no harm either.

@@ -7,7 +7,7 @@ use std::{
 
 use futures_util::{SinkExt, StreamExt};
 use tertulia_shard_map::{ConversationId, MapVersion, ShardMap, Slot};
-use tertulia_test_support::eventually;
+use tertulia_test_support::{HttpResponse, eventually};
 use tertulia_wire::{
     EventKind, MessageBody,
     client::{
@@ -62,7 +62,7 @@ async fn a_command_waits_for_a_node_that_is_not_there_yet() {
     let address = cluster.router.address;
     let mut client = TestClient::connect(address, Format::Json).await;
     let id = client.send(&hello(Some(token(address, "alice").await))).await;
-    assert!(get(address, "/health/ready").await.starts_with("HTTP/1.1 503"));
+    assert_eq!(get(address, "/health/ready").await.status, 503);
     let _node = cluster.node(1).await;
     assert!(matches!(client.reply(id).await, Reply::Welcome(_)));
     cluster.stop().await;
@@ -454,9 +454,9 @@ async fn a_stopping_router_says_goodbye() {
 }
 
 /// The answer about readiness that has `text` in it.
-async fn health(address: SocketAddr, text: &str) -> String {
+async fn health(address: SocketAddr, text: &str) -> HttpResponse {
     eventually(&format!("an answer with {text}"), async || {
-        Some(get(address, "/health/ready").await).filter(|answer| answer.contains(text))
+        Some(get(address, "/health/ready").await).filter(|answer| answer.body.contains(text))
     })
     .await
 }
@@ -468,10 +468,10 @@ async fn a_router_stays_ready_while_it_reaches_any_node_and_warns_of_those_that_
     let _other = cluster.node(2).await;
     let address = cluster.router.address;
     let well = health(address, r#""reasons":[],"warnings":[]"#).await;
-    assert!(well.starts_with("HTTP/1.1 200"), "{well}");
+    assert_eq!(well.status, 200, "{well:?}");
     owner.die().await;
     let away = health(address, r#""warnings":["node 1 is not connected"]"#).await;
-    assert!(away.starts_with("HTTP/1.1 200") && away.contains(r#""reasons":[]"#), "{away}");
+    assert!(away.status == 200 && away.body.contains(r#""reasons":[]"#), "{away:?}");
     cluster.stop().await;
 }
 
@@ -481,20 +481,24 @@ async fn the_client_port_serves_the_page_health_and_the_sign_in() {
     let node = cluster.node(1).await;
     let address = cluster.router.address;
     let page = get(address, "/").await;
-    assert!(page.starts_with("HTTP/1.1 200"), "{page}");
-    assert!(page.contains("content-security-policy: default-src 'self'"), "{page}");
-    assert!(get(address, "/health/live").await.starts_with("HTTP/1.1 200"));
+    assert_eq!(page.status, 200, "{page:?}");
+    assert!(page.header("content-security-policy").unwrap().starts_with("default-src 'self'"), "{page:?}");
+    assert_eq!(get(address, "/health/live").await.status, 200);
     health(address, r#""status":"ready""#).await;
     node.die().await;
     let away = health(address, "node 1 is not connected").await;
-    assert!(away.starts_with("HTTP/1.1 503") && away.contains(r#""reasons":["no node is connected"]"#), "{away}");
-    assert!(get(address, "/v1/dev/users/Bob").await.contains(&user("bob").to_string()));
-    assert!(get(address, "/v1/dev/users/b!b").await.starts_with("HTTP/1.1 400"));
-    assert!(get(address, "/nothing").await.starts_with("HTTP/1.1 404"));
-    assert!(get(address, "/v1/ws").await.starts_with("HTTP/1.1 426"));
-    let no_subprotocol = "GET /v1/ws HTTP/1.1\r\nupgrade: websocket\r\nconnection: upgrade\r\nsec-websocket-version: 13\r\n\
-                          sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==";
-    let refused = fake::client::http(address, no_subprotocol, "").await;
-    assert!(refused.starts_with("HTTP/1.1 400") && refused.contains("tertulia.v1.json"), "{refused}");
+    assert!(away.status == 503 && away.body.contains(r#""reasons":["no node is connected"]"#), "{away:?}");
+    assert!(get(address, "/v1/dev/users/Bob").await.body.contains(&user("bob").to_string()));
+    assert_eq!(get(address, "/v1/dev/users/b!b").await.status, 400);
+    assert_eq!(get(address, "/nothing").await.status, 404);
+    assert_eq!(get(address, "/v1/ws").await.status, 426);
+    let no_subprotocol = [
+        "upgrade: websocket",
+        "connection: upgrade",
+        "sec-websocket-version: 13",
+        "sec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==",
+    ];
+    let refused = fake::rest::raw(address, "GET", "/v1/ws", &no_subprotocol, "").await;
+    assert!(refused.status == 400 && refused.body.contains("tertulia.v1.json"), "{refused:?}");
     cluster.stop().await;
 }

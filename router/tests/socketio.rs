@@ -167,10 +167,10 @@ async fn other_namespaces_transports_and_versions_are_refused() {
         ("EIO=4&transport=websocket&sid=AAAAAAAAAAAAAAHs", "Session ID unknown"),
     ] {
         let answer = get(cluster.router.address, &format!("/socket.io/?{query}")).await;
-        assert!(answer.starts_with("HTTP/1.1 400") && answer.contains(words), "{answer}");
+        assert!(answer.status == 400 && answer.body.contains(words), "{answer:?}");
     }
     let answer = get(cluster.router.address, "/socket.io/?EIO=4&transport=websocket").await;
-    assert!(answer.starts_with("HTTP/1.1 426"), "{answer}");
+    assert_eq!(answer.status, 426, "{answer:?}");
     cluster.stop().await;
 }
 

@@ -8,7 +8,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use tertulia_shard_map::{Change, UserId, apply};
-use tertulia_test_support::eventually;
+use tertulia_test_support::{HttpResponse, eventually};
 use tertulia_wire::{
     client::{ErrorCode, Format, Reply},
     cluster::LEVEL,
@@ -19,7 +19,7 @@ use crate::fake::{
     Cluster,
     client::{TestClient, hello},
     node::FakeNode,
-    rest::{Answer, RestClient},
+    rest::RestClient,
     socketio::{Packet, SocketIoClient},
 };
 
@@ -52,7 +52,7 @@ async fn trusting(issuer: &FakeIssuer) -> (Cluster, FakeNode) {
     .await
 }
 
-async fn ask(cluster: &Cluster, token: String) -> Answer {
+async fn ask(cluster: &Cluster, token: String) -> HttpResponse {
     RestClient { token, ..RestClient::app(cluster) }.get("/v1/blocks").await
 }
 

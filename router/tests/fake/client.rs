@@ -4,12 +4,12 @@ use std::{collections::VecDeque, net::SocketAddr};
 
 use futures_util::{SinkExt, StreamExt};
 use tertulia_shard_map::{DevName, UserId};
+use tertulia_test_support::HttpResponse;
 use tertulia_wire::client::{
     ClientInfo, Command, ErrorReply, Format, Hello, Outbound, Push, Reply, SendMessage, Welcome, decode_outbound,
     encode_commands,
 };
 use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpSocket, TcpStream},
     time::timeout,
 };
@@ -18,7 +18,7 @@ use tokio_tungstenite::{
     tungstenite::{Message, client::IntoClientRequest, protocol::CloseFrame},
 };
 
-use super::WITHIN;
+use super::{WITHIN, rest::raw};
 
 const RECEIVE_BUFFER_BYTES: u32 = 16 * 1024;
 
@@ -143,24 +143,11 @@ pub fn user(name: &str) -> UserId {
 }
 
 pub async fn token(address: SocketAddr, name: &str) -> String {
-    let body = format!("{{\"name\":\"{name}\"}}");
-    let head =
-        format!("POST /v1/dev/login HTTP/1.1\r\ncontent-type: application/json\r\ncontent-length: {}", body.len());
-    let answer = http(address, &head, &body).await;
-    let token = answer.split("\"token\":\"").nth(1).and_then(|rest| rest.split('"').next());
-    token.unwrap_or_else(|| panic!("no token: {answer}")).to_owned()
+    let body = format!(r#"{{"name":"{name}"}}"#);
+    let login = raw(address, "POST", "/v1/dev/login", &["content-type: application/json"], &body).await;
+    login.success()["token"].as_str().unwrap().to_owned()
 }
 
-/// One request on a connection of its own; the whole answer as text.
-pub async fn http(address: SocketAddr, head: &str, body: &str) -> String {
-    let mut stream = TcpStream::connect(address).await.unwrap();
-    let request = format!("{head}\r\nhost: test\r\nconnection: close\r\n\r\n{body}");
-    stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    timeout(WITHIN, stream.read_to_string(&mut answer)).await.expect("no answer").unwrap();
-    answer
-}
-
-pub async fn get(address: SocketAddr, path: &str) -> String {
-    http(address, &format!("GET {path} HTTP/1.1"), "").await
+pub async fn get(address: SocketAddr, path: &str) -> HttpResponse {
+    raw(address, "GET", path, &[], "").await
 }

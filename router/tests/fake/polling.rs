@@ -4,15 +4,11 @@ use std::net::SocketAddr;
 
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
+use tertulia_test_support::HttpResponse;
 use tokio::{net::TcpStream, time::timeout};
 use tokio_tungstenite::{WebSocketStream, client_async, tungstenite::Message};
 
-use super::{
-    WITHIN,
-    client::token,
-    rest::{Answer, raw},
-    socketio::SocketIoClient,
-};
+use super::{WITHIN, client::token, rest::raw, socketio::SocketIoClient};
 
 pub const ENGINE_IO: &str = "/socket.io/?EIO=4&transport=polling";
 
@@ -46,7 +42,7 @@ impl Poller {
         Self { address, ..self.clone() }
     }
 
-    pub async fn request(&self, method: &str, body: &str) -> Answer {
+    pub async fn request(&self, method: &str, body: &str) -> HttpResponse {
         raw(self.address, method, &format!("{ENGINE_IO}&sid={}", self.sid), &[], body).await
     }
 
@@ -116,7 +112,7 @@ impl NativePoller {
         raw(self.address, "POST", &format!("/v1/poll?sid={}&seq={seq}", self.sid), &[], body).await.status
     }
 
-    pub async fn get(&self, ack: u64) -> Answer {
+    pub async fn get(&self, ack: u64) -> HttpResponse {
         raw(self.address, "GET", &format!("/v1/poll?sid={}&ack={ack}", self.sid), &[], "").await
     }
 

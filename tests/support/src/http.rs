@@ -1,130 +1,135 @@
-//! Just enough HTTP/1.1 for health checks, metrics, the development sign-in and REST.
+//! The tests' HTTP client. Each request has its own connection, and its path is sent unchanged.
+//!
+//! It uses hyper directly, so there is no proxy from the environment, no redirect, no pool and no TLS setup.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{io, net::SocketAddr, time::Duration};
 
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    net::TcpStream,
-};
+use axum::body::{Body, to_bytes};
+use hyper::{HeaderMap, Request, client::conn::http1};
+use hyper_util::rt::TokioIo;
+use serde_json::Value;
+use tokio::{net::TcpStream, time::timeout};
 
-const LIMIT: Duration = Duration::from_secs(5);
-/// A router holds what it cannot do yet, and answers within its own 15 s.
-const HELD_LIMIT: Duration = Duration::from_secs(16);
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// A router holds a request that it cannot serve yet, and answers within its own 15 s.
+const HELD_TIMEOUT: Duration = Duration::from_secs(16);
 
 #[derive(Debug, Clone)]
 pub struct HttpResponse {
     pub status: u16,
-    /// The header lines, without the status line.
-    pub head: String,
+    pub headers: HeaderMap,
     pub body: String,
 }
 
 impl HttpResponse {
-    pub fn json(&self) -> serde_json::Value {
+    pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_else(|error| panic!("not JSON ({error}): {}", self.body))
     }
 
-    /// By lower- or upper-case name.
     pub fn header(&self, name: &str) -> Option<&str> {
-        self.head
-            .lines()
-            .filter_map(|line| line.split_once(':'))
-            .find_map(|(key, value)| key.eq_ignore_ascii_case(name).then_some(value.trim()))
+        self.headers.get(name).map(|value| str::from_utf8(value.as_bytes()).expect("a header is text"))
+    }
+
+    /// Asserts that the response is a problem with this status, and returns its code.
+    #[track_caller]
+    pub fn problem(&self, status: u16) -> String {
+        assert_eq!(self.status, status, "{self:?}");
+        assert_eq!(self.header("content-type"), Some("application/problem+json"));
+        let problem = self.json();
+        let code = problem["code"].as_str().expect("a problem has a code");
+        assert_eq!(problem["type"], format!("/docs#{code}"));
+        assert_eq!(problem["status"], status);
+        assert!(problem["title"].is_string() && problem["detail"].is_string() && problem["retryable"].is_boolean());
+        code.to_owned()
+    }
+
+    #[track_caller]
+    pub fn good(&self, status: u16) -> Value {
+        assert_eq!(self.status, status, "{self:?}");
+        if self.body.is_empty() { Value::Null } else { self.json() }
+    }
+
+    /// Asserts a 2xx status, and returns the JSON body.
+    #[track_caller]
+    pub fn success(&self) -> Value {
+        assert!((200..300).contains(&self.status), "{self:?}");
+        self.good(self.status)
     }
 }
 
-/// One request on a connection of its own. `Err` where nobody answers.
-pub async fn request(
-    address: SocketAddr,
-    method: &str,
-    path: &str,
-    json_body: Option<&str>,
-) -> std::io::Result<HttpResponse> {
-    request_within(LIMIT, address, method, path, json_body).await
+/// Fails if the server cannot be reached or does not respond in time.
+pub async fn request(address: SocketAddr, method: &str, path: &str, json: Option<&str>) -> io::Result<HttpResponse> {
+    request_within(TIMEOUT, address, method, path, json).await
 }
 
-/// The same, for an answer that comes only when some long work is done.
+/// Like [`request`], with the caller's timeout.
 pub async fn request_within(
     limit: Duration,
     address: SocketAddr,
     method: &str,
     path: &str,
-    json_body: Option<&str>,
-) -> std::io::Result<HttpResponse> {
-    tokio::time::timeout(limit, exchange(address, "", method, path, json_body))
-        .await
-        .map_err(|_| std::io::ErrorKind::TimedOut)?
+    json: Option<&str>,
+) -> io::Result<HttpResponse> {
+    timeout(limit, with_json(address, &[], method, path, json)).await?
 }
 
-/// The same with a bearer token, for what a router may have to hold.
+/// Sends a bearer token, and waits as long as a router may hold the request.
 pub async fn authorized(
     address: SocketAddr,
     token: &str,
     method: &str,
     path: &str,
-    json_body: Option<&str>,
-) -> std::io::Result<HttpResponse> {
-    with_headers(address, &[("Authorization", &format!("Bearer {token}"))], method, path, json_body).await
+    json: Option<&str>,
+) -> io::Result<HttpResponse> {
+    with_headers(address, &[("Authorization", &format!("Bearer {token}"))], method, path, json).await
 }
 
-/// The same with any headers.
+/// Like [`authorized`], with any headers.
 pub async fn with_headers(
     address: SocketAddr,
     headers: &[(&str, &str)],
     method: &str,
     path: &str,
-    json_body: Option<&str>,
-) -> std::io::Result<HttpResponse> {
-    let lines: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-    tokio::time::timeout(HELD_LIMIT, exchange(address, &lines, method, path, json_body))
-        .await
-        .map_err(|_| std::io::ErrorKind::TimedOut)?
+    json: Option<&str>,
+) -> io::Result<HttpResponse> {
+    timeout(HELD_TIMEOUT, with_json(address, headers, method, path, json)).await?
 }
 
-/// `headers` are whole lines.
-async fn exchange(
+async fn with_json(
     address: SocketAddr,
-    headers: &str,
+    headers: &[(&str, &str)],
     method: &str,
     path: &str,
-    json_body: Option<&str>,
-) -> std::io::Result<HttpResponse> {
-    let mut stream = TcpStream::connect(address).await?;
-    let body = json_body.unwrap_or_default();
-    let content_type = if json_body.is_some() { "Content-Type: application/json\r\n" } else { "" };
-    let length = body.len();
-    let text = format!(
-        "{method} {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n{headers}{content_type}Content-Length: {length}\r\n\r\n{body}"
-    );
-    stream.write_all(text.as_bytes()).await?;
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer).await?;
-    parse(&answer).ok_or_else(|| std::io::Error::other("the answer is not HTTP"))
+    json: Option<&str>,
+) -> io::Result<HttpResponse> {
+    let mut headers = headers.to_vec();
+    headers.extend(json.and(Some(("content-type", "application/json"))));
+    // Boxed, to keep the connection's state out of every test's future.
+    Box::pin(send(address, &headers, method, path, json.unwrap_or_default())).await
 }
 
-fn parse(answer: &[u8]) -> Option<HttpResponse> {
-    let split = answer.windows(4).position(|window| window == b"\r\n\r\n")?;
-    let head = std::str::from_utf8(&answer[..split]).ok()?;
-    let (status_line, head) = head.split_once("\r\n").unwrap_or((head, ""));
-    let status = status_line.split(' ').nth(1)?.parse().ok()?;
-    let mut response = HttpResponse { status, head: head.to_owned(), body: String::new() };
-    let body = &answer[split + 4..];
-    let chunked = response.header("transfer-encoding").is_some_and(|value| value.eq_ignore_ascii_case("chunked"));
-    let body = if chunked { unchunk(body)? } else { body.to_vec() };
-    response.body = String::from_utf8_lossy(&body).into_owned();
-    Some(response)
-}
-
-fn unchunk(mut rest: &[u8]) -> Option<Vec<u8>> {
-    let mut body = Vec::new();
-    loop {
-        let line_end = rest.windows(2).position(|window| window == b"\r\n")?;
-        let size = usize::from_str_radix(std::str::from_utf8(&rest[..line_end]).ok()?.trim(), 16).ok()?;
-        if size == 0 {
-            return Some(body);
-        }
-        let chunk = rest.get(line_end + 2..line_end + 2 + size)?;
-        body.extend_from_slice(chunk);
-        rest = rest.get(line_end + 2 + size + 2..)?;
+/// Sends any body, without a default content type and without a timeout.
+pub async fn send(
+    address: SocketAddr,
+    headers: &[(&str, &str)],
+    method: &str,
+    path: &str,
+    body: &str,
+) -> io::Result<HttpResponse> {
+    let mut request = Request::builder().method(method).uri(path).header("host", address.to_string());
+    for (name, value) in headers {
+        request = request.header(*name, *value);
     }
+    let request = request.header("connection", "close").header("content-length", body.len()).body(body.to_owned());
+    let request = request.unwrap_or_else(|error| panic!("{method} {path}: {error}"));
+    let stream = TokioIo::new(TcpStream::connect(address).await?);
+    let (mut sender, connection) = http1::handshake(stream).await.map_err(io::Error::other)?;
+    let response = async move {
+        let (head, body) = sender.send_request(request).await.map_err(io::Error::other)?.into_parts();
+        let body = to_bytes(Body::new(body), usize::MAX).await.map_err(io::Error::other)?;
+        let body = String::from_utf8_lossy(&body).into_owned();
+        io::Result::Ok(HttpResponse { status: head.status.as_u16(), headers: head.headers, body })
+    };
+    // The connection is not spawned, so that a cancelled request closes it at once. Its errors also fail the response.
+    tokio::join!(response, connection).0
 }

@@ -3,12 +3,8 @@
 use std::net::SocketAddr;
 
 use crate::fixtures::talking::Talking;
-use tertulia_test_support::{Balancer, Client, Cluster, Device, Member, client::hello, eventually};
+use tertulia_test_support::{Balancer, Client, Cluster, Device, HttpResponse, Member, client::hello, eventually, http};
 use tertulia_wire::client::Format;
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    net::TcpStream,
-};
 
 const ROUTERS: u32 = 3;
 const PAIRS: u32 = 4;
@@ -58,13 +54,8 @@ async fn all_routers_are_restarted_one_after_the_other_and_no_send_fails() {
 }
 
 /// The answer to a client that says it is at another address.
-async fn ask(address: SocketAddr, path: &str) -> String {
-    let mut stream = TcpStream::connect(address).await.expect("somebody listens");
-    let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.7\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await.expect("it can be asked");
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.expect("it answers");
-    answer
+async fn ask(address: SocketAddr, path: &str) -> HttpResponse {
+    http::with_headers(address, &[("X-Forwarded-For", "192.0.2.7")], "GET", path, None).await.expect("a response")
 }
 
 #[tokio::test]
@@ -81,12 +72,12 @@ async fn what_a_client_says_of_its_address_counts_for_nothing_and_operators_page
     let (behind, before) = (cluster.address(Member::Router(1)), balancer.address());
     for _ in 0..3 {
         // This machine itself is not limited.
-        assert!(ask(before, "/v1/openapi.json").await.starts_with("HTTP/1.1 200"));
+        assert_eq!(ask(before, "/v1/openapi.json").await.status, 200);
     }
-    assert!(ask(behind, "/v1/openapi.json").await.starts_with("HTTP/1.1 200"));
-    assert!(ask(behind, "/v1/openapi.json").await.starts_with("HTTP/1.1 429"), "a proxy's word counts");
+    assert_eq!(ask(behind, "/v1/openapi.json").await.status, 200);
+    assert_eq!(ask(behind, "/v1/openapi.json").await.status, 429, "a proxy's word counts");
     for path in ["/metrics", "/health/ready"] {
-        assert!(ask(before, path).await.starts_with("HTTP/1.1 404"), "{path}");
-        assert!(ask(behind, path).await.starts_with("HTTP/1.1 200"), "{path}");
+        assert_eq!(ask(before, path).await.status, 404, "{path}");
+        assert_eq!(ask(behind, path).await.status, 200, "{path}");
     }
 }

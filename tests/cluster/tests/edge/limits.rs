@@ -1,6 +1,6 @@
 //! What a user may do in a while, as clients see it.
 
-use tertulia_test_support::{Client, Cluster, Member, client, eventually, http};
+use tertulia_test_support::{Client, Cluster, HttpResponse, Member, client, eventually, http};
 use tertulia_wire::client::{ErrorCode, ErrorReply, Event};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -70,14 +70,10 @@ async fn sends_that_a_router_admits_by_itself_count_once_and_exceed_the_limit_by
     cluster.assert_no_errors();
 }
 
-/// The head of the answer to a request that a proxy passes on for this address.
-async fn ask_from(cluster: &Cluster, router: u32, address: &str, path: &str) -> String {
-    let mut stream = TcpStream::connect(cluster.address(Member::Router(router))).await.unwrap();
-    let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: {address}\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    answer
+/// The response to a request that a proxy passes on for this address.
+async fn ask_from(cluster: &Cluster, router: u32, address: &str, path: &str) -> HttpResponse {
+    let router = cluster.address(Member::Router(router));
+    http::with_headers(router, &[("X-Forwarded-For", address)], "GET", path, None).await.unwrap()
 }
 
 #[tokio::test]
@@ -93,18 +89,15 @@ async fn an_address_has_one_limit_at_all_routers_and_others_have_theirs() {
         .await;
     for number in 0..limit {
         let answer = ask_from(&cluster, 1 + number % 2, "192.0.2.7", "/v1/openapi.json").await;
-        assert!(answer.starts_with("HTTP/1.1 200"), "{number}: {answer}");
+        assert_eq!(answer.status, 200, "{number}: {answer:?}");
     }
     for router in [1, 2] {
         let refused = ask_from(&cluster, router, "192.0.2.7", "/v1/openapi.json").await;
-        assert!(
-            refused.starts_with("HTTP/1.1 429") && refused.to_lowercase().contains("\r\nretry-after: "),
-            "{refused}"
-        );
-        assert!(refused.contains("rate_limited"), "{refused}");
-        assert!(refused.contains(r#"ratelimit: "requests_per_address";r=0;t="#), "{refused}");
-        assert!(ask_from(&cluster, router, "192.0.2.7", "/health/ready").await.starts_with("HTTP/1.1 200"));
-        assert!(ask_from(&cluster, router, "192.0.2.8", "/v1/openapi.json").await.starts_with("HTTP/1.1 200"));
+        assert!(refused.status == 429 && refused.header("retry-after").is_some(), "{refused:?}");
+        assert!(refused.body.contains("rate_limited"), "{refused:?}");
+        assert!(refused.header("ratelimit").unwrap().starts_with(r#""requests_per_address";r=0;t="#), "{refused:?}");
+        assert_eq!(ask_from(&cluster, router, "192.0.2.7", "/health/ready").await.status, 200);
+        assert_eq!(ask_from(&cluster, router, "192.0.2.8", "/v1/openapi.json").await.status, 200);
     }
     let status = async |router, method: &str, path: &str, body: Option<&str>| {
         let (router, from) = (cluster.address(Member::Router(router)), [("X-Forwarded-For", "192.0.2.9")]);
@@ -128,7 +121,7 @@ async fn an_address_has_one_limit_at_all_routers_and_others_have_theirs() {
     let mut admitted = 0;
     for number in 0..2 * limit {
         let address = one_customer[number as usize % 2];
-        admitted += u32::from(ask_from(&cluster, 1, address, "/v1/openapi.json").await.starts_with("HTTP/1.1 200"));
+        admitted += u32::from(ask_from(&cluster, 1, address, "/v1/openapi.json").await.status == 200);
     }
     assert_eq!(admitted, limit);
 }
