@@ -5,7 +5,7 @@ use std::cell::Cell;
 use tertulia_test_support::{Member, eventually};
 use tokio::sync::{RwLock, RwLockReadGuard};
 
-use crate::stage::{SLOTS, Stage, ctl};
+use crate::stage::{SLOTS, Stage};
 
 #[derive(Default)]
 pub struct Disturbances {
@@ -49,6 +49,6 @@ impl Disturbances {
 async fn move_a_slot(stage: &Stage, slot: u32) {
     let row = stage.stores[0].query_one(&format!("SELECT slot_is_here({slot})"), &[]).await;
     let target = if row.expect("the store answers").get(0) { "2" } else { "1" };
-    let moved = ctl(&stage.cluster, &["move", &slot.to_string(), "--to", target]).await;
+    let moved = stage.cluster.ctl_async(&["move", &slot.to_string(), "--to", target]).await;
     assert!(moved.status.success(), "{moved:?}");
 }

@@ -9,12 +9,7 @@ use futures_util::{StreamExt, stream};
 use serde_json::Value;
 use tertulia_test_support::Cluster;
 
-use crate::{
-    driver::Driver,
-    failure::Failure,
-    stage::{Stage, ctl},
-    steps::User,
-};
+use crate::{driver::Driver, failure::Failure, stage::Stage, steps::User};
 
 /// What the kinds of its failures begin with.
 pub const KIND: &str = "round trip";
@@ -40,7 +35,7 @@ async fn compare(stage: &Stage, drivers: &mut [&mut Driver<'_>]) -> Result<(), S
     let first = export(&stage.cluster, &owners).await?;
     let text: String = first.iter().flat_map(|line| [&line.text, "\n"]).collect();
     fs::write(stage.copy.folder().join("lines"), text).expect("a file can be written");
-    let imported = ctl(&stage.copy, &["import", "lines"]).await;
+    let imported = stage.copy.ctl_async(&["import", "lines"]).await;
     let remarks = String::from_utf8_lossy(&imported.stderr);
     if !matches!(imported.status.code(), Some(0 | 3)) {
         return Err(remarks.into());
@@ -86,7 +81,7 @@ struct Line {
 
 /// The lines about these users and conversations.
 async fn export(cluster: &Cluster, owners: &HashMap<String, usize>) -> Result<Vec<Line>, String> {
-    let exported = ctl(cluster, &["export"]).await;
+    let exported = cluster.ctl_async(&["export"]).await;
     if !exported.status.success() {
         return Err(String::from_utf8_lossy(&exported.stderr).into());
     }

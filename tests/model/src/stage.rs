@@ -174,7 +174,7 @@ impl Stage {
         let mut failures = Vec::new();
         for (name, cluster) in [("the cluster", &self.cluster), ("the copy", &self.copy)] {
             let failure = |what, detail| Failure { kind: format!("{name} {what}"), detail, steps: Vec::new() };
-            let Output { status, stdout, stderr } = ctl(cluster, &["verify", "--no-rest"]).await;
+            let Output { status, stdout, stderr } = cluster.ctl_async(&["verify", "--no-rest"]).await;
             if !status.success() {
                 failures.push(failure("fails `verify`", String::from_utf8_lossy(&[stdout, stderr].concat()).into()));
             }
@@ -188,9 +188,4 @@ impl Stage {
         fs::create_dir_all(&folder).and_then(|()| self.cluster.copy_logs(&folder)).expect("logs can be copied");
         println!("logs are kept in {}", folder.display());
     }
-}
-
-pub async fn ctl(cluster: &Cluster, arguments: &[&str]) -> Output {
-    let mut command = tokio::process::Command::from(cluster.binary("tertuliactl"));
-    command.args(arguments).output().await.expect("tertuliactl starts")
 }

@@ -45,7 +45,7 @@ mod watchdog;
 pub use apns::FakeApns;
 pub use balancer::{Balancer, Balancing};
 pub use client::Client;
-pub use cluster::{Builder, Cluster, Inherited, Login, SLOTS};
+pub use cluster::{Builder, Cluster, Inherited, Login, SLOTS, ctl::succeeded};
 pub use collector::Collector;
 pub use datagrams::{HeldBack, HoldBack};
 pub use device::Device;

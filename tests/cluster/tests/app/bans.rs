@@ -39,8 +39,7 @@ async fn a_banned_user_stays_out_also_after_a_restart_and_a_merge_until_the_ban_
     assert_eq!(Vec::from_iter(page.bans.iter().map(|it| (it.user_id, it.created_by))), [(bea.user(), ana.user())]);
 
     guest.make(join(None)).await;
-    let merged = cluster.ctl(&["user", "merge", &guest.user().to_string(), "--into", &bea.user().to_string(), "--yes"]);
-    assert!(merged.status.success(), "{merged:?}");
+    cluster.ctl_ok(&["user", "merge", &guest.user().to_string(), "--into", &bea.user().to_string(), "--yes"]);
     let Reply::MemberPage(page) = ana.call(about("conversation:members", group, json!({}))).await else { panic!() };
     assert_eq!(page.members.len(), 2, "{page:?}");
 
@@ -53,13 +52,12 @@ async fn a_banned_user_stays_out_also_after_a_restart_and_a_merge_until_the_ban_
     assert_eq!(ana.make(change("conversation:ban", guest.user())).await.kind, ClientEventKind::Left);
     let (dan, eva) = tokio::join!(connect("dan"), connect("eva"));
     ana.make(change("conversation:ban", dan.user())).await;
-    let merged = cluster.ctl(&["user", "merge", &dan.user().to_string(), "--into", &eva.user().to_string(), "--yes"]);
-    assert!(merged.status.success(), "{merged:?}");
+    cluster.ctl_ok(&["user", "merge", &dan.user().to_string(), "--into", &eva.user().to_string(), "--yes"]);
     for heir in [bea.user(), eva.user()] {
         assert_eq!(ana.refused(change("conversation:add", heir)).await.code, ErrorCode::Forbidden);
         ana.make(change("conversation:unban", heir)).await;
         ana.make(change("conversation:add", heir)).await;
     }
-    assert!(cluster.ctl(&["verify"]).status.success());
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }

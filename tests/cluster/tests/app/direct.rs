@@ -98,10 +98,3 @@ async fn next_presence(client: &mut Client) -> bool {
         }
     }
 }
-
-fn ctl(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.ctl(arguments);
-    let (said, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "tertuliactl {arguments:?}: {said}{errors}");
-    said.into_owned()
-}

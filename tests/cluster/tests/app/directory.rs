@@ -37,11 +37,6 @@ async fn names(cluster: &Cluster, list: &str, filter: &str, between: impl FnOnce
     names
 }
 
-fn ctl(cluster: &Cluster, arguments: &[&str]) {
-    let output = cluster.ctl(arguments);
-    assert!(output.status.success(), "{output:?}");
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn everything_is_listed_once_and_by_type_also_while_slots_move() {
     let cluster = Cluster::builder().nodes(2).routers(1).slots(4).patient().patient_with_moves();
@@ -50,7 +45,7 @@ async fn everything_is_listed_once_and_by_type_also_while_slots_move() {
     for user in ["ana", "bea", "cai", "dan", "eva", "erased"] {
         granted(cluster, "PATCH", &format!("users/{user}"), Some(json!({ "name": user }))).await;
     }
-    ctl(cluster, &["user", "erase", "erased", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "erased", "--yes"]);
     let long = "a type that is longer than 31 bytes";
     let mut ids = Vec::new();
     for (name, settings) in [
@@ -78,7 +73,7 @@ async fn everything_is_listed_once_and_by_type_also_while_slots_move() {
     assert_eq!(names(cluster, "users", "", || {}).await, ["ana", "bea", "cai", "dan", "doorkeeper", "eva"]);
     assert_eq!(names(cluster, "conversations", "&type=order", || {}).await, orders);
     assert_eq!(names(cluster, "conversations", &format!("&type={}", long.replace(' ', "%20")), || {}).await, ["long"]);
-    let all = names(cluster, "conversations", "", || ctl(cluster, &["move", "0,1,2,3", "--to", "2"])).await;
+    let all = names(cluster, "conversations", "", || drop(cluster.ctl_ok(&["move", "0,1,2,3", "--to", "2"]))).await;
     assert_eq!(all, ["custom", "long", "order-1", "order-2", "order-3", "plain", "retyped"]);
     // The moved slots are indexed anew.
     assert_eq!(names(cluster, "conversations", "&type=order", || {}).await, orders);

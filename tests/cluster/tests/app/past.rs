@@ -39,16 +39,10 @@ async fn delete(cluster: &Cluster, id: ConversationId) -> u16 {
     app(cluster, "DELETE", &format!("conversations/{id}"), None).await
 }
 
-fn ctl(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.ctl(arguments);
-    assert!(output.status.success(), "{arguments:?}: {output:?}");
-    String::from_utf8(output.stdout).unwrap()
-}
-
 fn import(cluster: &Cluster, lines: &str) {
     let file = cluster.folder().join("lines.jsonl");
     std::fs::write(&file, lines).unwrap();
-    ctl(cluster, &["import", file.to_str().unwrap()]);
+    cluster.ctl_ok(&["import", file.to_str().unwrap()]);
 }
 
 /// Waits for a row's `joined_seq`, `left_seq`, `deleted_seq` and `unread`.
@@ -73,7 +67,7 @@ async fn the_past_is_shared_cleared_and_deleted_also_after_a_replay_and_in_an_ex
     );
     a_long_group_is_deleted(&cluster).await;
     becomes("the store to forget", Vec::<String>::new(), async || tables_with(&cluster, 1, "canary").await).await;
-    ctl(&cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
 
     // The next owner knows only the logs.
     let (mut hal, mut ida) = (user(&cluster, "hal").await, user(&cluster, "ida").await);
@@ -95,18 +89,18 @@ async fn the_past_is_shared_cleared_and_deleted_also_after_a_replay_and_in_an_ex
     assert_eq!(hal.refused(again.clone()).await.code, ErrorCode::Blocked);
     assert_eq!(ida.call(command("unblock", &block)).await, Reply::Ok);
     assert_eq!(hal.make(again).await.seq, Seq::new(4));
-    ctl(&cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
 
-    let lines = ctl(&cluster, &["export"]);
+    let lines = cluster.ctl_ok(&["export"]);
     assert!(!lines.contains(&deleted.to_string()), "{lines}");
     for target in [&cluster, &copy] {
         import(target, &lines);
-        assert_eq!(ctl(target, &["export"]), lines);
+        assert_eq!(target.ctl_ok(&["export"]), lines);
     }
     assert_eq!(texts(&mut user(&copy, "late").await, shared).await, ["edited again"]);
     assert_eq!(texts(&mut user(&copy, "tidy").await, shared).await.len(), 0);
     assert_eq!(texts(&mut user(&copy, "gil").await, direct).await, ["third time"]);
-    ctl(&copy, &["verify"]);
+    copy.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 
     sql.batch_execute("UPDATE conversation SET floor_seq = 0 WHERE deleted_seq > 0").await.unwrap();

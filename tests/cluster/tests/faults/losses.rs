@@ -40,8 +40,7 @@ async fn where_a_store_has_lost_its_end_everybody_forgets_what_is_lost_and_chats
             .then_some(())
     };
     eventually("the operator to be told", told).await;
-    let verified = cluster.ctl(&["verify", "--no-rest"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify", "--no-rest"]);
 }
 
 #[tokio::test]

@@ -14,8 +14,7 @@ async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
     chatting.goes_on().await;
     let (said, _) = chatting.end().await;
     // So that they are not where a new cluster would put them.
-    let moved = cluster.ctl(&["move", "0,1", "--to", "2"]);
-    assert!(moved.status.success(), "{}", String::from_utf8_lossy(&moved.stderr));
+    cluster.ctl_ok(&["move", "0,1", "--to", "2"]);
 
     let sql = cluster.sql(1).await;
     eventually_within("a store to record the level", SLOTS_RETURN, async || {
@@ -36,8 +35,7 @@ async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
     let refused = cluster.ctl(&["init", "--wait", "20"]);
     let reason = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(!refused.status.success() && reason.contains("init --adopt"), "{reason}");
-    let adopted = cluster.ctl(&["init", "--adopt"]);
-    assert!(adopted.status.success(), "{}", String::from_utf8_lossy(&adopted.stderr));
+    cluster.ctl_ok(&["init", "--adopt"]);
     for member in ours {
         cluster.wait_ready(member).await;
     }
@@ -59,8 +57,7 @@ async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
         let next = sender.send(to, "after", "we are back").await;
         assert_eq!(next.seq.get(), log.len() as u64 + 1, "what was said is there, and counts");
     }
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 
@@ -86,8 +83,7 @@ async fn two_configured_nodes_of_five_continue_without_the_others() {
     let (mut ana, bea) = (cluster.connect(1, "ana").await, cluster.login("bea").await.user);
     ana.send(bea, "before", "hello").await;
     [1, 3, 5].into_iter().for_each(|node| cluster.kill(Member::Node(node)));
-    let recovered = cluster.ctl(&["recover", "--lost", "1,3,5", "--yes"]);
-    assert!(recovered.status.success(), "{recovered:?}");
+    cluster.ctl_ok(&["recover", "--lost", "1,3,5", "--yes"]);
     assert_eq!(cluster.connect(1, "ana").await.send(bea, "after", "hello").await.seq.get(), 2);
     for command in ["status", "verify"] {
         eventually(command, async || cluster.ctl(&[command]).status.success().then_some(())).await;

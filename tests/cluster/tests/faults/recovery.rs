@@ -220,8 +220,7 @@ async fn stores_on_several_machines_are_put_back_to_one_moment_while_people_chat
     chatting.goes_on().await;
     let copies = (cluster.copy_stores().await, other.copy_stores().await);
     chatting.goes_on().await;
-    let noted = cluster.ctl(&["restore-point", "before-the-storm"]);
-    assert!(noted.status.success(), "{}", String::from_utf8_lossy(&noted.stderr));
+    cluster.ctl_ok(&["restore-point", "before-the-storm"]);
     chatting.goes_on().await;
     let (said, _) = chatting.end().await;
 
@@ -231,13 +230,11 @@ async fn stores_on_several_machines_are_put_back_to_one_moment_while_people_chat
     other.put_stores_back_to(copies.1, "before-the-storm").await;
     std::fs::remove_dir_all(cluster.folder().join("data")).expect("it can be removed");
     ours.iter().for_each(|member| cluster.start(*member));
-    let adopted = cluster.ctl(&["init", "--adopt"]);
-    assert!(adopted.status.success(), "{}", String::from_utf8_lossy(&adopted.stderr));
+    cluster.ctl_ok(&["init", "--adopt"]);
     for member in ours {
         cluster.wait_ready(member).await;
     }
-    let verified = cluster.ctl(&["verify", "--no-rest"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify", "--no-rest"]);
     let mut lost = 0;
     for (pair, log) in said.iter().enumerate() {
         let kept = cluster.connect(1, &format!("a{pair}")).await.history(log[0].conversation_id).await;

@@ -70,7 +70,7 @@ async fn a_store_takes_part_once_every_node_reaches_it() {
 
     cluster.sql(1).await.batch_execute("CREATE DATABASE store_2").await.unwrap();
     eventually("it to be taken", async || cluster.ctl(&["store", "add", "2"]).status.success().then_some(())).await;
-    assert!(cluster.ctl(&["stores"]).status.success());
+    cluster.ctl_ok(&["stores"]);
     cluster.crash(Member::Postgres).await;
     eventually("the operator to be told", async || (away_from(&cluster, 1) == [1, 2]).then_some(())).await;
     let stores = cluster.ctl(&["stores", "--json"]);

@@ -48,8 +48,7 @@ async fn unwritten_rows_are_part_of_a_sync_and_survive_a_crash() {
     cluster.kill(Member::Node(1));
     cluster.start(Member::Node(1));
     cluster.wait_ready(Member::Node(1)).await;
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify"]);
     assert!(cluster.connect(1, "bea").await.sync_page(None, None).await.conversations[0].last_seq > newest.seq);
     assert_eq!(cluster.metric(Member::Node(1), "tertulia_node_inbox_gaps_total").await, 0.0);
     cluster.assert_no_errors();

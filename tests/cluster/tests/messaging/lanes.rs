@@ -43,12 +43,6 @@ async fn listed_at(cluster: &Cluster, group: ConversationId, seq: Seq) -> usize 
     page["members"].as_array().expect("members").iter().filter(|it| it["read_seq"] == seq.get()).count()
 }
 
-fn ctl(cluster: &Cluster, command: &str) -> String {
-    let output = cluster.ctl(&[command]);
-    assert!(output.status.success(), "{output:?}");
-    String::from_utf8(output.stdout).expect("text")
-}
-
 #[tokio::test]
 async fn marks_in_the_journal_are_listed_and_exported_and_survive_a_crash() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("limits.enabled", false);
@@ -57,18 +51,19 @@ async fn marks_in_the_journal_are_listed_and_exported_and_survive_a_crash() {
 
     let seq = leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
     assert_eq!(listed_at(&cluster, group, seq).await, READERS);
-    let lines = Vec::from_iter(ctl(&cluster, "export").lines().map(|it| serde_json::from_str::<Value>(it).unwrap()));
+    let lines =
+        Vec::from_iter(cluster.ctl_ok(&["export"]).lines().map(|it| serde_json::from_str::<Value>(it).unwrap()));
     let newest = &lines.iter().rfind(|line| line["type"] == "message").expect("a message")["id"];
     assert_eq!(lines.iter().filter(|line| line["type"] == "mark" && line["read"] == *newest).count(), READERS);
 
     leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
-    ctl(&cluster, "verify");
+    cluster.ctl_ok(&["verify"]);
 
     let seq = leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
     cluster.kill(Member::Node(1));
     cluster.start(Member::Node(1));
     cluster.wait_ready(Member::Node(1)).await;
-    ctl(&cluster, "verify");
+    cluster.ctl_ok(&["verify"]);
     assert_eq!(listed_at(&cluster, group, seq).await, READERS);
 
     leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
@@ -133,6 +128,6 @@ async fn a_node_uses_no_journal_while_one_of_its_slots_is_copied() {
     let (moved, ()) = tokio::join!(moving, meanwhile);
     assert!(moved.as_ref().is_ok_and(|it| it.status.success()), "{moved:?}");
     assert_eq!(listed_at(&cluster, group, seq).await, READERS);
-    ctl(&cluster, "verify");
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }

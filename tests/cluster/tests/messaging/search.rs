@@ -161,8 +161,7 @@ async fn the_index_comes_back_after_a_crash_and_a_move_and_a_store_that_fails_le
     let sql = cluster.sql(from).await;
     let slots: Vec<String> =
         sql.query(held, &[]).await.unwrap().iter().map(|row| row.get::<_, i32>(0).to_string()).collect();
-    let moved = cluster.ctl(&["move", &slots.join(","), "--to", &(3 - from).to_string()]);
-    assert!(moved.status.success(), "{moved:?}");
+    cluster.ctl_ok(&["move", &slots.join(","), "--to", &(3 - from).to_string()]);
     assert_eq!(found(&mut ana, needle.clone()).await, all);
     finds_people(&mut ana, "an", &[me]).await;
     index_empties(&cluster, from).await;

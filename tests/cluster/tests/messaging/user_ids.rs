@@ -91,8 +91,7 @@ async fn ids_come_back_on_every_way_out_of_a_process_that_has_never_read_them() 
     let refused = ana.try_send(message(nobody, "n", "hello?")).await.expect_err("there is no such user");
     assert_eq!(refused.code, ErrorCode::BadRequest);
 
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 

@@ -189,7 +189,7 @@ async fn push_service_is_in_trouble(watched: &Watched, fcm: &FakeFcm, mut ana: C
         }
     };
     tokio::join!(watched.raised_by(late, &FCM_IS_SLOW), watched.raised(&FCM_IS_DOWN));
-    assert!(watched.cluster.ctl(&["queue", "drop", "push", "--all"]).status.success());
+    watched.cluster.ctl_ok(&["queue", "drop", "push", "--all"]);
     watched.cleared(&FCM_IS_DOWN).await;
     watched.cleared(&FCM_IS_SLOW).await;
 }

@@ -14,7 +14,7 @@ use std::{
 };
 
 use serde_json::Value;
-use tertulia_test_support::{Builder, Cluster};
+use tertulia_test_support::{Builder, Cluster, succeeded};
 
 fn small() -> Builder {
     Cluster::builder().nodes(1).routers(1).stores(2).slots(8).patient()
@@ -68,10 +68,7 @@ async fn import(cluster: &Cluster, lines: &str) -> u64 {
 }
 
 async fn succeed(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = finish(start_ctl(cluster, arguments), Vec::new()).await;
-    let (out, errors) = (String::from_utf8(output.stdout).unwrap(), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{arguments:?}: {out}{errors}");
-    out
+    succeeded(&cluster.ctl_async(arguments).await)
 }
 
 async fn export(cluster: &Cluster) -> String {

@@ -5,15 +5,8 @@ use tertulia_test_support::{Cluster, Member, eventually};
 
 use crate::fixtures::chatting::Chatting;
 
-fn ctl(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.ctl(arguments);
-    let (text, complaint) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "tertuliactl {}: {complaint}\n{text}", arguments.join(" "));
-    text.into_owned()
-}
-
 fn json(cluster: &Cluster, arguments: &[&str]) -> Value {
-    serde_json::from_str(&ctl(cluster, arguments)).expect("JSON")
+    serde_json::from_str(&cluster.ctl_ok(arguments)).expect("JSON")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -23,7 +16,7 @@ async fn a_node_joins_another_is_drained_and_removed_under_load() {
 
     let fourth = cluster.configure_node(1);
     cluster.start(fourth);
-    let said = ctl(&cluster, &["join", "node-4"]);
+    let said = cluster.ctl_ok(&["join", "node-4"]);
     assert!(said.contains("node-4 owns"), "{said}");
     let serves_some = async || (cluster.slots_serving(4).await >= 10.0).then_some(());
     eventually("it to serve a third of the slots of its home store", serves_some).await;
@@ -36,18 +29,18 @@ async fn a_node_joins_another_is_drained_and_removed_under_load() {
 
     let refused = cluster.ctl(&["remove", "node-1", "--yes"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("run tertuliactl drain node-1 first"));
-    ctl(&cluster, &["drain", "node-1"]);
+    cluster.ctl_ok(&["drain", "node-1"]);
     eventually("it to serve nothing", async || (cluster.slots_serving(1).await == 0.0).then_some(())).await;
     assert_eq!(cluster.ctl(&["plan"]).status.code(), Some(0), "nothing is left to do");
-    ctl(&cluster, &["drain", "node-1", "--undo"]);
+    cluster.ctl_ok(&["drain", "node-1", "--undo"]);
     eventually("it to have its share again", async || (cluster.slots_serving(1).await > 0.0).then_some(())).await;
-    ctl(&cluster, &["weight", "node-3", "0.25"]);
+    cluster.ctl_ok(&["weight", "node-3", "0.25"]);
     let nodes = json(&cluster, &["nodes", "--json"]);
     let owned = |id: usize| nodes[id - 1]["slots_owned"].as_u64().expect("a number");
     assert!(owned(3) < owned(1) && owned(3) > 0, "{nodes}");
 
-    ctl(&cluster, &["drain", "2"]);
-    ctl(&cluster, &["remove", "2", "--yes"]);
+    cluster.ctl_ok(&["drain", "2"]);
+    cluster.ctl_ok(&["remove", "2", "--yes"]);
     assert!(cluster.terminate(Member::Node(2)).await.success());
     let nodes = json(&cluster, &["nodes", "--json"]);
     assert_eq!(nodes.as_array().map(Vec::len), Some(3), "{nodes}");

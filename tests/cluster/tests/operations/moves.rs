@@ -1,37 +1,24 @@
 //! Slots move between stores while people chat, and nobody notices.
 
-use std::{collections::BTreeSet, process::Output, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use crate::fixtures::chatting::Chatting;
 use tertulia_shard_map::ClusterId;
-use tertulia_test_support::{Cluster, Member, eventually, eventually_within};
+use tertulia_test_support::{Cluster, Member, eventually, eventually_within, succeeded};
 
 /// Half of them move.
 const SLOTS: u32 = 16;
 /// Dozens of tables, each with a worker of its own, on whatever disk there is.
 const COPIES_WITHIN: Duration = Duration::from_secs(60);
 
-async fn cluster() -> Arc<Cluster> {
-    Arc::new(Cluster::builder().patient().nodes(3).stores(2).slots(SLOTS).start().await)
-}
-
-/// Without keeping this thread from what others do.
-async fn ctl(cluster: &Arc<Cluster>, arguments: &[&str]) -> Output {
-    let (cluster, arguments) = (cluster.clone(), arguments.iter().map(ToString::to_string).collect::<Vec<_>>());
-    let run = move || cluster.ctl(&arguments.iter().map(String::as_str).collect::<Vec<_>>());
-    tokio::task::spawn_blocking(run).await.expect("the command runs")
-}
-
-fn succeeded(output: &Output) -> String {
-    let (out, complaints) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{out}{complaints}");
-    out.into_owned()
+async fn cluster() -> Cluster {
+    Cluster::builder().patient().nodes(3).stores(2).slots(SLOTS).start().await
 }
 
 /// By store, as the map has them.
-async fn slots_of(cluster: &Arc<Cluster>, store: u64) -> BTreeSet<u64> {
+async fn slots_of(cluster: &Cluster, store: u64) -> BTreeSet<u64> {
     let map: serde_json::Value =
-        serde_json::from_str(&succeeded(&ctl(cluster, &["map", "--json"]).await)).expect("JSON");
+        serde_json::from_str(&succeeded(&cluster.ctl_async(&["map", "--json"]).await)).expect("JSON");
     let slots = map["slots"].as_array().expect("slots");
     slots.iter().filter(|it| it["store"] == store).filter_map(|it| it["slot"].as_u64()).collect()
 }
@@ -41,7 +28,7 @@ fn list(slots: &BTreeSet<u64>) -> String {
 }
 
 /// What moves leave behind in a store: nothing, but for the marks.
-async fn assert_clean(cluster: &Arc<Cluster>, store: u32, gone: &BTreeSet<u64>) {
+async fn assert_clean(cluster: &Cluster, store: u32, gone: &BTreeSet<u64>) {
     let client = cluster.sql(store).await;
     let objects = "SELECT (SELECT count(*) FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid \
                             WHERE d.datname = current_database()) + (SELECT count(*) FROM pg_publication) \
@@ -65,14 +52,14 @@ async fn slots_move_to_another_store_and_back_under_chat() {
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
 
-    let moved = ctl(&cluster, &["move", &list(&moving), "--to", "2", "--slots-per-move", "4"]).await;
+    let moved = cluster.ctl_async(&["move", &list(&moving), "--to", "2", "--slots-per-move", "4"]).await;
     assert_eq!(succeeded(&moved), format!("{} slots have moved\n", moving.len()));
     assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
     assert_clean(&cluster, 1, &moving).await;
     assert_clean(&cluster, 2, &BTreeSet::new()).await;
 
     // The plan wants what was there before, or as good.
-    let back = ctl(&cluster, &["rebalance", "--at-most", "2", "--slots-per-move", "4", "--json"]).await;
+    let back = cluster.ctl_async(&["rebalance", "--at-most", "2", "--slots-per-move", "4", "--json"]).await;
     let ended: serde_json::Value = serde_json::from_str(&succeeded(&back)).expect("JSON");
     assert!(ended.as_array().is_some_and(|it| it.iter().any(|it| it["ended"] == "moved")), "{ended}");
     let (here, there) = (slots_of(&cluster, 1).await, slots_of(&cluster, 2).await);
@@ -85,17 +72,17 @@ async fn slots_move_to_another_store_and_back_under_chat() {
 
 #[tokio::test]
 async fn stores_are_converted_under_chat_and_slots_move_between_all_layouts() {
-    let cluster = Arc::new(Cluster::builder().patient().nodes(2).stores(2).slots(8).start_unconverted().await);
+    let cluster = Cluster::builder().patient().nodes(2).stores(2).slots(8).start_unconverted().await;
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
     let move_to = async |store: u32| {
-        succeeded(&ctl(&cluster, &["move", &list(&moving), "--to", &store.to_string()]).await);
+        succeeded(&cluster.ctl_async(&["move", &list(&moving), "--to", &store.to_string()]).await);
         assert_clean(&cluster, 3 - store, &moving).await;
-        succeeded(&ctl(&cluster, &["verify", "--no-rest"]).await);
+        succeeded(&cluster.ctl_async(&["verify", "--no-rest"]).await);
     };
-    let convert = async |store| succeeded(&ctl(&cluster, &["store", "convert", store, "--yes"]).await);
+    let convert = async |store| succeeded(&cluster.ctl_async(&["store", "convert", store, "--yes"]).await);
     move_to(2).await;
-    let unconfirmed = ctl(&cluster, &["store", "convert", "2"]).await;
+    let unconfirmed = cluster.ctl_async(&["store", "convert", "2"]).await;
     assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("store 2 will wait"), "{unconfirmed:?}");
     assert!(convert("2").await.contains("is converted"));
     assert!(convert("2").await.contains("already"));
@@ -120,14 +107,14 @@ async fn stores_are_converted_under_chat_and_slots_move_between_all_layouts() {
 #[tokio::test]
 async fn a_move_goes_on_under_another_leader() {
     let slow = Cluster::builder().nodes(3).stores(2).slots(SLOTS).set("node.move_bytes_per_second", 65_536);
-    let cluster = Arc::new(slow.start().await);
+    let cluster = slow.start().await;
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
     cluster.inflate_logs(1).await;
     let slots = list(&moving);
     // Stalls apart, all of them go in one move.
     let command = ["move", slots.as_str(), "--to", "2", "--slots-per-move", "32"];
-    let (moved, id) = tokio::join!(ctl(&cluster, &command), async {
+    let (moved, id) = tokio::join!(cluster.ctl_async(&command), async {
         let id = copying(&cluster).await;
         let leader = leader(&cluster).await;
         cluster.kill(leader);
@@ -149,13 +136,13 @@ async fn a_move_goes_on_under_another_leader() {
 #[tokio::test]
 async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_that_a_crash_has_stranded() {
     let slow = Cluster::builder().patient().nodes(3).stores(2).slots(SLOTS).set("node.move_bytes_per_second", 131_072);
-    let cluster = Arc::new(slow.start().await);
+    let cluster = slow.start().await;
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
     cluster.inflate_logs(1).await;
     let slots = list(&moving);
     let command = ["move", slots.as_str(), "--to", "2", "--slots-per-move", "32"];
-    let (aborted, ()) = tokio::join!(ctl(&cluster, &command), async {
+    let (aborted, ()) = tokio::join!(cluster.ctl_async(&command), async {
         let id = copying(&cluster).await;
         // As if a table were being copied. Another subscriber's slot must stay, and is dropped here once the move has ended.
         let source = cluster.sql(1).await;
@@ -174,7 +161,7 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
             drop(holder);
         });
         let abort = ["abort", &id];
-        succeeded(&tokio::join!(ctl(&cluster, &abort), says_so).0);
+        succeeded(&tokio::join!(cluster.ctl_async(&abort), says_so).0);
     });
     let complaints = String::from_utf8_lossy(&aborted.stderr);
     assert!(aborted.status.code() == Some(1) && complaints.contains("an operator wanted it"), "{complaints}");
@@ -190,7 +177,7 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
     let target = cluster.sql(2).await;
     let before: Option<i32> = target.query_one(fill, &[]).await.expect("it answers").get(0);
 
-    let (moved, id) = tokio::join!(ctl(&cluster, &command), async {
+    let (moved, id) = tokio::join!(cluster.ctl_async(&command), async {
         // What a crash of the target leaves where it comes between a table's last step and the note of it.
         let strand = "UPDATE pg_subscription_rel SET srsubstate = 'f' WHERE srrelid = \
                       (SELECT min(srrelid) FROM pg_subscription_rel WHERE srsubstate = 'r') AND srsubstate = 'r'";
@@ -210,11 +197,11 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
 
 #[tokio::test]
 async fn a_move_that_has_stalled_is_begun_again() {
-    let cluster = Arc::new(Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2).start().await);
+    let cluster = Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2).start().await;
     let (slots, source) = (list(&slots_of(&cluster, 1).await), cluster.sql(1).await);
     source.batch_execute("ALTER FUNCTION seal_slots RENAME TO out_of_order").await.unwrap();
     let command = ["move", &slots, "--to", "2"];
-    let (moved, ()) = tokio::join!(ctl(&cluster, &command), async {
+    let (moved, ()) = tokio::join!(cluster.ctl_async(&command), async {
         let has_stalled =
             async || moves(&cluster).await.iter().any(|it| it["step"] == "aborted (it took too long)").then_some(());
         eventually_within("the move to stall", COPIES_WITHIN, has_stalled).await;
@@ -227,14 +214,14 @@ async fn a_move_that_has_stalled_is_begun_again() {
 
 #[tokio::test]
 async fn the_command_watches_a_move_through_a_restart_of_all_nodes() {
-    let cluster = Arc::new(Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2).start().await);
+    let cluster = Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2).start().await;
     let (slots, target) = (list(&slots_of(&cluster, 1).await), cluster.sql(2).await);
     target.batch_execute("BEGIN; LOCK slot_move IN SHARE MODE").await.unwrap();
     let command = ["move", &slots, "--to", "2"];
-    let (moved, ()) = tokio::join!(ctl(&cluster, &command), async {
+    let (moved, ()) = tokio::join!(cluster.ctl_async(&command), async {
         eventually("the move to begin", async || moves(&cluster).await.pop()).await;
         cluster.kill(Member::Node(1));
-        assert!(!ctl(&cluster, &["moves"]).await.status.success(), "nobody answers");
+        assert!(!cluster.ctl_async(&["moves"]).await.status.success(), "nobody answers");
         drop(target);
         cluster.start(Member::Node(1));
     });
@@ -245,17 +232,17 @@ async fn the_command_watches_a_move_through_a_restart_of_all_nodes() {
 #[tokio::test]
 async fn a_store_that_seals_slowly_gets_the_time_that_is_configured() {
     let builder = Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2);
-    let cluster = Arc::new(builder.set("node.move_sealed_ms", 60_000).start().await);
+    let cluster = builder.set("node.move_sealed_ms", 60_000).start().await;
     let longer_than_the_default = "
         CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.7); RETURN NEW; END';
         CREATE TRIGGER linger BEFORE UPDATE ON slot_fence FOR EACH ROW WHEN (NEW.sealed) EXECUTE FUNCTION linger()";
     cluster.sql(1).await.batch_execute(longer_than_the_default).await.unwrap();
-    succeeded(&ctl(&cluster, &["move", &list(&slots_of(&cluster, 1).await), "--to", "2"]).await);
+    succeeded(&cluster.ctl_async(&["move", &list(&slots_of(&cluster, 1).await), "--to", "2"]).await);
     assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
 }
 
 /// Waits until some slots of a move are copied; its id.
-async fn copying(cluster: &Arc<Cluster>) -> u64 {
+async fn copying(cluster: &Cluster) -> u64 {
     eventually_within("slots to be copied", COPIES_WITHIN, async || {
         let moves = moves(cluster).await;
         let is_copied = moves.first().is_some_and(|it| it["progress"]["slots_copied"].as_u64() > Some(0));
@@ -264,15 +251,15 @@ async fn copying(cluster: &Arc<Cluster>) -> u64 {
     .await
 }
 
-async fn leader(cluster: &Arc<Cluster>) -> Member {
-    let told = succeeded(&ctl(cluster, &["raft", "members", "--json"]).await);
+async fn leader(cluster: &Cluster) -> Member {
+    let told = succeeded(&cluster.ctl_async(&["raft", "members", "--json"]).await);
     let members: Vec<serde_json::Value> = serde_json::from_str(&told).expect("JSON");
     let leader = members.iter().find(|it| it["leads"] == true).and_then(|it| it["node"].as_u64());
     Member::Node(leader.and_then(|id| u32::try_from(id).ok()).expect("one leads"))
 }
 
-async fn moves(cluster: &Arc<Cluster>) -> Vec<serde_json::Value> {
-    let told = ctl(cluster, &["moves", "--json"]).await;
+async fn moves(cluster: &Cluster) -> Vec<serde_json::Value> {
+    let told = cluster.ctl_async(&["moves", "--json"]).await;
     serde_json::from_slice(&told.stdout).unwrap_or_default()
 }
 
@@ -282,7 +269,7 @@ async fn a_copy_that_differs_never_becomes_the_data_and_what_a_late_driver_left_
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
     cluster.spoil_copies(2).await;
-    let refused = ctl(&cluster, &["move", &list(&moving), "--to", "2", "--slots-per-move", "32"]).await;
+    let refused = cluster.ctl_async(&["move", &list(&moving), "--to", "2", "--slots-per-move", "32"]).await;
     let complaints = String::from_utf8_lossy(&refused.stderr);
     assert!(refused.status.code() == Some(1) && complaints.contains("the copy differs"), "{complaints}");
     assert_eq!(slots_of(&cluster, 1).await, moving);
@@ -293,9 +280,9 @@ async fn a_copy_that_differs_never_becomes_the_data_and_what_a_late_driver_left_
     what_a_late_driver_left_is_swept(&cluster).await;
 }
 
-async fn what_a_late_driver_left_is_swept(cluster: &Arc<Cluster>) {
+async fn what_a_late_driver_left_is_swept(cluster: &Cluster) {
     let map: serde_json::Value =
-        serde_json::from_str(&succeeded(&ctl(cluster, &["map", "--json"]).await)).expect("JSON");
+        serde_json::from_str(&succeeded(&cluster.ctl_async(&["map", "--json"]).await)).expect("JSON");
     let id: ClusterId = map["cluster"].as_str().and_then(|id| id.parse().ok()).expect("the cluster's id");
     let end = u32::from_be_bytes(id.to_bytes()[12..].try_into().expect("four bytes"));
     let stray = format!("tertulia_move_{end:08x}_999_1");

@@ -7,7 +7,9 @@ use std::{
 };
 
 use serde_json::Value;
-use tertulia_test_support::{Client, Cluster, DEADLINE, Member, PortBlock, SLOTS, becomes, client, eventually, within};
+use tertulia_test_support::{
+    Client, Cluster, DEADLINE, Member, PortBlock, SLOTS, becomes, client, eventually, succeeded, within,
+};
 use tertulia_wire::client::Format;
 
 /// Wants `scripts/lib/base.sh`, a data folder and an address.
@@ -21,12 +23,6 @@ trap 'stop_process redis' EXIT
 start redis
 wait_until redis is_ready redis
 "#;
-
-fn stdout(output: &Output) -> String {
-    let said = [&output.stdout, &output.stderr].map(|said| String::from_utf8_lossy(said));
-    assert!(output.status.success(), "{}", said.concat());
-    String::from_utf8(output.stdout.clone()).unwrap()
-}
 
 fn keys(value: &Value) -> BTreeSet<&str> {
     value.as_object().unwrap().keys().map(String::as_str).collect()
@@ -43,7 +39,7 @@ fn into_a_closed_pipe(cluster: &Cluster, arguments: &[&str]) -> Output {
 #[tokio::test]
 async fn an_operator_sees_the_nodes_and_who_owns_what() {
     let cluster = Cluster::builder().patient().start().await;
-    let again = stdout(&cluster.ctl(&["init"]));
+    let again = cluster.ctl_ok(&["init"]);
     assert!(again.starts_with("already initialised"), "{again}");
 
     // A node that stalls for a second causes an election.
@@ -56,7 +52,7 @@ async fn an_operator_sees_the_nodes_and_who_owns_what() {
     let nodes = status["nodes"].as_array().unwrap();
     assert_eq!(nodes.iter().map(|node| node["slots_serving"].as_u64().unwrap()).sum::<u64>(), u64::from(SLOTS));
 
-    let map: Value = serde_json::from_str(&stdout(&cluster.ctl(&["map", "--json"]))).unwrap();
+    let map: Value = serde_json::from_str(&cluster.ctl_ok(&["map", "--json"])).unwrap();
     let slots = map["slots"].as_array().unwrap();
     assert_eq!(slots.len(), SLOTS as usize);
     assert!(
@@ -84,7 +80,7 @@ async fn an_operator_sees_the_nodes_and_who_owns_what() {
 #[tokio::test]
 async fn a_token_of_the_operators_command_is_the_user_that_the_sign_in_gives() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
-    let token = stdout(&cluster.ctl(&["token", "Ana"]));
+    let token = cluster.ctl_ok(&["token", "Ana"]);
     let mut session = Client::connect(&cluster.ws_url(1), Format::Json).await;
     let welcome = session.hello(client::hello(token.trim())).await;
     assert_eq!(welcome.user.user_id, cluster.login("ana").await.user);
@@ -200,7 +196,7 @@ async fn bench(cluster: &Cluster, arguments: &[&str]) -> Value {
         command.args(["--store", &cluster.dsn(number)]);
     }
     let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().unwrap();
-    serde_json::from_str(&stdout(&output)).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)))
+    serde_json::from_str(&succeeded(&output)).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)))
 }
 
 /// A run in which `counted` is above twenty. How long that takes is up to the machine.
@@ -257,8 +253,7 @@ async fn the_bench_makes_the_traffic_of_apps_and_every_mark_is_confirmed() {
         let has_measured = report["acked_per_s"].as_f64() > Some(0.0);
         assert_eq!(report["written_per_message"]["wal_bytes"].as_f64() > Some(0.0), has_measured, "{report}");
     }
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "{}", stdout(&verified));
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 
@@ -273,8 +268,8 @@ async fn the_bench_has_groups_old_conversations_and_sessions_that_come_back() {
     bench_of_some(&cluster, "reads", &["--reads", "2", "--read", "mailbox", "--old", "3", "--pairs", "3"]).await;
     cluster.wait_for_level().await;
     bench_of_some(&cluster, "reads", &["--reads", "600", "--read", "search", "--old", "1", "--pairs", "1"]).await;
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "as the cluster would have written them: {}", stdout(&verified));
+    // The rows must be as the cluster would have written them.
+    cluster.ctl_ok(&["verify"]);
 
     let back = ["--idle", "41", "--seconds", "1", "--all-routers", "--back", "--rate", "20", "--pairs", "4"];
     let idle = bench(&cluster, &[&back[..], &["--mailbox", "4"]].concat()).await;

@@ -6,11 +6,6 @@ use tertulia_test_support::{Cluster, Member, becomes, eventually};
 
 const NODE: Member = Member::Node(1);
 
-fn ctl(cluster: &Cluster, arguments: &[&str]) {
-    let output = cluster.ctl(arguments);
-    assert!(output.status.success(), "{arguments:?}: {output:?}");
-}
-
 fn edit_config(cluster: &Cluster, from: &str, to: &str) {
     let text = fs::read_to_string(cluster.config_path()).unwrap();
     assert!(text.contains(from));
@@ -38,10 +33,10 @@ async fn search_path_places_new_stores_and_leaves_existing_ones() {
     cluster.restart(Member::Router(1)).await;
     assert_eq!(send(&cluster, "private").await, 1);
     // One of the two moves takes the message along.
-    ctl(&cluster, &["move", "0,1", "--to", "2"]);
-    ctl(&cluster, &["move", "0,1", "--to", "1"]);
-    ctl(&cluster, &["verify"]);
-    ctl(&cluster, &["restore-point", "moved"]);
+    cluster.ctl_ok(&["move", "0,1", "--to", "2"]);
+    cluster.ctl_ok(&["move", "0,1", "--to", "1"]);
+    cluster.ctl_ok(&["verify"]);
+    cluster.ctl_ok(&["restore-point", "moved"]);
     let log = cluster.log(NODE);
     assert!(log.contains(r#""parameter":"application_name""#) && !log.contains("ignoring search_path"), "{log}");
 
@@ -54,7 +49,7 @@ async fn search_path_places_new_stores_and_leaves_existing_ones() {
     }
     cluster.restart(NODE).await;
     assert_eq!(send(&cluster, "public").await, 2);
-    ctl(&cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
     assert_eq!(schemas(&cluster, 1).await, ["public"]);
     assert!(cluster.log(NODE).contains("ignoring search_path"));
 }
@@ -83,5 +78,5 @@ async fn a_deposed_primary_is_refused_with_a_reason_and_an_upgraded_one_is_used(
     cluster.start(Member::Standby);
     becomes("readiness", (200, String::new()), async || readiness("warnings").await).await;
     assert_eq!(send(&cluster, "upgraded").await, 3);
-    ctl(&cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
 }

@@ -1,6 +1,6 @@
 //! `tertuliactl verify`: finds nothing in what a cluster has written, and everything that is then broken.
 
-use std::{collections::BTreeMap, process::Output, sync::Arc};
+use std::collections::BTreeMap;
 
 use crate::fixtures::chatting::Chatting;
 use serde_json::Value;
@@ -19,16 +19,9 @@ use tertulia_wire::{
 
 const SLOTS: u32 = 16;
 
-/// Without keeping this thread from what others do.
-async fn ctl(cluster: &Arc<Cluster>, arguments: &[&str]) -> Output {
-    let (cluster, arguments) = (cluster.clone(), arguments.iter().map(ToString::to_string).collect::<Vec<_>>());
-    let run = move || cluster.ctl(&arguments.iter().map(String::as_str).collect::<Vec<_>>());
-    tokio::task::spawn_blocking(run).await.expect("the command runs")
-}
-
 /// The exit code and what is told.
-async fn verify(cluster: &Arc<Cluster>, more: &[&str]) -> (i32, Value) {
-    let output = ctl(cluster, &[&["verify", "--json", "--no-rest"], more].concat()).await;
+async fn verify(cluster: &Cluster, more: &[&str]) -> (i32, Value) {
+    let output = cluster.ctl_async(&[&["verify", "--json", "--no-rest"], more].concat()).await;
     let complaints = String::from_utf8_lossy(&output.stderr);
     let told = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {complaints}"));
     (output.status.code().expect("it ends by itself"), told)
@@ -51,7 +44,7 @@ fn list(slots: impl Iterator<Item = Slot>) -> String {
 
 /// What a scene leaves behind.
 struct Scene {
-    cluster: Arc<Cluster>,
+    cluster: Cluster,
     /// Ana's and Bea's: messages of Ana's at seq 1 to 5.
     direct: ConversationId,
     ana: UserId,
@@ -68,7 +61,7 @@ impl Scene {
     /// a note to oneself; edits, deletions, reactions and marks.
     async fn play() -> Self {
         let builder = Cluster::builder().nodes(3).stores(2).slots(SLOTS).with_standby().patient();
-        let cluster = Arc::new(builder.set("node.fanout_limit", 4).start().await);
+        let cluster = builder.set("node.fanout_limit", 4).start().await;
         let mut people = Vec::new();
         for (number, name) in ["ana", "bea", "caro", "dan", "eva", "flo"].into_iter().enumerate() {
             people.push(Actor::connect(&cluster, 1 + number as u32 % 2, name, Transport::NativeJson).await);
@@ -148,7 +141,7 @@ impl Scene {
     }
 
     async fn store_of(&self, slot: Slot) -> u32 {
-        let output = ctl(&self.cluster, &["map", "--json"]).await;
+        let output = self.cluster.ctl_async(&["map", "--json"]).await;
         let map: Value = serde_json::from_slice(&output.stdout).expect("JSON");
         map["slots"][slot.index()]["store"].as_u64().expect("a store") as u32
     }
@@ -207,7 +200,7 @@ async fn what_a_cluster_has_written_holds_and_each_thing_that_is_broken_is_found
     for check in told["checks"].as_array().expect("checks") {
         assert!(check["checked"].as_u64() > Some(0), "nothing of it was there to be checked: {check}");
     }
-    let text = ctl(&scene.cluster, &["verify", "--no-rest"]).await;
+    let text = scene.cluster.ctl_async(&["verify", "--no-rest"]).await;
     let text = String::from_utf8(text.stdout).expect("text");
     assert!(text.ends_with("everything holds\n"), "{text}");
 
@@ -380,7 +373,7 @@ async fn broken_inboxes(scene: &Scene) {
 
 #[tokio::test]
 async fn people_who_chat_and_slots_that_change_hands_are_no_violations() {
-    let cluster = Arc::new(Cluster::builder().patient_with_moves().nodes(3).stores(2).slots(SLOTS).start().await);
+    let cluster = Cluster::builder().patient_with_moves().nodes(3).stores(2).slots(SLOTS).start().await;
     let chatting = Chatting::start(&cluster).await;
     let held = verify(&cluster, &[]).await;
     assert_eq!(held.0, 0, "while people chat: {:#}", held.1);
@@ -388,7 +381,7 @@ async fn people_who_chat_and_slots_that_change_hands_are_no_violations() {
 
     let all = format!("0-{}", SLOTS - 1);
     let moving = ["move", all.as_str(), "--to", "2", "--slots-per-move", "4"];
-    let (moved, verified) = tokio::join!(ctl(&cluster, &moving), async {
+    let (moved, verified) = tokio::join!(cluster.ctl_async(&moving), async {
         let mut verified = Vec::new();
         for _ in 0..3 {
             verified.push(verify(&cluster, &[]).await);
@@ -406,7 +399,7 @@ async fn people_who_chat_and_slots_that_change_hands_are_no_violations() {
 
 #[tokio::test]
 async fn damage_that_is_accepted_hides_nothing_that_comes_after() {
-    let cluster = Arc::new(Cluster::builder().nodes(1).routers(1).stores(1).start().await);
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
     let (mut ana, bruno) = (cluster.connect(1, "ana").await, cluster.login("bruno").await.user);
     for number in 0..6 {
         ana.send(bruno, &number.to_string(), "hello").await;
@@ -429,9 +422,9 @@ async fn damage_that_is_accepted_hides_nothing_that_comes_after() {
 
 #[tokio::test]
 async fn a_store_that_is_away_is_told_and_is_no_success() {
-    let cluster = Arc::new(Cluster::builder().nodes(1).routers(1).stores(2).slots(SLOTS).start().await);
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(2).slots(SLOTS).start().await;
     // All of it is in the store that stays. Else rows would be looked for, for as long as they might be late.
-    let map: Value = serde_json::from_slice(&ctl(&cluster, &["map", "--json"]).await.stdout).expect("JSON");
+    let map: Value = serde_json::from_slice(&cluster.ctl_async(&["map", "--json"]).await.stdout).expect("JSON");
     let slots = SlotCount::try_from(SLOTS).expect("a power of two");
     let stays = |slot: Slot| map["slots"][slot.index()]["store"] == 1;
     let is_there = |name: &String| stays(slots.of_user(name.parse::<DevName>().expect("a name").user_id()));
@@ -453,10 +446,10 @@ async fn a_store_that_is_away_is_told_and_is_no_success() {
     let (code, told) = verify(&cluster, &["--slots", &slot]).await;
     assert_eq!((code, &told["slots_checked"], &told["events"]), (0, &1.into(), &1.into()), "{told:#}");
     for wrong in ["16", "a"] {
-        let output = ctl(&cluster, &["verify", "--slots", wrong]).await;
+        let output = cluster.ctl_async(&["verify", "--slots", wrong]).await;
         assert_eq!(output.status.code(), Some(2), "{}", String::from_utf8_lossy(&output.stderr));
     }
     cluster.kill(Member::Node(1));
-    let output = ctl(&cluster, &["verify"]).await;
+    let output = cluster.ctl_async(&["verify"]).await;
     assert_eq!(output.status.code(), Some(3), "{}", String::from_utf8_lossy(&output.stderr));
 }

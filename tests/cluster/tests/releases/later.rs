@@ -42,7 +42,6 @@ async fn an_event_of_a_kind_that_nobody_knows_reaches_everybody_in_its_place() {
     })
     .await;
     assert_eq!(row.unread, 2);
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }

@@ -44,8 +44,7 @@ async fn features_keep_their_promises_where_they_meet() {
         sanctions_reach_invitations_and_removals(&cluster),
         no_client_can_take_the_key_of_an_erasure(&cluster),
     );
-    let verified = cluster.ctl(&["verify"]);
-    assert!(verified.status.success(), "{verified:?}");
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 

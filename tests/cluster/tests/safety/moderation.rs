@@ -109,8 +109,7 @@ impl Stage {
     }
 
     fn ends_well(&self) {
-        let verified = self.cluster.ctl(&["verify", "--no-rest"]);
-        assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+        self.cluster.ctl_ok(&["verify", "--no-rest"]);
         assert_eq!(self.receiver.violations(), Vec::<String>::new());
         self.cluster.assert_no_errors();
     }

@@ -61,13 +61,6 @@ async fn job_when(cluster: &Cluster, path: &str, is_so: impl Fn(&Value) -> bool)
     .await
 }
 
-fn ctl(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.ctl(arguments);
-    let (said, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "tertuliactl {arguments:?}: {said}{errors}");
-    said.into_owned()
-}
-
 async fn is_stored(cluster: &Cluster, text: &str) -> bool {
     !(tables_with(cluster, 1, text).await.is_empty() && tables_with(cluster, 2, text).await.is_empty())
 }
@@ -82,5 +75,5 @@ async fn move_interrupted_job(cluster: &Cluster, person: &Person<'_>) {
             other_store = Some(other);
         }
     }
-    ctl(cluster, &["move", &slot, "--to", other_store.expect("the job was interrupted")]);
+    cluster.ctl_ok(&["move", &slot, "--to", other_store.expect("the job was interrupted")]);
 }

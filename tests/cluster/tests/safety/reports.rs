@@ -207,8 +207,7 @@ async fn the_queue_has_all_slots_in_order_also_after_a_move(stage: &Stage) {
 
     let sql = stage.cluster.sql(1).await;
     let slot: i32 = sql.query_one("SELECT min(slot) FROM report", &[]).await.unwrap().get(0);
-    let moved = stage.cluster.ctl(&["move", &slot.to_string(), "--to", "2"]);
-    assert!(moved.status.success(), "{moved:?}");
+    stage.cluster.ctl_ok(&["move", &slot.to_string(), "--to", "2"]);
     assert_eq!(stage.queue("state=open").await, [earlier, filed].concat());
 }
 

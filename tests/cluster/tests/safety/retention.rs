@@ -25,12 +25,6 @@ pub async fn texts(actor: &mut Actor, conversation: ConversationId) -> Vec<Strin
     messages.filter_map(|it| it.content).collect()
 }
 
-fn succeeds(cluster: &Cluster, arguments: &[&str]) -> String {
-    let output = cluster.ctl(arguments);
-    assert!(output.status.success(), "{arguments:?}: {output:?}");
-    String::from_utf8(output.stdout).unwrap()
-}
-
 async fn rows(cluster: &Cluster, of: &str) -> i64 {
     let count = format!("SELECT count(*) FROM {of}");
     let in_store = async |store| cluster.sql(store).await.query_one(&count, &[]).await.unwrap().get::<_, i64>(0);
@@ -124,7 +118,7 @@ async fn messages_disappear_from_the_store_from_devices_and_with_their_last_mess
     ana.send_in(group, "newer", "newer").await;
     eventually("an expired message's file to go", async || (!curl(&[&of_last])).then_some(())).await;
     assert_eq!(ana.history(group).await.len(), 1);
-    succeeds(&cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 
@@ -191,8 +185,8 @@ async fn a_kind_keeps_its_number_of_messages_through_a_move_and_a_take_over_and_
         phone.client.conversation(group).unwrap().filter(|it| it.joined_seq == it.first_seq)
     })
     .await;
-    succeeds(&cluster, &["verify"]);
-    let exported = succeeds(&cluster, &["export"]);
+    cluster.ctl_ok(&["verify"]);
+    let exported = cluster.ctl_ok(&["export"]);
     let of_type = |kind: &str| exported.lines().filter(|line| line.contains(&format!(r#""type":"{kind}""#))).count();
     assert_eq!((of_type("conversation"), of_type("message"), of_type("reaction")), (2, 3 + 5, 0), "{exported}");
     cluster.assert_no_errors();

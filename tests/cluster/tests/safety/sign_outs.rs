@@ -131,8 +131,7 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
         map["slots"].as_array().unwrap().iter().find(|it| it["slot"] == slot).unwrap().clone()
     };
     let other_store = if place()["store"] == 1 { "2" } else { "1" };
-    let moved = cluster.ctl(&["move", &place()["slot"].to_string(), "--to", other_store]);
-    assert!(moved.status.success(), "{}", String::from_utf8_lossy(&moved.stderr));
+    cluster.ctl_ok(&["move", &place()["slot"].to_string(), "--to", other_store]);
     holds("after a move").await;
 
     // A sign-out in the middle of a take-over reaches a session that is attaching again.

@@ -126,7 +126,6 @@ pub async fn play(scenarios: &[Scenario], castings: &[Casting]) {
     let outcomes: Vec<Option<String>> = stream::iter(plays).buffer_unordered(AT_ONCE).collect().await;
     let failed: Vec<String> = outcomes.into_iter().flatten().collect();
     assert!(failed.is_empty(), "these failed: {failed:#?}");
-    let verified = cluster.ctl(&["verify", "--no-rest"]);
-    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.ctl_ok(&["verify", "--no-rest"]);
     cluster.assert_no_errors();
 }

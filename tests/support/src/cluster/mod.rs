@@ -4,6 +4,7 @@ pub(crate) mod app_ids;
 mod bucket;
 mod builder;
 mod clock;
+pub(crate) mod ctl;
 mod faults;
 mod inherited;
 mod releases;
@@ -231,11 +232,6 @@ impl Cluster {
     pub async fn sql_of_standby(&self, store: u32) -> tokio_postgres::Client {
         let connected = self.sql_at(Member::Standby, &config::store_database(store)).await;
         connected.unwrap_or_else(|error| panic!("store {store} of the standby: {error}"))
-    }
-
-    /// Runs `tertuliactl` with these arguments; its output.
-    pub fn ctl(&self, arguments: &[&str]) -> std::process::Output {
-        self.binary("tertuliactl").args(arguments).output().expect("tertuliactl starts")
     }
 
     async fn sql_database(&self, database: &str) -> Result<tokio_postgres::Client, tokio_postgres::Error> {

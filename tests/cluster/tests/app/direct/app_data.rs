@@ -60,11 +60,11 @@ async fn a_chat_about_a_thing_is_hidden_then_titled_stays_locked_and_goes_throug
     let locked = app.ok("POST", "/conversations?as_user=bea", group(json!({ "locked": true }))).await;
     assert_eq!(bea.ask("PATCH", &path_of(&locked["message"]), json!({ "temp_id": "n", "name": "mine" })).await.0, 403);
 
-    ctl(cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     let next = path_of(&app.get(&chat).await["settings"]["continued_in"]);
-    let (lines, file, copy) = (ctl(cluster, &["export"]), cluster.folder().join("all.jsonl"), &start(true).await);
+    let (lines, file, copy) = (cluster.ctl_ok(&["export"]), cluster.folder().join("all.jsonl"), &start(true).await);
     std::fs::write(&file, lines).unwrap();
-    ctl(copy, &["import", file.to_str().unwrap()]);
+    copy.ctl_ok(&["import", file.to_str().unwrap()]);
     for reader in [&app, &Caller::app(copy)] {
         let kept = reader.get(&next).await["settings"].take();
         for name in ["title", "picture_url", "app_data", "hidden_until_message"] {
@@ -72,12 +72,12 @@ async fn a_chat_about_a_thing_is_hidden_then_titled_stays_locked_and_goes_throug
         }
     }
 
-    ctl(cluster, &["user", "erase", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes"]);
     for path in [&chat, &next] {
         let all = json!([app.get(path).await, app.get(&format!("{path}/messages")).await]).to_string();
         assert!(all.contains("Lamp") && !all.contains("canary"), "{all}");
     }
-    ctl(cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 
@@ -181,7 +181,7 @@ async fn an_offer_keeps_its_app_data_and_its_files_through_edits_and_is_forwarde
     let session = cluster.connect(1, "id:bea").await;
     let uploads = session.welcome().uploads.as_ref().unwrap();
     assert!(uploads.max_bytes == 25 << 20 && uploads.content_types.iter().any(|it| it == "image/*"), "{uploads:?}");
-    ctl(cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 

@@ -81,16 +81,16 @@ async fn nothing_plain_of_a_user_is_stored_and_it_lasts_through_a_merge_a_deleti
     assert_eq!(app.write(&chat, "Your order has shipped").await, "ok");
     assert_eq!(guest.get("/sync?rev=0&previews=true").await["conversations"][0]["preview"]["encrypted"], true);
 
-    ctl(cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     let next = path_of(&app.get(&chat).await["settings"]["continued_in"]);
     assert_eq!(ana.write(&next, CANARY).await, "forbidden");
     app.ok("DELETE", &next, Value::Null).await;
     app.ok("PUT", "/direct/ana/bea", json!({})).await;
     assert_eq!(ana.write(&next, CANARY).await, "forbidden");
 
-    let (lines, file, copy) = (ctl(cluster, &["export"]), cluster.folder().join("all.jsonl"), &start(true).await);
+    let (lines, file, copy) = (cluster.ctl_ok(&["export"]), cluster.folder().join("all.jsonl"), &start(true).await);
     std::fs::write(&file, lines).unwrap();
-    ctl(copy, &["import", file.to_str().unwrap()]);
+    copy.ctl_ok(&["import", file.to_str().unwrap()]);
     let history = Caller::app(copy).get(&messages).await;
     assert_eq!(each(&history["events"], "content"), ["Hello", "Your order has shipped"]);
     assert_eq!(Caller::user(copy, "ana").await.write(&next, CANARY).await, "forbidden");

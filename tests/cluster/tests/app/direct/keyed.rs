@@ -64,7 +64,7 @@ async fn keyed_conversations_open_once_and_share_their_pairs_presence_and_blocks
     assert_eq!(bea.write(&one, "hi").await, "blocked");
     ana.ok("DELETE", "/blocks/bea", Value::Null).await;
     assert_eq!([bea.write(&one, "sorry").await, bea.write(&two, "hi").await], ["ok", "not_found"]);
-    ctl(cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
     assert_eq!(app.ok("PUT", "/direct/ana/bea", json!({ "key": "18" })).await["settings"]["key"], "18");
     assert_eq!(bea.write(&two, "hi").await, "ok");
     cluster.assert_no_errors();
@@ -89,7 +89,7 @@ async fn keyed_conversations_go_through_a_merge_an_erasure_and_an_export() {
         user.ok("POST", "/schedule", json!({ "send_at_ms": now_ms() + HOUR_MS, "message": message })).await;
     }
 
-    ctl(cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     let next = async |old: &Value| path_of(&ana.get(&path_of(old)).await["settings"]["continued_in"]);
     let new = next(&old).await;
     let settings = bea.get(&new).await["settings"].take();
@@ -114,13 +114,13 @@ async fn keyed_conversations_go_through_a_merge_an_erasure_and_an_export() {
     }
     let texts = async |app: &Caller<'_>| each(&app.get(&format!("{new}/messages")).await["events"], "content");
     becomes("the scheduled messages", ["Bea's", "the guest's"], async || texts(&app).await).await;
-    ctl(cluster, &["user", "erase", "bea", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "bea", "--yes"]);
     assert_eq!(texts(&app).await, ["the guest's"]);
 
-    let (lines, file, copy) = (ctl(cluster, &["export"]), cluster.folder().join("all.jsonl"), &start(false).await);
+    let (lines, file, copy) = (cluster.ctl_ok(&["export"]), cluster.folder().join("all.jsonl"), &start(false).await);
     std::fs::write(&file, &lines).unwrap();
     for _ in 0..2 {
-        ctl(copy, &["import", file.to_str().unwrap()]);
+        copy.ctl_ok(&["import", file.to_str().unwrap()]);
     }
     let imported = Caller::app(copy);
     assert_eq!(imported.get(&new).await, app.get(&new).await);
@@ -128,7 +128,7 @@ async fn keyed_conversations_go_through_a_merge_an_erasure_and_an_export() {
     let settings = imported.get(&met_again).await["settings"].take();
     assert_eq!([&settings["key"], &settings["type"]], ["17", "order"]);
     for cluster in [cluster, copy] {
-        ctl(cluster, &["verify"]);
+        cluster.ctl_ok(&["verify"]);
         cluster.assert_no_errors();
     }
 }

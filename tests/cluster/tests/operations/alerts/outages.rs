@@ -47,7 +47,7 @@ async fn a_router_that_trusts_no_node_raises_alerts_and_spends_the_error_budget(
     let folder = cluster.folder().join("other-pki").display().to_string();
     let authority = format!("{folder}/ca.pem");
     let (dir, ca_file) = (format!("tls.dir={folder}"), format!("tls.ca_file={authority}"));
-    assert!(cluster.ctl(&["--set", &dir, "--set", &ca_file, "pki"]).status.success());
+    cluster.ctl_ok(&["--set", &dir, "--set", &ca_file, "pki"]);
     watched.measures("tertulia:downtime:ratio == 0").await;
 
     let distrust = async {

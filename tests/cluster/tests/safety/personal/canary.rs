@@ -8,7 +8,7 @@ use tertulia_test_support::{Cluster, FakeFcm, Member, Receiver, eventually, even
 use zip::ZipArchive;
 
 use super::{
-    JOB_LIMIT, ask, ctl, granted, job_when,
+    JOB_LIMIT, ask, granted, job_when,
     person::{Person, conversation, in_bucket, message},
     with_files,
 };
@@ -49,8 +49,9 @@ async fn leave_traces(cluster: &Cluster, ana: &Person<'_>, bea: &Person<'_>) -> 
         bea.send_to(ana, json!({ "content": OTHERS, "attachments": [bea.upload("b.json", OTHERS).await] })).await;
     let file = ana.upload(&format!("{CANARY}.json"), &said("file")).await;
     ana.begin_upload("unfinished.json", CANARY).await;
-    let dead =
-        async || ctl(cluster, &["queue", "list", "push", "--json"]).contains(&ana.login.user.to_string()).then_some(());
+    let dead = async || {
+        cluster.ctl_ok(&["queue", "list", "push", "--json"]).contains(&ana.login.user.to_string()).then_some(())
+    };
     eventually("a notification that fails", dead).await;
 
     let direct = ana.send_to(bea, json!({ "content": said("first"), "attachments": [file] })).await;
@@ -173,7 +174,7 @@ async fn the_pseudonym_names_the_user(cluster: &Cluster, bea: &Person<'_>, trace
 
 fn the_export_has_all_of_it_and_nothing_of_others(cluster: &Cluster, ana: &Person<'_>) {
     let folder = tempfile::tempdir().unwrap();
-    let printed = ctl(cluster, &["user", "export", &ana.id, "--to", folder.path().to_str().unwrap()]);
+    let printed = cluster.ctl_ok(&["user", "export", &ana.id, "--to", folder.path().to_str().unwrap()]);
     let mut zip = ZipArchive::new(fs::File::open(printed.trim()).unwrap()).unwrap();
     let text = read_to_string(zip.by_name("data-0001.jsonl").unwrap()).unwrap();
     let lines: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
@@ -215,7 +216,7 @@ fn a_large_file_is_a_download_of_its_own(cluster: &Cluster, bea: &Person<'_>) {
     fs::create_dir_all(cluster.folder().join(&folder)).unwrap();
     fs::File::create(cluster.folder().join(folder).join("film.mp4")).unwrap().set_len(BYTES).unwrap();
     let to = tempfile::tempdir().unwrap();
-    let printed = ctl(cluster, &["user", "export", &bea.id, "--to", to.path().to_str().unwrap()]);
+    let printed = cluster.ctl_ok(&["user", "export", &bea.id, "--to", to.path().to_str().unwrap()]);
     let [film, zip] = printed.lines().collect::<Vec<_>>()[..] else { panic!("{printed}") };
     assert!(film.ends_with("-film.mp4") && fs::metadata(film).unwrap().len() == BYTES, "{printed}");
     assert_eq!(ZipArchive::new(fs::File::open(zip).unwrap()).unwrap().len(), 2);
@@ -319,9 +320,9 @@ async fn the_export_has_a_users_canary_and_after_the_erasure_no_byte_of_the_clus
     assert!(removed["dead_letters"].as_u64() > Some(0) && report["survives_restore"] == true, "{report}");
     assert!(removed.as_object().unwrap().keys().all(|place| MANUAL.contains(&format!("`{place}`"))), "{report}");
     assert_eq!(in_bucket("GET", &export["parts"][0]["url"], None).await, 404);
-    assert!(!ctl(&cluster, &["queue", "list", "push", "--json"]).contains(&ana.login.user.to_string()));
+    assert!(!cluster.ctl_ok(&["queue", "list", "push", "--json"]).contains(&ana.login.user.to_string()));
     let pseudonym = report["pseudonym"].as_str().unwrap();
-    assert_eq!(ctl(&cluster, &["user", "erasures"]).trim(), pseudonym);
+    assert_eq!(cluster.ctl_ok(&["user", "erasures"]).trim(), pseudonym);
 
     assert_eq!(webhook(&receiver, "user.erased").await["pseudonym"], pseudonym);
     let resolution = webhook(&receiver, "report.resolved").await["resolution"].take();
@@ -352,7 +353,7 @@ async fn the_export_has_a_users_canary_and_after_the_erasure_no_byte_of_the_clus
     // Neither the user's token nor the app's word brings the id back.
     assert_eq!(ask(&cluster, &ana.login.token, "GET", "/v1/profile", None).await.0, 403);
     bea.send_to(&ana, json!({ "content": "hello?" })).await;
-    ctl(&cluster, &["verify", "--no-rest"]);
+    cluster.ctl_ok(&["verify", "--no-rest"]);
     assert_eq!(stores_with(&cluster, CANARY).await, BTreeSet::new());
     let mut outside = files_of_cluster_with(&cluster, CANARY).await;
     outside.retain(|file| !file.contains("/postgres/"));

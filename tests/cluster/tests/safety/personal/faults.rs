@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tertulia_test_support::{Cluster, Member, eventually, eventually_within};
 
-use super::{JOB_LIMIT, SLOTS, ctl, granted, is_stored, job_when, move_interrupted_job, person::Person, with_files};
+use super::{JOB_LIMIT, SLOTS, granted, is_stored, job_when, move_interrupted_job, person::Person, with_files};
 use crate::messaging::cache::API_KEY;
 
 const CANARY: &str = "canary2342";
@@ -30,7 +30,7 @@ async fn an_erasure_outlives_its_router_its_node_a_move_and_a_restore() {
     let backup = cluster.copy_stores().await;
 
     let path = format!("/v1/app/users/{CANARY}/erasure");
-    ctl(&cluster, &["user", "erase", CANARY, "--yes", "--no-wait"]);
+    cluster.ctl_ok(&["user", "erase", CANARY, "--yes", "--no-wait"]);
     // It is claimed, and waits for commands under way.
     job_when(&cluster, &path, |it| it["survives_restore"] == true).await;
     cluster.kill(Member::Router(1));
@@ -52,7 +52,7 @@ async fn an_erasure_outlives_its_router_its_node_a_move_and_a_restore() {
     assert!(is_stored(&cluster, CANARY).await);
     std::fs::remove_dir_all(cluster.folder().join("data")).unwrap();
     ours.iter().for_each(|member| cluster.start(*member));
-    ctl(&cluster, &["init", "--adopt"]);
+    cluster.ctl_ok(&["init", "--adopt"]);
     let repeated = job_when(&cluster, &path, |it| it["state"] == "done").await;
     assert_eq!(repeated["started_at_ms"], report["started_at_ms"]);
     assert!(!is_stored(&cluster, CANARY).await);

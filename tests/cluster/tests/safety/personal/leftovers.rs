@@ -7,7 +7,6 @@ use tertulia_test_support::{Cluster, eventually};
 use zip::ZipArchive;
 
 use super::{
-    ctl,
     merge::{named, small},
     person::{conversation, in_bucket, message},
 };
@@ -58,12 +57,12 @@ async fn an_erasure_takes_edits_of_others_messages_and_settings_out_of_retries()
         async || bea.ask("PATCH", &settings, change("b", json!({ "description": "ours" }))).await.to_string();
     assert!(describe().await.contains("secret three"));
 
-    ctl(&cluster, &["user", "erase", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes"]);
     assert!(!describe().await.contains("secret"));
     let history = bea.history(&current).await;
     assert!(history[0]["deleted_at_ms"].is_i64() && history[1]["content"] == "Bea's again", "{history:?}");
     assert!(!is_stored(&cluster, "secret").await);
-    ctl(&cluster, &["verify"]);
+    cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
 
@@ -97,13 +96,13 @@ async fn what_has_expired_or_is_being_deleted_is_in_no_export() {
         cluster.sql(store).await.batch_execute(&raise).await.unwrap();
     }
     let folder = cluster.folder().join("export");
-    let part = ctl(&cluster, &["user", "export", "ana", "--to", folder.to_str().unwrap()]);
+    let part = cluster.ctl_ok(&["user", "export", "ana", "--to", folder.to_str().unwrap()]);
     let mut zip = ZipArchive::new(File::open(part.trim()).unwrap()).unwrap();
     let data = read_to_string(zip.by_name("data-0001.jsonl").unwrap()).unwrap();
     assert!(data.contains("kept") && !data.contains("expired") && !data.contains("deleted text"), "{data}");
 
     // The setting has outlasted its event, and is still hers.
-    ctl(&cluster, &["user", "erase", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes"]);
     assert!(!is_stored(&cluster, "Ana's address").await);
 }
 
@@ -114,7 +113,7 @@ async fn a_file_that_the_heir_adds_to_a_guests_message_can_be_downloaded() {
     let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
     let group = guest.append("POST", "/v1/conversations", json!({ "name": "us", "user_ids": ["bea"] })).await;
     let sent = guest.append("POST", &format!("{}/messages", conversation(&group)), json!({ "content": "soon" })).await;
-    ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     let file = ana.upload("a.json", "Ana's").await;
     ana.append("PUT", &message(&sent), json!({ "content": "here", "attachments": [file] })).await;
     let link = bea.get(&format!("{}/messages/{}/attachments/0", conversation(&group), sent["seq"])).await;

@@ -13,7 +13,7 @@ use tertulia_wire::client::ClientEventKind;
 use zip::ZipArchive;
 
 use super::{
-    JOB_LIMIT, SLOTS, ask, ctl, granted, is_stored, job_when, move_interrupted_job,
+    JOB_LIMIT, SLOTS, ask, granted, is_stored, job_when, move_interrupted_job,
     person::{Person, conversation, in_bucket, message},
     with_files,
 };
@@ -182,7 +182,7 @@ async fn a_merge_is_whole_for_everybody_and_a_second_one_an_export_and_an_erasur
     let mut guest = Actor::connect(&cluster, 1, "id:guest", Transport::NativeJson).await;
     let mut bea = Actor::connect(&cluster, 1, "id:bea", Transport::NativeMessagePack).await;
 
-    let said = ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    let said = cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     assert!(said.starts_with("guest is merged into ana\n") && said.contains("2  groups"), "{said}");
     guest.pushes_until_closed().await;
     let left = bea.hear(|push| event_of(push).filter(|it| it.kind == ClientEventKind::Left)?.merged.clone()).await;
@@ -193,17 +193,17 @@ async fn a_merge_is_whole_for_everybody_and_a_second_one_an_export_and_an_erasur
     let audit = granted(&cluster, API_KEY, "GET", "/v1/app/audit?action=merge", None).await;
     assert!(audit["entries"][0]["detail"].as_str().unwrap().contains("direct_conversations=3"), "{audit}");
     assert_eq!(ask(&cluster, API_KEY, "POST", MERGE, Some(json!({ "into": "bea" }))).await.0, 403);
-    assert!(ctl(&cluster, &["export"]).contains(r#""from":"guest","into":"ana""#));
+    assert!(cluster.ctl_ok(&["export"]).contains(r#""from":"guest","into":"ana""#));
 
     let zoe = named(&cluster, "zoe").await;
-    ctl(&cluster, &["user", "merge", "ana", "--into", "zoe", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "ana", "--into", "zoe", "--yes"]);
     zoe.append("PUT", &message(&before.in_own), json!({ "content": "as Zoe" })).await;
     assert_eq!(zoe.history(&before.to_bea).await[1]["content"], "to the guest");
     assert_eq!(refusal(&cluster, &zoe, "cai").await, "blocked");
     // What a stranger writes to the old id arrives with another run, by way of both merges.
     let late = named(&cluster, "eve").await.send_to(&before.guest, json!({ "content": "late" })).await;
     before.cai.ask("DELETE", "/v1/blocks/zoe", Value::Null).await;
-    ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     assert_eq!(zoe.history(&late).await[0]["content"], "late");
     zoe.send_to(&before.cai, json!({ "content": "the block has not come back" })).await;
     for (peer, event) in [("bea", &before.to_bea), ("eve", &late)] {
@@ -215,13 +215,13 @@ async fn a_merge_is_whole_for_everybody_and_a_second_one_an_export_and_an_erasur
     }
 
     let folder = cluster.folder().join("export");
-    let part = ctl(&cluster, &["user", "export", "zoe", "--to", folder.to_str().unwrap()]);
+    let part = cluster.ctl_ok(&["user", "export", "zoe", "--to", folder.to_str().unwrap()]);
     let mut zip = ZipArchive::new(File::open(part.trim()).unwrap()).unwrap();
     assert!(read_to_string(zip.by_name("data-0001.jsonl").unwrap()).unwrap().contains("to myself"));
-    ctl(&cluster, &["user", "erase", "zoe", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "zoe", "--yes"]);
     let history = before.bea.history(&before.in_own).await;
     assert_eq!(json!([history[1]["content"], history[2]["content"]]), json!([null, "unread"]));
-    assert_eq!(ctl(&cluster, &["user", "erasures"]).lines().count(), 3);
+    assert_eq!(cluster.ctl_ok(&["user", "erasures"]).lines().count(), 3);
     verified(&cluster).await;
     cluster.assert_no_errors();
 }
@@ -314,7 +314,7 @@ async fn an_erasure_of_the_heir_during_a_merge_erases_both() {
     let mailboxes = locked(&cluster, "inbox IN SHARE MODE").await;
     granted(&cluster, API_KEY, "POST", MERGE, Some(json!({ "into": "ana" }))).await;
     job_when(&cluster, MERGE, |it| it["committed"] == true).await;
-    ctl(&cluster, &["user", "erase", "ana", "--yes", "--no-wait"]);
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes", "--no-wait"]);
     assert_eq!(granted(&cluster, API_KEY, "GET", MERGE, None).await["state"], "running");
     assert!(is_stored(&cluster, CANARY).await);
     drop(mailboxes);
@@ -333,12 +333,12 @@ async fn an_erasure_of_a_former_id_takes_the_heirs_export_and_leaves_the_heirs_m
     let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
     let former = guest.send_to(&bea, json!({ "content": "as a guest" })).await;
     let own = ana.send_to(&bea, json!({ "content": "as Ana" })).await;
-    ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     granted(&cluster, API_KEY, "POST", "/v1/app/users/ana/exports", None).await;
     let export = job_when(&cluster, "/v1/app/users/ana/exports/latest", |it| it["state"] == "done").await;
     assert_eq!(in_bucket("GET", &export["parts"][0]["url"], None).await, 200);
 
-    ctl(&cluster, &["user", "erase", "guest", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "guest", "--yes"]);
     assert_eq!(in_bucket("GET", &export["parts"][0]["url"], None).await, 404);
     assert_eq!(ana.history(&former).await[0]["content"], Value::Null);
     assert_eq!(ana.history(&own).await[0]["content"], "as Ana");

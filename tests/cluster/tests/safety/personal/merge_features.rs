@@ -8,7 +8,6 @@ use tertulia_test_support::{Cluster, eventually};
 use zip::ZipArchive;
 
 use super::{
-    ctl,
     merge::{named, small},
     person::{Person, conversation, in_bucket},
 };
@@ -60,8 +59,8 @@ async fn scheduled_messages_and_files_follow_two_merges_and_the_heirs_export_is_
     schedule(&dan, json!({ "to": "guest", "content": "spam" })).await;
     guest.ask("PUT", "/v1/blocks/dan", Value::Null).await;
 
-    ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
-    ctl(&cluster, &["user", "merge", "ana", "--into", "zoe", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "ana", "--into", "zoe", "--yes"]);
     for person in [&zoe, &bea, &cai] {
         assert_eq!(json!(send_scheduled(&cluster, person).await), json!([]), "{}", person.id);
     }
@@ -73,7 +72,7 @@ async fn scheduled_messages_and_files_follow_two_merges_and_the_heirs_export_is_
     assert_eq!(in_bucket("GET", &link["url"], None).await, 200);
 
     let folder = cluster.folder().join("export");
-    let part = ctl(&cluster, &["user", "export", "zoe", "--to", folder.to_str().unwrap()]);
+    let part = cluster.ctl_ok(&["user", "export", "zoe", "--to", folder.to_str().unwrap()]);
     let mut zip = ZipArchive::new(File::open(part.trim()).unwrap()).unwrap();
     let mut read = |name: &str| read_to_string(zip.by_name(name).unwrap()).unwrap();
     assert_eq!([theirs, own].map(|file| read(file["key"].as_str().unwrap())), ["the guest's", "Zoe's"]);

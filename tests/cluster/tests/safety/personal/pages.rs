@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tertulia_test_support::{Cluster, Member};
 
-use super::{ctl, job_when};
+use super::job_when;
 use crate::{fixtures::tables::tables_with, messaging::cache::API_KEY_HASH};
 
 const CANARY: &str = "canary1312";
@@ -33,16 +33,16 @@ async fn an_erasure_finds_the_last_message_of_a_long_history_and_ends_only_with_
     cluster.wait_for_level().await;
     let file = cluster.folder().join("history.jsonl");
     std::fs::write(&file, history().iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();
-    ctl(&cluster, &["import", file.to_str().unwrap()]);
+    cluster.ctl_ok(&["import", file.to_str().unwrap()]);
     assert!(!tables_with(&cluster, 1, CANARY).await.is_empty());
 
     cluster.kill(Member::Redis);
-    ctl(&cluster, &["user", "erase", "ana", "--yes", "--no-wait"]);
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes", "--no-wait"]);
     let delayed = job_when(&cluster, "/v1/app/users/ana/erasure", |it| it["problem"].is_string()).await;
     assert_eq!((&delayed["state"], &delayed["removed"]["messages"]), (&json!("running"), &json!(CONVERSATIONS + 1)));
     assert_eq!(tables_with(&cluster, 1, CANARY).await, Vec::<String>::new());
     cluster.restart(Member::Redis).await;
-    let report: Value = serde_json::from_str(&ctl(&cluster, &["user", "erase", "ana", "--yes", "--json"])).unwrap();
+    let report: Value = serde_json::from_str(&cluster.ctl_ok(&["user", "erase", "ana", "--yes", "--json"])).unwrap();
     assert_eq!((&report["state"], &report["survives_restore"]), (&json!("done"), &json!(false)), "{report}");
-    ctl(&cluster, &["verify", "--no-rest"]);
+    cluster.ctl_ok(&["verify", "--no-rest"]);
 }

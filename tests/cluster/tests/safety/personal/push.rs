@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tertulia_test_support::{Cluster, eventually};
 use zip::ZipArchive;
 
-use super::{SLOTS, ctl, person::Person, with_files};
+use super::{SLOTS, person::Person, with_files};
 
 /// A sum over the rows of `notice` in both stores.
 async fn notices(cluster: &Cluster, each: &str) -> i64 {
@@ -42,7 +42,7 @@ async fn attempts_are_bounded_and_with_the_preferences_are_exported_merged_and_e
     let chosen = guest.get("/v1/notifications").await;
 
     let folder = tempfile::tempdir().unwrap();
-    let printed = ctl(&cluster, &["user", "export", "guest", "--to", folder.path().to_str().unwrap()]);
+    let printed = cluster.ctl_ok(&["user", "export", "guest", "--to", folder.path().to_str().unwrap()]);
     let mut zip = ZipArchive::new(File::open(printed.trim()).unwrap()).unwrap();
     let text = read_to_string(zip.by_name("data-0001.jsonl").unwrap()).unwrap();
     let lines: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
@@ -55,9 +55,9 @@ async fn attempts_are_bounded_and_with_the_preferences_are_exported_merged_and_e
     assert_eq!(count("notifications", "time_zone", json!("Asia/Tokyo")), 1);
     assert_eq!(count("notifications", "previews", json!(false)), 1);
 
-    ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
     assert_eq!(ana.get("/v1/notifications").await, chosen);
-    ctl(&cluster, &["user", "erase", "ana", "--yes"]);
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes"]);
     assert_eq!(notices(&cluster, "num_nonnulls(attempts, time_zone, previews)").await, 0);
     cluster.assert_no_errors();
 }
