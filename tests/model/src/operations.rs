@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use tertulia_test_support::routes;
 use tertulia_wire::client::Command;
 
 use crate::steps::Via::{self, Backend, Rest, Socket};
@@ -10,62 +11,64 @@ use crate::steps::Via::{self, Backend, Rest, Socket};
 const ALL: &[Via] = &[Socket, Rest, Backend];
 const USER: &[Via] = &[Socket, Rest];
 const HTTP: &[Via] = &[Rest, Backend];
+/// Stands for the route that [`routes::find`] has under the same name.
+const SHARED: &str = "";
 
 /// A name, the ways in, and the route below `/v1` or `/v1/app`. On a socket, the name's first word is the command.
 #[rustfmt::skip]
 const USED: &[(&str, &[Via], &str)] = &[
     ("hello", &[Socket], ""),
     ("ping", &[Socket], ""),
-    ("dm:send", ALL, "POST /conversations/{conversation_id}/messages"),
-    ("dm:send to", ALL, "POST /users/{user_id}/messages"),
-    ("dm:edit", ALL, "PUT /conversations/{conversation_id}/messages/{message_id}"),
-    ("dm:delete", ALL, "DELETE /conversations/{conversation_id}/messages/{message_id}"),
+    ("dm:send", ALL, SHARED),
+    ("dm:send to", ALL, SHARED),
+    ("dm:edit", ALL, SHARED),
+    ("dm:delete", ALL, SHARED),
     ("message", &[Backend], "GET /conversations/{conversation_id}/messages/{message_id}"),
     ("set app data", &[Backend], "PUT /conversations/{conversation_id}/messages/{message_id}/app-data"),
-    ("dm:react", ALL, "POST /conversations/{conversation_id}/messages/{message_id}/reactions"),
-    ("dm:read", USER, "PUT /conversations/{conversation_id}/read"),
-    ("dm:delivered", USER, "PUT /conversations/{conversation_id}/delivered"),
+    ("dm:react", ALL, SHARED),
+    ("dm:read", USER, SHARED),
+    ("dm:delivered", USER, SHARED),
     ("dm:typing", &[Socket, Backend], "PUT /conversations/{conversation_id}/typing"),
-    ("sync", USER, "GET /sync"),
+    ("sync", USER, SHARED),
     ("own conversations", &[Rest], "GET /conversations"),
     ("conversations", &[Backend], "GET /users/{user_id}/conversations"),
-    ("history", ALL, "GET /conversations/{conversation_id}/messages"),
+    ("history", ALL, SHARED),
     ("history:batch", &[Socket], ""),
-    ("thread:get", ALL, "GET /conversations/{conversation_id}/threads/{message_id}"),
-    ("thread:list", USER, "GET /conversations/{conversation_id}/threads"),
+    ("thread:get", ALL, SHARED),
+    ("thread:list", USER, SHARED),
     ("search:messages", USER, "POST /search/messages"),
-    ("schedule:set", USER, "POST /schedule"),
-    ("schedule:cancel", USER, "POST /schedule/cancel"),
-    ("schedule:list", USER, "GET /schedule"),
+    ("schedule:set", USER, SHARED),
+    ("schedule:cancel", USER, SHARED),
+    ("schedule:list", USER, SHARED),
     ("announce upload", HTTP, "POST /attachments"),
     ("complete upload", HTTP, "POST /attachments/{attachment_id}/complete"),
     ("download", HTTP, "GET /conversations/{conversation_id}/messages/{seq}/attachments/{index}"),
 
-    ("conversation:create", ALL, "POST /conversations"),
-    ("conversation:get", ALL, "GET /conversations/{conversation_id}"),
-    ("conversation:rename", ALL, "PATCH /conversations/{conversation_id}"),
-    ("conversation:update", ALL, "PATCH /conversations/{conversation_id}/settings"),
-    ("conversation:members", ALL, "GET /conversations/{conversation_id}/members"),
-    ("conversation:add", ALL, "POST /conversations/{conversation_id}/members"),
-    ("conversation:remove", ALL, "POST /conversations/{conversation_id}/members/remove"),
-    ("remove member", HTTP, "DELETE /conversations/{conversation_id}/members/{user_id}"),
-    ("conversation:ban", ALL, "POST /conversations/{conversation_id}/bans"),
+    ("conversation:create", ALL, SHARED),
+    ("conversation:get", ALL, SHARED),
+    ("conversation:rename", ALL, SHARED),
+    ("conversation:update", ALL, SHARED),
+    ("conversation:members", ALL, SHARED),
+    ("conversation:add", ALL, SHARED),
+    ("conversation:remove", ALL, SHARED),
+    ("remove member", HTTP, SHARED),
+    ("conversation:ban", ALL, SHARED),
     ("conversation:unban", ALL, "DELETE /conversations/{conversation_id}/bans/{user_id}"),
-    ("conversation:bans", ALL, "GET /conversations/{conversation_id}/bans"),
-    ("conversation:role", ALL, "PATCH /conversations/{conversation_id}/members/{user_id}"),
-    ("conversation:join", USER, "POST /conversations/{conversation_id}/join"),
-    ("conversation:leave", USER, "POST /conversations/{conversation_id}/leave"),
-    ("conversation:keep", USER, "PATCH /conversations/{conversation_id}/kept"),
+    ("conversation:bans", ALL, SHARED),
+    ("conversation:role", ALL, SHARED),
+    ("conversation:join", USER, SHARED),
+    ("conversation:leave", USER, SHARED),
+    ("conversation:keep", USER, SHARED),
     ("mute", &[Rest], "PUT /conversations/{conversation_id}/mute"),
     ("unmute", &[Rest], "DELETE /conversations/{conversation_id}/mute"),
 
-    ("signal:send", ALL, "POST /conversations/{conversation_id}/signals"),
-    ("stream:append", ALL, "POST /conversations/{conversation_id}/streams"),
-    ("stream:list", ALL, "GET /conversations/{conversation_id}/streams"),
-    ("stream:cancel", ALL, "DELETE /conversations/{conversation_id}/streams/{temp_id}"),
-    ("reaction:list", ALL, "GET /conversations/{conversation_id}/messages/{message_id}/reactions"),
-    ("conversation:online", ALL, "GET /conversations/{conversation_id}/online"),
-    ("badge:get", USER, "GET /badge"),
+    ("signal:send", ALL, SHARED),
+    ("stream:append", ALL, SHARED),
+    ("stream:list", ALL, SHARED),
+    ("stream:cancel", ALL, SHARED),
+    ("reaction:list", ALL, SHARED),
+    ("conversation:online", ALL, SHARED),
+    ("badge:get", USER, SHARED),
     ("badge", &[Backend], "GET /users/{user_id}/badge"),
     ("open direct", &[Backend], "PUT /direct/{user_id}/{other_id}"),
     ("delete conversation", &[Backend], "DELETE /conversations/{conversation_id}"),
@@ -77,17 +80,17 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("blocks", &[Backend], "GET /users/{user_id}/blocks"),
     ("feed", &[Backend], "GET /feed"),
 
-    ("profile:get", ALL, "GET /users"),
-    ("profile:set", USER, "PATCH /profile"),
+    ("profile:get", ALL, SHARED),
+    ("profile:set", USER, SHARED),
     ("own profile", &[Rest], "GET /profile"),
     ("user", HTTP, "GET /users/{user_id}"),
     ("change user", &[Backend], "PATCH /users/{user_id}"),
     ("search:people", USER, "POST /search/people"),
     ("presence:subscribe", &[Socket], ""),
     ("presence:unsubscribe", &[Socket], ""),
-    ("block", USER, "PUT /blocks/{user_id}"),
-    ("unblock", USER, "DELETE /blocks/{user_id}"),
-    ("block:list", USER, "GET /blocks"),
+    ("block", USER, SHARED),
+    ("unblock", USER, SHARED),
+    ("block:list", USER, SHARED),
     ("session:list", USER, "POST /session/list"),
     ("sessions", &[Backend], "GET /users/{user_id}/sessions"),
     ("register device", &[Rest], "POST /devices/register"),
@@ -161,6 +164,7 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
 /// The way that an operation takes, which is the wanted one if it has that, and its command or route there.
 pub fn resolve(name: &str, wanted: Via) -> (Via, String) {
     let (_, ways, route) = USED.iter().find(|row| row.0 == name).unwrap_or_else(|| panic!("no operation `{name}`"));
+    let route = routes::find(name).map_or(*route, |(route, _)| route);
     let via = if ways.contains(&wanted) { wanted } else { ways[0] };
     let operation = match via {
         Socket => name.split(' ').take(1).collect(),

@@ -37,6 +37,7 @@ mod prometheus;
 pub mod receiver;
 mod redis_servers;
 mod release;
+pub mod routes;
 mod strace;
 pub mod terminal;
 mod wait;

@@ -11,7 +11,7 @@ use std::{
 
 use serde_json::Value;
 
-use crate::{Cluster, eventually, http, member::Process, ports::PortBlock};
+use crate::{Cluster, eventually, http, member::Process, ports::PortBlock, routes::percent_encoded};
 
 const RULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/prometheus");
 /// Over which a rate, or an increase, can be told: some scrapes.
@@ -163,12 +163,4 @@ fn configuration(cluster: &Cluster) -> String {
         }
     }
     text
-}
-
-fn percent_encoded(text: &str) -> String {
-    let encoded = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encoded).collect()
 }

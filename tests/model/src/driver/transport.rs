@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use tertulia_test_support::{Cluster, DEADLINE, Member, http};
+use tertulia_test_support::{Cluster, DEADLINE, Member, http, routes};
 use tokio::{
     net::TcpStream,
     time::{Instant, sleep_until, timeout},
@@ -164,29 +164,17 @@ impl<'a> Transport<'a> {
     }
 
     async fn by_http(&self, by: User, via: Via, route: &str, fields: &Value) -> Reply {
-        let (method, path) = route.split_once(' ').expect("a method and a path");
-        let (mut path, mut query, mut body) = (path.to_owned(), Vec::new(), json!({}));
-        let has_body = !matches!(method, "GET" | "DELETE");
-        for (name, value) in fields.as_object().into_iter().flatten() {
-            let placeholder = format!("{{{}}}", if name == "to" { "user_id" } else { name });
-            if path.contains(&placeholder) {
-                path = path.replace(&placeholder, &in_url(value));
-            } else if has_body {
-                body[name] = value.clone();
-            } else {
-                query.push(format!("{name}={}", in_url(value)));
-            }
-        }
+        let (method, mut path, body) = routes::fill(route, fields);
         let mut token = API_KEY;
         match self.sessions.get(&by) {
             Some(session) if via == Via::Rest => {
                 sleep_until(session.rest_is_current).await;
                 token = &session.token;
             }
-            Some(session) => query.push(format!("as_user={}", session.subject)),
+            Some(session) => routes::add_query(&mut path, "as_user", &json!(session.subject)),
             None => {}
         }
-        let (path, body) = (format!("{path}?{}", query.join("&")), has_body.then(|| body.to_string()));
+        let body = body.map(|body| body.to_string());
         let response = self.cluster.ask_as(token, Member::Router(1), method, &path, body.as_deref()).await;
         let response = response.map_err(|_| Refusal::no_answer())?;
         let answer = serde_json::from_str(&response.body).unwrap_or_default();
@@ -205,14 +193,5 @@ impl<'a> Transport<'a> {
         } else {
             Err(Refusal::new("no object", response.status.into()))
         }
-    }
-}
-
-/// None of this test's values needs escaping.
-fn in_url(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        Value::Array(list) => list.iter().map(in_url).collect::<Vec<_>>().join(","),
-        other => other.to_string(),
     }
 }
