@@ -23,7 +23,7 @@ const PACE: Duration = Duration::from_millis(250);
 /// After a message that was not acked.
 const AGAIN: Duration = Duration::from_millis(200);
 /// After the end: the wait before a fifth attempt, and some more.
-const PATIENCE: Duration = Duration::from_secs(240);
+const TIMEOUT: Duration = Duration::from_secs(240);
 const POLL: Duration = Duration::from_millis(500);
 /// Under trouble attempts fail much sooner than they would in a cluster that is left alone.
 const ATTEMPTS_MAX: u32 = 30;
@@ -140,7 +140,7 @@ impl Absentees {
     /// I8: waits until each was told or is a dead letter, and not for ever.
     pub async fn check(&self, cluster: &Cluster, violations: &mut Violations) -> Pushes {
         self.mend();
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let told = self.0.told.borrow().clone();
         loop {
             let mut times: BTreeMap<(String, String), u64> = BTreeMap::new();

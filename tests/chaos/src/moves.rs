@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// A move that is aborted is cleaned up once its stores are back.
-const MOVES_PATIENCE: Duration = Duration::from_secs(60);
+const MOVES_TIMEOUT: Duration = Duration::from_secs(60);
 /// What Postgres is doing for moves, or has been doing for long, and what that waits for.
 const ACTIVITY: &str = "SELECT coalesce(string_agg(concat_ws(' | ', pid, backend_type, application_name, state, wait_event, \
          pg_blocking_pids(pid), now() - query_start, left(query, 200)), E'\\n'), '') FROM pg_stat_activity \
@@ -63,7 +63,7 @@ impl Run<'_> {
             if told.status.success() && serde_json::from_slice::<Vec<serde_json::Value>>(&told.stdout)?.is_empty() {
                 return Ok(());
             }
-            if start.elapsed() > MOVES_PATIENCE {
+            if start.elapsed() > MOVES_TIMEOUT {
                 let left = String::from_utf8_lossy(&told.stdout);
                 let activity: String = self.cluster.sql(1).await.query_one(ACTIVITY, &[]).await?.try_get(0)?;
                 self.observed.complaints.push(format!("moves do not end: {left}{activity}"));

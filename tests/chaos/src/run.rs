@@ -43,7 +43,7 @@ const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3
 const ON_MACHINES: u32 = 1;
 const DATABASE: &str = "chats";
 /// Where everything serves too late again, the run goes on for as long as the cluster may still become whole.
-const HEAL_PATIENCE: Duration = Duration::from_secs(60);
+const HEAL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Where everything serves, nobody waits longer for an answer.
 const ANSWERED_WITHIN: Duration = Duration::from_millis(500);
 pub const HEAL_POLL: Duration = Duration::from_millis(20);
@@ -261,7 +261,7 @@ impl Run<'_> {
     pub async fn heal(&mut self) -> Option<Duration> {
         let start = Instant::now();
         while !self.serves().await {
-            if start.elapsed() > HEAL_PATIENCE {
+            if start.elapsed() > HEAL_TIMEOUT {
                 self.is_lost = true;
                 let missing = self.missing().await;
                 self.observed.complaints.push(format!("the cluster does not become whole: {missing}"));

@@ -289,7 +289,7 @@ const FULL_MAX: Duration = Duration::from_secs(15);
 
 /// Faults without an end. Each kind comes as often as any other; the same seed and kinds make the same ones.
 pub struct Schedule {
-    dice: StdRng,
+    rng: StdRng,
     kinds: Vec<Kind>,
     /// Dealt out before any of them comes again.
     left: Vec<Kind>,
@@ -302,14 +302,14 @@ impl Schedule {
         let mut kinds = kinds.to_vec();
         kinds.sort_unstable();
         kinds.dedup();
-        Self { dice: StdRng::seed_from_u64(seed), kinds, left: Vec::new(), every }
+        Self { rng: StdRng::seed_from_u64(seed), kinds, left: Vec::new(), every }
     }
 
     fn deal(&mut self) -> Kind {
         if self.left.is_empty() {
             self.left.clone_from(&self.kinds);
         }
-        let place = self.dice.random_range(0..self.left.len());
+        let place = self.rng.random_range(0..self.left.len());
         self.left.swap_remove(place)
     }
 }
@@ -319,16 +319,16 @@ impl Iterator for Schedule {
 
     fn next(&mut self) -> Option<Planned> {
         let kind = self.deal();
-        let dice = &mut self.dice;
-        let id = dice.random_range(1..=NODES);
+        let rng = &mut self.rng;
+        let id = rng.random_range(1..=NODES);
         let (node, other) = (Member::Node(id), Member::Node(id % NODES + 1));
-        let router = Member::Router(dice.random_range(1..=ROUTERS));
-        let parted = PARTED_MAX.mul_f64(dice.random_range(0.1..=1.0));
-        let down = DOWN_MAX.mul_f64(dice.random());
+        let router = Member::Router(rng.random_range(1..=ROUTERS));
+        let parted = PARTED_MAX.mul_f64(rng.random_range(0.1..=1.0));
+        let down = DOWN_MAX.mul_f64(rng.random());
         // Most pauses are short: those around the time after which a node counts as dead are the interesting ones.
-        let stopped = [1.0, 2.0, 4.0, 30.0].choose(dice).copied().unwrap_or(1.0);
-        let stopped = Duration::from_secs(1).mul_f64(dice.random_range(0.5..=stopped)).min(PAUSE_MAX);
-        let (store, severity, seed) = (dice.random_range(1..=STORES), dice.random(), dice.random());
+        let stopped = [1.0, 2.0, 4.0, 30.0].choose(rng).copied().unwrap_or(1.0);
+        let stopped = Duration::from_secs(1).mul_f64(rng.random_range(0.5..=stopped)).min(PAUSE_MAX);
+        let (store, severity, seed) = (rng.random_range(1..=STORES), rng.random(), rng.random());
         let (victim, hold) = match kind {
             Kind::KillNode | Kind::KillNodeFreezeLanes | Kind::KillMajority => (node, down),
             Kind::PauseNode => (node, stopped),

@@ -13,11 +13,11 @@ use crate::{
 };
 
 /// Most attempts fail, and each of those waits this long.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 
 pub async fn shrink(mut failure: Failure) -> Failure {
     let stage = &Stage::start(&failure.steps).await;
-    stage.patience.set(stage.patience.get().min(PATIENCE));
+    stage.timeout.set(stage.timeout.get().min(TIMEOUT));
     // From coarse to fine, because long attempts are expensive.
     let groupings: [fn(&Step) -> String; 3] =
         [|it| variant(&it.action), |it| (it.no / 8).to_string(), |it| it.no.to_string()];

@@ -33,7 +33,7 @@ const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3
 pub const SLOTS: u32 = 4;
 const WORLDS_AT_ONCE: usize = 25;
 /// Only a failing seed waits this long. A job that a loaded machine delays is tried again after 10 s.
-const PATIENCE_S: u64 = 60;
+const TIMEOUT_S: u64 = 60;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Depth {
@@ -52,7 +52,7 @@ pub struct Stage {
     pub scanner: Scanner,
     pub feed: Feed,
     /// How long the cluster may take to agree with the model.
-    pub patience: Cell<Duration>,
+    pub timeout: Cell<Duration>,
     /// The operations that have succeeded.
     pub used: RefCell<BTreeSet<String>>,
     worlds: Cell<World>,
@@ -94,7 +94,7 @@ impl Stage {
         }
         let (cluster, copy) = tokio::join!(builder.start(), small().start());
         tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
-        let patience_s = env::var("MODEL_PATIENCE_S").map_or(PATIENCE_S, |it| it.parse().expect("a number of seconds"));
+        let timeout_s = env::var("MODEL_PATIENCE_S").map_or(TIMEOUT_S, |it| it.parse().expect("a number of seconds"));
         Self {
             stores: [cluster.sql(1).await, cluster.sql(2).await],
             cluster,
@@ -104,7 +104,7 @@ impl Stage {
             disturbances: Disturbances::default(),
             scanner: Scanner::default(),
             feed: Feed::default(),
-            patience: Duration::from_secs(patience_s).into(),
+            timeout: Duration::from_secs(timeout_s).into(),
             used: RefCell::default(),
             worlds: Cell::default(),
         }

@@ -152,17 +152,17 @@ impl World {
         if self.is_calm() {
             return;
         }
-        let pause = Span::millis(self.dice.within(5..100));
+        let pause = Span::millis(self.rng.within(5..100));
         self.agenda.put(self.now + pause, Event::ClientActs);
         let open = self.clients.said.iter().filter(|said| said.state == State::Open).count();
-        let Some(&pair) = self.dice.pick(&self.clients.pairs).filter(|_| open < OPEN_MAX) else { return };
+        let Some(&pair) = self.rng.pick(&self.clients.pairs).filter(|_| open < OPEN_MAX) else { return };
         let conversation = self.clients.ids[&(pair.lo(), pair.hi())];
-        let (user, peer) = if self.dice.happens(500) { (pair.lo(), pair.hi()) } else { (pair.hi(), pair.lo()) };
-        let newest = self.clients.newest(conversation).filter(|_| self.dice.happens(MARK_PER_MILLE));
+        let (user, peer) = if self.rng.happens(500) { (pair.lo(), pair.hi()) } else { (pair.hi(), pair.lo()) };
+        let newest = self.clients.newest(conversation).filter(|_| self.rng.happens(MARK_PER_MILLE));
         let number = self.clients.said.len();
         let request = match newest {
             Some(newest) => {
-                let read = Seq::new(self.dice.within(1..newest.get() + 1));
+                let read = Seq::new(self.rng.within(1..newest.get() + 1));
                 Request::Mark(Mark { conversation, user, origin: None, delivered: newest, read, cleared: Seq::ZERO })
             }
             None => Request::Append(Box::new(Append {
@@ -195,14 +195,14 @@ impl World {
         let (slot, attempt) = (said.slot, said.attempt);
         let command = Command { id, slot, request: said.request.clone(), attempts: 0 };
         let owner = self.clients.owner(slot);
-        if let Some(owner) = owner.filter(|_| self.weather.fate(&mut self.dice) != Fate::Lost) {
+        if let Some(owner) = owner.filter(|_| self.weather.fate(&mut self.rng) != Fate::Lost) {
             self.tell(owner, Message::Command(command));
         }
         if self.clients.said[id.0].origin.is_some() {
             return;
         }
-        let is_away = !self.is_calm() && self.dice.happens(AWAY_PER_MILLE);
-        let pause = Span::millis(if is_away { self.dice.within(1_000..3_000) } else { self.dice.within(100..400) });
+        let is_away = !self.is_calm() && self.rng.happens(AWAY_PER_MILLE);
+        let pause = Span::millis(if is_away { self.rng.within(1_000..3_000) } else { self.rng.within(100..400) });
         self.agenda.put(self.now + pause, Event::ClientRetries { id, attempt });
     }
 
@@ -237,7 +237,7 @@ impl World {
             Reply::Marked(Marked { delivered, read }) => State::Marked { delivered, read },
             Reply::Refused(refusal) if refusal.is_transient() && origin.is_some() => return,
             Reply::Refused(refusal) if refusal.is_transient() => {
-                let pause = Span::millis(self.dice.within(20..80));
+                let pause = Span::millis(self.rng.within(20..80));
                 return self.agenda.put(self.now + pause, Event::ClientRetries { id, attempt });
             }
             Reply::Refused(refusal) => {

@@ -55,11 +55,11 @@ impl World {
         let reachable: Vec<NodeId> = self.nodes.keys().copied().filter(|node| self.is_reachable(*node)).collect();
         let old = self.raft.leader.take();
         if reachable.len() * 2 > self.nodes.len() {
-            self.raft.leader = self.dice.pick(&reachable).copied();
+            self.raft.leader = self.rng.pick(&reachable).copied();
         }
         if let Some(old) = old.filter(|old| self.raft.leader != Some(*old)) {
             let process = self.nodes[&old].process();
-            let pause = Span::millis(self.dice.within(0..400));
+            let pause = Span::millis(self.rng.within(0..400));
             self.tell_after(pause, process, Message::Deposed);
         }
         if let Some(new) = self.raft.leader.filter(|new| old != Some(*new)) {

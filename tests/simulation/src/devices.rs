@@ -20,9 +20,9 @@ use tertulia_wire::{
 
 use crate::{
     agenda::Event,
-    dice::Dice,
     known_fault::KnownFault,
     network::Fate,
+    rng::Rng,
     time::{Span, Time},
     world::World,
 };
@@ -90,10 +90,10 @@ pub struct Devices {
 }
 
 impl Devices {
-    pub fn new(users: impl Iterator<Item = UserId>, dice: &mut Dice) -> Self {
+    pub fn new(users: impl Iterator<Item = UserId>, rng: &mut Rng) -> Self {
         let device = |user| {
             let store = Store::in_memory(user).expect("a database in memory");
-            let starts = dice.number();
+            let starts = rng.number();
             Device {
                 user,
                 store,
@@ -177,7 +177,7 @@ impl World {
         let device = self.device(id);
         (device.engine, device.wake) = (None, None);
         self.hangs_up(id);
-        let pause = Span::millis(self.dice.within(1..2_000));
+        let pause = Span::millis(self.rng.within(1..2_000));
         self.agenda.put(self.now + pause, Event::Device(id, DeviceEvent::Starts));
     }
 
@@ -188,23 +188,23 @@ impl World {
     }
 
     fn device_dies_now(&mut self) -> bool {
-        !self.is_calm() && self.dice.happens(CRASH_PER_MILLE)
+        !self.is_calm() && self.rng.happens(CRASH_PER_MILLE)
     }
 
     fn device_acts(&mut self, id: DeviceId) {
         if self.is_calm() {
             return;
         }
-        let pause = Span::millis(self.dice.within(20..300));
+        let pause = Span::millis(self.rng.within(20..300));
         self.agenda.put(self.now + pause, Event::Device(id, DeviceEvent::Acts));
         if self.device(id).engine.is_none() {
             return;
         }
-        if self.dice.happens(CUT_PER_MILLE) {
+        if self.rng.happens(CUT_PER_MILLE) {
             let (generation, closed) = (self.device(id).generation, Input::Closed { code: None });
             return self.tell_device(id, DeviceEvent::Happens(generation, closed));
         }
-        match self.dice.within(0..10) {
+        match self.rng.within(0..10) {
             0..5 => self.device_says(id),
             5..7 => self.device_reads(id),
             7 => {
@@ -226,12 +226,12 @@ impl World {
     fn device_peer(&mut self, id: DeviceId) -> UserId {
         let user = self.device(id).user;
         let others: Vec<UserId> = self.clients.users().filter(|other| *other != user).collect();
-        *self.dice.pick(&others).expect("there are others")
+        *self.rng.pick(&others).expect("there are others")
     }
 
     fn device_says(&mut self, id: DeviceId) {
         let peer = self.device_peer(id);
-        let (encrypts, now_ms) = (self.dice.happens(SEALED_PER_MILLE), self.now.millis() as i64);
+        let (encrypts, now_ms) = (self.rng.happens(SEALED_PER_MILLE), self.now.millis() as i64);
         let device = self.device(id);
         if device.store.reads().waiting().expect("it can be read") >= WAITING_MAX {
             return;
@@ -282,7 +282,7 @@ impl World {
                 });
                 let revs: Vec<Change> = revs.collect();
                 self.device(id).store.commit(&revs).expect("it can be committed");
-                if !revs.is_empty() && !self.is_calm() && self.dice.happens(100) {
+                if !revs.is_empty() && !self.is_calm() && self.rng.happens(100) {
                     return self.device_dies(id);
                 }
             }
@@ -315,7 +315,7 @@ impl World {
             Effect::Open => {
                 self.hangs_up(id);
                 self.devices.connections += 1;
-                let arrives = self.weather.fate(&mut self.dice) == Fate::Arrives;
+                let arrives = self.weather.fate(&mut self.rng) == Fate::Arrives;
                 let input = if arrives { Input::Opened } else { Input::NotOpened { retry_after_ms: None } };
                 let generation = self.device(id).generation;
                 self.tell_device(id, DeviceEvent::Happens(generation, input));
@@ -323,7 +323,7 @@ impl World {
             Effect::Close => self.hangs_up(id),
             Effect::Send(command_id, command) => {
                 let generation = self.device(id).generation;
-                let fate = self.weather.fate(&mut self.dice);
+                let fate = self.weather.fate(&mut self.rng);
                 if fate != Fate::Lost {
                     self.tell_device(id, DeviceEvent::Reaches(generation, command_id, Box::new(command)));
                 }
@@ -339,7 +339,7 @@ impl World {
 
     /// Its keys are not there at once, and once it is sealed it stays as it is.
     fn device_seals(&mut self, id: DeviceId, order: Order) {
-        let is_late = !self.is_calm() && self.dice.happens(200);
+        let is_late = !self.is_calm() && self.rng.happens(200);
         let keeps = !self.has(KnownFault::CiphertextNotKept);
         let device = self.device(id);
         let (store, starts) = (&mut device.store, device.starts);

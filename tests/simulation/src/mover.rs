@@ -83,11 +83,11 @@ pub struct Chore {
     pub source: StoreId,
     pub target: StoreId,
     pub slots: Rc<BTreeSet<Slot>>,
-    pub deed: Deed,
+    pub action: MoveAction,
 }
 
 #[derive(Debug, Clone)]
-pub enum Deed {
+pub enum MoveAction {
     Mark,
     Recreate(Fill),
     /// How far the target is.
@@ -205,19 +205,19 @@ impl World {
         let (stage, step, compared) = (driver.stage, driver.step, driver.compared.clone());
         let Some(map) = self.process(at).and_then(|node| node.map.clone()) else { return };
         let Some(entry) = map.move_entry(id) else { return };
-        let deed = match stage {
-            Stage::Mark => Deed::Mark,
-            Stage::Recreate(fill) => Deed::Recreate(fill),
-            Stage::Fill(_) | Stage::Drain => Deed::Look,
-            Stage::Compare(fill) => Deed::CompareAll(fill),
-            Stage::Close(fill) => Deed::Close(fill),
-            Stage::Cursors(_) => Deed::CopyCursors,
+        let action = match stage {
+            Stage::Mark => MoveAction::Mark,
+            Stage::Recreate(fill) => MoveAction::Recreate(fill),
+            Stage::Fill(_) | Stage::Drain => MoveAction::Look,
+            Stage::Compare(fill) => MoveAction::CompareAll(fill),
+            Stage::Close(fill) => MoveAction::Close(fill),
+            Stage::Cursors(_) => MoveAction::CopyCursors,
             // What was compared before may have been another filling: then there is no way around all of it.
             Stage::CompareRest(fill) => match compared.filter(|compared| compared.fill == fill) {
-                Some(compared) => Deed::CompareSince(compared),
-                None => Deed::CompareAll(fill),
+                Some(compared) => MoveAction::CompareSince(compared),
+                None => MoveAction::CompareAll(fill),
             },
-            Stage::CleanUp => Deed::CleanUp,
+            Stage::CleanUp => MoveAction::CleanUp,
             Stage::Seal => {
                 let wanted: Vec<Wanted> = entry.slots.iter().filter_map(|slot| wanted_of(&map, *slot)).collect();
                 let (turn, source) = (self.turn(at, id), entry.source);
@@ -226,7 +226,7 @@ impl World {
             Stage::WriteAhead => {
                 let wanted = entry.slots.iter().filter_map(|slot| wanted_of(&map, *slot));
                 let ahead = |it: Wanted| Wanted { epoch: it.epoch.next(), seal: Seal::Open, ..it };
-                Deed::WriteAhead(wanted.map(ahead).collect())
+                MoveAction::WriteAhead(wanted.map(ahead).collect())
             }
             Stage::Propose(next) => return self.propose_next(at, id, next),
         };
@@ -234,18 +234,18 @@ impl World {
             MoveStep::Flipped => entry.source,
             MoveStep::Copying | MoveStep::Sealed | MoveStep::Aborted(_) => entry.target,
         };
-        self.have_done(at, id, store, entry, deed);
+        self.have_done(at, id, store, entry, action);
     }
 
     fn turn(&mut self, at: Process, id: MoveId) -> Turn {
         self.driver(at, id).map_or(Turn::default(), |driver| driver.turn)
     }
 
-    fn have_done(&mut self, at: Process, id: MoveId, store: StoreId, entry: &MoveEntry, deed: Deed) {
-        self.note(|| format!("{at} drives move {id} ({}): {deed:?} in store {store}", entry.step));
+    fn have_done(&mut self, at: Process, id: MoveId, store: StoreId, entry: &MoveEntry, action: MoveAction) {
+        self.note(|| format!("{at} drives move {id} ({}): {action:?} in store {store}", entry.step));
         let (source, target, slots) = (entry.source, entry.target, Rc::new(entry.slots.clone()));
         let turn = self.turn(at, id);
-        self.ask(at, store, Ticket::Move(id, turn), Ask::Move(Chore { id, source, target, slots, deed }));
+        self.ask(at, store, Ticket::Move(id, turn), Ask::Move(Chore { id, source, target, slots, action }));
     }
 
     fn propose_next(&mut self, at: Process, id: MoveId, next: Next) {
@@ -326,26 +326,26 @@ impl World {
     /// # Panics
     /// Where there is no such store.
     pub(crate) fn chore(&mut self, store: StoreId, chore: &Chore) -> Finding {
-        let Chore { id, source, target, slots, deed } = chore;
+        let Chore { id, source, target, slots, action } = chore;
         let (from, to) = (&self.stores[source], &self.stores[target]);
-        match deed {
-            Deed::Look => {
+        match action {
+            MoveAction::Look => {
                 let drained = to.is_drained(from, slots, *id);
                 let is_drained = if drained { IsDrained::Yes } else { IsDrained::NotYet };
                 Finding::Looked { mark: to.mark_of(slots, *id), is_drained }
             }
-            Deed::CompareAll(fill) => to.compare(from, slots, *id, *fill).map_or(Finding::Differs, Finding::Same),
-            Deed::CompareSince(before) => match to.compare_since(from, slots, before) {
+            MoveAction::CompareAll(fill) => to.compare(from, slots, *id, *fill).map_or(Finding::Differs, Finding::Same),
+            MoveAction::CompareSince(before) => match to.compare_since(from, slots, before) {
                 true => Finding::Same(before.clone()),
                 false => Finding::Differs,
             },
-            Deed::CopyCursors => {
+            MoveAction::CopyCursors => {
                 let cursors: Vec<_> = slots.iter().map(|slot| (*slot, from.cursor(*slot))).collect();
                 self.change(store).copy_cursors(&cursors);
                 Finding::Done
             }
-            Deed::Mark => self.change(store).mark_filling(slots, *id).map_or(Finding::Refused, Finding::Marked),
-            Deed::Recreate(fill) => {
+            MoveAction::Mark => self.change(store).mark_filling(slots, *id).map_or(Finding::Refused, Finding::Marked),
+            MoveAction::Recreate(fill) => {
                 let (id, source, target, fill) = (*id, *source, *target, *fill);
                 if self.change(store).recreate(slots, id, fill).is_err() {
                     return Finding::Refused;
@@ -354,14 +354,14 @@ impl World {
                 self.agenda.put(at, Event::Replicates { id, source, target, fill });
                 Finding::Done
             }
-            Deed::Close(fill) => {
+            MoveAction::Close(fill) => {
                 self.change(store).close(slots, *id, *fill).map_or(Finding::Refused, |()| Finding::Done)
             }
-            Deed::CleanUp => {
+            MoveAction::CleanUp => {
                 self.change(store).clean_up(slots, *id);
                 Finding::Done
             }
-            Deed::WriteAhead(wanted) => {
+            MoveAction::WriteAhead(wanted) => {
                 let taken = self.change(store).take(wanted);
                 for (wanted, taken) in wanted.iter().zip(taken) {
                     self.tell(wanted.owner, Message::MayServe(store, taken));
@@ -384,7 +384,7 @@ impl World {
         }
         self.stores.insert(target, here);
         if is_subscribed {
-            let pause = Span::micros(self.dice.within(2_000..30_000));
+            let pause = Span::micros(self.rng.within(2_000..30_000));
             self.agenda.put(self.now + pause, Event::Replicates { id, source, target, fill });
         }
     }

@@ -1,6 +1,6 @@
 //! How long things take, and what is lost on the way.
 
-use crate::{dice::Dice, time::Span};
+use crate::{rng::Rng, time::Span};
 
 /// Usually. Slowness and loss are told apart by nobody, so both are frequent.
 const LATE_PER_MILLE: u64 = 40;
@@ -27,32 +27,32 @@ pub enum Fate {
 }
 
 impl Weather {
-    pub fn delay(self, dice: &mut Dice) -> Span {
-        let late = self != Self::Calm && dice.happens(LATE_PER_MILLE);
-        Span::micros(if late { dice.within(20_000..700_000) } else { dice.within(200..2_000) })
+    pub fn delay(self, rng: &mut Rng) -> Span {
+        let late = self != Self::Calm && rng.happens(LATE_PER_MILLE);
+        Span::micros(if late { rng.within(20_000..700_000) } else { rng.within(200..2_000) })
     }
 
-    pub fn fate(self, dice: &mut Dice) -> Fate {
+    pub fn fate(self, rng: &mut Rng) -> Fate {
         let lost = match self {
             Self::Calm => 0,
             Self::Usual => LOST_PER_MILLE,
             Self::Bad => LOST_BADLY_PER_MILLE,
         };
-        match dice.happens(lost) {
+        match rng.happens(lost) {
             false => Fate::Arrives,
-            true if dice.happens(500) => Fate::Lost,
+            true if rng.happens(500) => Fate::Lost,
             true => Fate::AnswerLost,
         }
     }
 
     /// How long a batch is in flight in its store.
-    pub fn commit(self, dice: &mut Dice) -> Span {
-        let late = self != Self::Calm && dice.happens(LATE_PER_MILLE);
-        Span::micros(if late { dice.within(50_000..2_500_000) } else { dice.within(300..4_000) })
+    pub fn commit(self, rng: &mut Rng) -> Span {
+        let late = self != Self::Calm && rng.happens(LATE_PER_MILLE);
+        Span::micros(if late { rng.within(50_000..2_500_000) } else { rng.within(300..4_000) })
     }
 
     /// How long an asker waits before it gives a connection up.
-    pub fn patience(dice: &mut Dice) -> Span {
-        Span::millis(dice.within(100..600))
+    pub fn timeout(rng: &mut Rng) -> Span {
+        Span::millis(rng.within(100..600))
     }
 }

@@ -22,9 +22,9 @@ impl World {
             return self.agenda.put(up, Event::ToStore(id, statement));
         }
         if let Some((ends, transactions)) = self.waits_for(id, &statement) {
-            let patience = statement.since + LOCK_TIMEOUT;
-            if self.now < patience {
-                let again = ends.min(patience).max(self.now) + Span::micros(1);
+            let deadline = statement.since + LOCK_TIMEOUT;
+            if self.now < deadline {
+                let again = ends.min(deadline).max(self.now) + Span::micros(1);
                 return self.agenda.put(again, Event::ToStore(id, statement));
             }
             for transaction in transactions {
@@ -74,7 +74,7 @@ impl World {
     }
 
     fn begin(&mut self, id: StoreId, writer: Writer, batch: Batch, statement: &Statement) {
-        let ends = self.now + self.weather.commit(&mut self.dice);
+        let ends = self.now + self.weather.commit(&mut self.rng);
         let store = self.stores.get_mut(&id).expect("statements go to stores that there are");
         match store.begin(writer, batch, statement.is_heard, ends) {
             Ok(transaction) => self.agenda.put(ends, Event::BatchEnds(id, transaction)),
@@ -104,7 +104,7 @@ impl World {
         let store = self.stores.get_mut(&id).expect("batches are lost in stores that there are");
         let Some(in_flight) = store.in_flight(transaction) else { return };
         let (writer, batch, is_heard) = (in_flight.writer, in_flight.batch.clone(), in_flight.is_heard);
-        if self.dice.happens(300) {
+        if self.rng.happens(300) {
             if store.commit(transaction).is_ok() {
                 self.check_commit(id, writer, &batch);
                 self.mailboxes_tell(&batch);

@@ -48,12 +48,12 @@ impl World {
         if self.is_calm() {
             return;
         }
-        let pause = Span::millis(self.dice.within(20..400));
+        let pause = Span::millis(self.rng.within(20..400));
         self.agenda.put(self.now + pause, Event::SomethingBreaks);
-        let Some(&trouble) = self.dice.pick(&TROUBLES) else { return };
+        let Some(&trouble) = self.rng.pick(&TROUBLES) else { return };
         let nodes: Vec<NodeId> = self.nodes.keys().copied().collect();
         let stores: Vec<StoreId> = self.stores.keys().copied().collect();
-        let (Some(&node), Some(&store)) = (self.dice.pick(&nodes), self.dice.pick(&stores)) else { return };
+        let (Some(&node), Some(&store)) = (self.rng.pick(&nodes), self.rng.pick(&stores)) else { return };
         match trouble {
             Trouble::KillNode => self.kill(node),
             Trouble::FreezeNode => self.freeze(node),
@@ -91,14 +91,14 @@ impl World {
     fn want_move(&mut self, target: StoreId) {
         let map = self.raft.map().clone();
         let of_others: Vec<_> = map.slots().filter(|(_, entry)| entry.store != target).collect();
-        if let Some(&(slot, entry)) = self.dice.pick(&of_others) {
+        if let Some(&(slot, entry)) = self.rng.pick(&of_others) {
             let slots = vec![MovingSlot { slot, expected_epoch: entry.epoch }];
             self.want(Change::BeginMove(NewMove { source: entry.store, target, slots }));
         }
     }
 
     fn kill(&mut self, id: NodeId) {
-        let until = self.now + Span::millis(self.dice.within(30..1_500));
+        let until = self.now + Span::millis(self.rng.within(30..1_500));
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let process = node.process();
         node.condition = Condition::Down;
@@ -108,7 +108,7 @@ impl World {
     }
 
     fn freeze(&mut self, id: NodeId) {
-        let until = self.now + Span::millis(self.dice.within(30..2_500));
+        let until = self.now + Span::millis(self.rng.within(30..2_500));
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.condition == Condition::Up) else { return };
         let process = node.process();
         node.condition = Condition::Frozen(until);
@@ -118,7 +118,7 @@ impl World {
     }
 
     fn cut_off(&mut self, id: NodeId) {
-        let until = self.now + Span::millis(self.dice.within(100..2_000));
+        let until = self.now + Span::millis(self.rng.within(100..2_000));
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let process = node.process();
         node.is_cut_off = true;
@@ -128,7 +128,7 @@ impl World {
 
     /// What was in flight is gone, or was committed and nobody was told.
     fn crash(&mut self, id: StoreId) {
-        let until = self.now + Span::millis(self.dice.within(10..300));
+        let until = self.now + Span::millis(self.rng.within(10..300));
         self.note(|| format!("store {id} crashes"));
         let Some(store) = self.stores.get_mut(&id) else { return };
         store.down_until = until.max(store.down_until);
@@ -155,7 +155,7 @@ impl World {
 
     fn start(&mut self, id: NodeId) {
         let incarnation = self.nodes[&id].incarnation.next();
-        let node = Node::new(id, incarnation, &mut self.dice);
+        let node = Node::new(id, incarnation, &mut self.rng);
         let process = node.process();
         self.nodes.insert(id, node);
         self.note(|| format!("{process} starts"));

@@ -12,11 +12,11 @@ use crate::{
     clients::Clients,
     course::{Course, Keep},
     devices::{DeviceEvent, Devices},
-    dice::Dice,
     known_fault::KnownFault,
     network::{Fate, Weather},
     node::{Condition, Node},
     raft::{Learner, Proposal, Proposer, Raft},
+    rng::Rng,
     store::Store,
     time::{Span, Time},
 };
@@ -64,7 +64,7 @@ pub enum Phase {
 
 pub struct World {
     pub now: Time,
-    pub dice: Dice,
+    pub rng: Rng,
     pub agenda: Agenda,
     pub course: Course,
     pub violations: Violations,
@@ -82,15 +82,15 @@ pub struct World {
 
 impl World {
     pub fn new(options: Options) -> Self {
-        let mut dice = Dice::new(options.seed);
-        let map = first_map(dice.within(2..4) as u32);
+        let mut rng = Rng::new(options.seed);
+        let map = first_map(rng.within(2..4) as u32);
         let stores = map.stores().map(|(id, _)| (id, Store::new(options.known_fault))).collect();
-        let nodes = map.nodes().map(|(id, entry)| (id, Node::new(id, entry.incarnation, &mut dice))).collect();
+        let nodes = map.nodes().map(|(id, entry)| (id, Node::new(id, entry.incarnation, &mut rng))).collect();
         let clients = Clients::new(map.slot_count());
-        let devices = Devices::new(clients.users().take(options.devices), &mut dice);
+        let devices = Devices::new(clients.users().take(options.devices), &mut rng);
         let mut world = Self {
             now: Time::ZERO,
-            dice,
+            rng,
             agenda: Agenda::default(),
             course: Course::new(options.keep),
             violations: Violations::default(),
@@ -186,7 +186,7 @@ impl World {
     }
 
     pub fn soon(&mut self) -> Time {
-        self.now + self.weather.delay(&mut self.dice)
+        self.now + self.weather.delay(&mut self.rng)
     }
 
     pub fn tell(&mut self, to: Process, message: Message) {
@@ -208,9 +208,9 @@ impl World {
 
     /// Each statement has one answer; where the real one is lost, that is [`Answer::Unknown`].
     pub fn ask(&mut self, by: Process, store: StoreId, ticket: Ticket, ask: Ask) {
-        let fate = self.weather.fate(&mut self.dice);
+        let fate = self.weather.fate(&mut self.rng);
         if fate != Fate::Arrives {
-            let at = self.now + Weather::patience(&mut self.dice);
+            let at = self.now + Weather::timeout(&mut self.rng);
             self.agenda.put(at, Event::ToNode(by, Message::Answer(ticket, Answer::Unknown)));
         }
         if fate != Fate::Lost {
@@ -230,7 +230,7 @@ impl World {
 /// The map.
 impl World {
     pub fn propose(&mut self, change: Change, by: Proposer) {
-        if self.weather.fate(&mut self.dice) == Fate::Lost {
+        if self.weather.fate(&mut self.rng) == Fate::Lost {
             return;
         }
         let at = self.soon();
@@ -247,8 +247,8 @@ impl World {
             return;
         }
         let at = self.soon();
-        if !self.is_calm() && self.dice.happens(50) {
-            let again = at + self.weather.delay(&mut self.dice);
+        if !self.is_calm() && self.rng.happens(50) {
+            let again = at + self.weather.delay(&mut self.rng);
             self.agenda.put(again, Event::Committed(proposal.clone()));
         }
         self.agenda.put(at, Event::Committed(proposal));

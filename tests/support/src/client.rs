@@ -42,9 +42,9 @@ pub enum Closed {
     Dropped,
 }
 
-/// What a session hears, whatever it is.
+/// A reply or a push.
 #[derive(Debug)]
-pub enum Heard {
+pub enum Received {
     Reply(CommandId, Reply),
     Push(Push),
 }
@@ -122,7 +122,7 @@ impl Client {
                 if let Some(reply) = self.replies.remove(&id) {
                     return reply;
                 }
-                self.receive().await;
+                self.read_while_open().await;
             }
         })
         .await
@@ -208,7 +208,7 @@ impl Client {
                 if let Some(push) = self.pushes.pop_front() {
                     return push;
                 }
-                self.receive().await;
+                self.read_while_open().await;
             }
         })
         .await
@@ -227,15 +227,15 @@ impl Client {
     }
 
     /// The next reply or push, or how the session ended: for tests in which it may. Safe to cancel.
-    pub async fn hear(&mut self) -> Result<Heard, Closed> {
+    pub async fn receive(&mut self) -> Result<Received, Closed> {
         loop {
             if let Some(push) = self.pushes.pop_front() {
-                return Ok(Heard::Push(push));
+                return Ok(Received::Push(push));
             }
             if let Some(id) = self.replies.keys().next().copied()
                 && let Some(reply) = self.replies.remove(&id)
             {
-                return Ok(Heard::Reply(id, reply));
+                return Ok(Received::Reply(id, reply));
             }
             if let Some(closed) = &self.closed {
                 return Err(closed.clone());
@@ -273,7 +273,7 @@ impl Client {
                 if let Some(reply) = self.strays.pop_front() {
                     return reply;
                 }
-                self.receive().await;
+                self.read_while_open().await;
             }
         })
         .await
@@ -303,7 +303,7 @@ impl Client {
         let _ = tokio::time::timeout(Duration::from_secs(2), drain).await;
     }
 
-    async fn receive(&mut self) {
+    async fn read_while_open(&mut self) {
         if let Some(closed) = &self.closed {
             panic!("the session is closed ({closed:?})");
         }

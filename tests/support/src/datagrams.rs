@@ -42,9 +42,9 @@ impl HoldBack {
         Self { share: 1.0, least: time, most: time }
     }
 
-    fn time(&self, dice: &mut impl Rng) -> Duration {
-        match dice.random_bool(self.share) {
-            true => dice.random_range(self.least..=self.most),
+    fn time(&self, rng: &mut impl Rng) -> Duration {
+        match rng.random_bool(self.share) {
+            true => rng.random_range(self.least..=self.most),
             false => Duration::ZERO,
         }
     }
@@ -94,14 +94,14 @@ fn open(host: &str) -> io::Result<Queue> {
     thread::scope(|scope| scope.spawn(open).join()).unwrap_or_else(|_| Err(io::Error::other("a thread panicked")))
 }
 
-fn hold_back(queues: Vec<Queue>, how: HoldBack, mut dice: StdRng, over: &AtomicBool) {
+fn hold_back(queues: Vec<Queue>, how: HoldBack, mut rng: StdRng, over: &AtomicBool) {
     let mut queues: Vec<(Queue, Held<Message>)> = queues.into_iter().map(|queue| (queue, Held::default())).collect();
     loop {
         let is_over = over.load(Ordering::Relaxed);
         for (queue, held) in &mut queues {
             // An error is that there is none, or that the kernel had no memory for one, which then is lost.
             while let Ok(message) = queue.recv() {
-                held.hold(message, Instant::now() + how.time(&mut dice));
+                held.hold(message, Instant::now() + how.time(&mut rng));
             }
             while let Some(mut message) = held.next_due(if is_over { None } else { Some(Instant::now()) }) {
                 message.set_verdict(Verdict::Accept);
@@ -192,11 +192,11 @@ mod tests {
 
     #[test]
     fn a_share_is_held_back_within_the_bounds() {
-        let mut dice = StdRng::seed_from_u64(1);
+        let mut rng = StdRng::seed_from_u64(1);
         let how = HoldBack { share: 0.25, least: 5 * MS, most: 9 * MS };
-        let times: Vec<Duration> = (0..1000).map(|_| how.time(&mut dice)).filter(|time| !time.is_zero()).collect();
+        let times: Vec<Duration> = (0..1000).map(|_| how.time(&mut rng)).filter(|time| !time.is_zero()).collect();
         assert!((200..300).contains(&times.len()), "{}", times.len());
         assert!(times.iter().all(|time| (5 * MS..=9 * MS).contains(time)));
-        assert_eq!(HoldBack::all(7 * MS).time(&mut dice), 7 * MS);
+        assert_eq!(HoldBack::all(7 * MS).time(&mut rng), 7 * MS);
     }
 }

@@ -79,7 +79,7 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
     let seconds = env::var("CUTS_SECONDS").map_or(SECONDS, |text| text.parse().expect("CUTS_SECONDS is a number"));
     let seed = env::var("SEED").map_or_else(|_| rand::random(), |text| text.parse().expect("SEED is a number"));
     println!("seed {seed}, {seconds} s");
-    let mut dice = SmallRng::seed_from_u64(seed);
+    let mut rng = SmallRng::seed_from_u64(seed);
     let cluster = Cluster::builder().patient().start().await;
     let browser = Browser::launch().await;
     let mut five = Five::meet(&cluster, &browser).await;
@@ -92,14 +92,14 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
             if Instant::now() < *change {
                 continue;
             }
-            let way = match dice.random_range(0..4) {
+            let way = match rng.random_range(0..4) {
                 0 => Way::Cut,
                 1 => Way::Silent,
                 _ => Way::Open,
             };
             cuts += u32::from(way != Way::Open);
             gate.set(way);
-            *change = Instant::now() + Duration::from_millis(dice.random_range(200..4_000));
+            *change = Instant::now() + Duration::from_millis(rng.random_range(200..4_000));
         }
         if !five.is_encrypted && start.elapsed() > time / 2 {
             // What the page still had in its outbox would fail. This wait does not count towards the time.
@@ -114,8 +114,8 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
             // The others may hear of it late.
             five.speaks(CARLA).await;
         }
-        five.somebody_speaks(&mut dice).await;
-        sleep(Duration::from_millis(dice.random_range(20..300))).await;
+        five.somebody_speaks(&mut rng).await;
+        sleep(Duration::from_millis(rng.random_range(20..300))).await;
     }
     for gate in &five.gates {
         gate.set(Way::Open);
@@ -173,9 +173,9 @@ impl Five {
         }
     }
 
-    async fn somebody_speaks(&mut self, dice: &mut SmallRng) {
-        let who = dice.random_range(0..PEOPLE.len());
-        if who == CARLA && dice.random_range(0..4) == 0 {
+    async fn somebody_speaks(&mut self, rng: &mut SmallRng) {
+        let who = rng.random_range(0..PEOPLE.len());
+        if who == CARLA && rng.random_range(0..4) == 0 {
             return self.carla_edits().await;
         }
         if who != DORA || !self.is_encrypted {

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
     Client, Cluster, Member,
-    client::{Closed, Heard, message},
+    client::{Closed, Received, message},
     eventually,
 };
 use tertulia_wire::client::{CloseCode, Command, ErrorCode, Format, HistoryQuery, Push, Reply};
@@ -48,8 +48,8 @@ async fn flood(mut client: Client, to: UserId) {
 /// Starts to read at last. It was either closed or is told to sync, and goes on then; what it was.
 async fn told_or_closed(mut deaf: Client) -> &'static str {
     loop {
-        match deaf.hear().await {
-            Ok(Heard::Push(Push::Resync(_))) => break,
+        match deaf.receive().await {
+            Ok(Received::Push(Push::Resync(_))) => break,
             Ok(_) => {}
             Err(Closed::Code(code)) => {
                 assert_eq!(code, CloseCode::TooSlow.code());
@@ -61,8 +61,8 @@ async fn told_or_closed(mut deaf: Client) -> &'static str {
     // Told: then it goes on as any other session.
     let ping = deaf.begin(&Command::Ping).await;
     loop {
-        match deaf.hear().await {
-            Ok(Heard::Reply(id, Reply::Pong)) if id == ping => return "told to sync",
+        match deaf.receive().await {
+            Ok(Received::Reply(id, Reply::Pong)) if id == ping => return "told to sync",
             Ok(_) => {}
             Err(closed) => panic!("told to sync, and then {closed:?}"),
         }

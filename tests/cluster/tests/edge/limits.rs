@@ -9,7 +9,7 @@ use tokio::{
 
 const SENDS: usize = 5;
 /// A busy machine is no reason to count alone.
-const PATIENCE_MS: u32 = 2_000;
+const TIMEOUT_MS: u32 = 2_000;
 
 async fn say(client: &mut Client, to: &Client, temp_id: &str) -> Result<Event, ErrorReply> {
     client.try_send(client::message(to.user(), temp_id, "hello")).await.map(|ack| ack.message)
@@ -18,7 +18,7 @@ async fn say(client: &mut Client, to: &Client, temp_id: &str) -> Result<Event, E
 #[tokio::test]
 async fn a_user_has_one_limit_at_all_routers_and_others_have_theirs() {
     let limited = Cluster::builder().set("limits.enabled", true).set("limits.sends", SENDS);
-    let cluster = limited.set("limits.redis_patience_ms", PATIENCE_MS).start().await;
+    let cluster = limited.set("limits.redis_patience_ms", TIMEOUT_MS).start().await;
     let (mut phone, mut tablet) = (cluster.connect(1, "ana").await, cluster.connect(2, "ana").await);
     let mut bea = cluster.connect(2, "bea").await;
     let mut seqs = Vec::new();
@@ -47,7 +47,7 @@ async fn a_user_has_one_limit_at_all_routers_and_others_have_theirs() {
 #[tokio::test]
 async fn sends_that_a_router_admits_by_itself_count_once_and_exceed_the_limit_by_at_most_a_tenth() {
     let limited = Cluster::builder().set("limits.enabled", true).set("limits.window_ms", 600_000);
-    let cluster = limited.set("limits.redis_patience_ms", PATIENCE_MS).patient().start().await;
+    let cluster = limited.set("limits.redis_patience_ms", TIMEOUT_MS).patient().start().await;
     let (mut phone, mut tablet) = (cluster.connect(1, "ana").await, cluster.connect(2, "ana").await);
     let bea = cluster.connect(2, "bea").await;
     let count = format!("ZCARD limit:sends:{}\r\n", phone.user());
@@ -83,7 +83,7 @@ async fn an_address_has_one_limit_at_all_routers_and_others_have_theirs() {
         .nodes(1)
         .set("limits.enabled", true)
         .set("limits.requests_per_address", limit)
-        .set("limits.redis_patience_ms", PATIENCE_MS)
+        .set("limits.redis_patience_ms", TIMEOUT_MS)
         .set("router.trusted_proxies", "127.0.0.0/8")
         .start()
         .await;

@@ -24,7 +24,7 @@ use tokio::{sync::watch, task::JoinHandle, time::Instant};
 
 const ROUNDS: u64 = 3;
 /// What the others do in a round.
-const DEEDS: usize = 150;
+const ACTIONS: usize = 150;
 const EMOJI: [&str; 3] = ["👍", "😂", "!"];
 
 fn seed() -> u64 {
@@ -54,10 +54,10 @@ fn react(message: &Held, temp_id: String, emoji: &str, change: ReactionChange) -
 }
 
 /// Something about a message, or a new one where there is none yet.
-fn deed(dice: &mut StdRng, mine: &[Held], all: &[Held], place: ConversationId, temp_id: String) -> Command {
-    let change = if dice.random() { ReactionChange::Add } else { ReactionChange::Remove };
-    let emoji = EMOJI.choose(dice).expect("not empty");
-    match (dice.random_range(0..10), mine.choose(dice), all.choose(dice)) {
+fn action(rng: &mut StdRng, mine: &[Held], all: &[Held], place: ConversationId, temp_id: String) -> Command {
+    let change = if rng.random() { ReactionChange::Add } else { ReactionChange::Remove };
+    let emoji = EMOJI.choose(rng).expect("not empty");
+    match (rng.random_range(0..10), mine.choose(rng), all.choose(rng)) {
         (0, Some(message), _) => edit(message, temp_id),
         (1, Some(message), _) => delete(message, temp_id),
         (2..=4, _, Some(message)) => react(message, temp_id, emoji, change),
@@ -78,23 +78,23 @@ const SESSIONS_MIN: u32 = 4;
 /// Comes and goes, and speaks the while, also where it is not connected.
 fn wander(mut phone: Device, places: [ConversationId; 2], seed: u64, go: watch::Receiver<bool>) -> JoinHandle<Device> {
     tokio::spawn(async move {
-        let mut dice = StdRng::seed_from_u64(seed);
+        let mut rng = StdRng::seed_from_u64(seed);
         let mut number = 0;
         while *go.borrow() || phone.welcomes() < SESSIONS_MIN {
-            match dice.random_range(0..10) {
+            match rng.random_range(0..10) {
                 0 => phone.leave(Leaving::Drop).await,
                 1 => phone.leave(Leaving::Close).await,
-                2 => phone.read(*places.choose(&mut dice).expect("not empty")),
+                2 => phone.read(*places.choose(&mut rng).expect("not empty")),
                 3..=5 => {
                     number += 1;
-                    let place = *places.choose(&mut dice).expect("not empty");
+                    let place = *places.choose(&mut rng).expect("not empty");
                     let all: Vec<Held> = phone.events(place).iter().filter(is_message).cloned().collect();
                     let mine: Vec<Held> = all.iter().filter(|it| it.sender_id == phone.user()).cloned().collect();
-                    phone.say(deed(&mut dice, &mine, &all, place, format!("p{number}")));
+                    phone.say(action(&mut rng, &mine, &all, place, format!("p{number}")));
                 }
                 _ => {}
             }
-            phone.run(Duration::from_millis(dice.random_range(0..80))).await;
+            phone.run(Duration::from_millis(rng.random_range(0..80))).await;
         }
         phone
     })
@@ -121,16 +121,16 @@ struct Others {
 }
 
 impl Others {
-    async fn act(&mut self, dice: &mut StdRng, number: usize) {
+    async fn act(&mut self, rng: &mut StdRng, number: usize) {
         let temp_id = format!("o{number}");
-        match dice.random_range(0..20) {
+        match rng.random_range(0..20) {
             0 => {
                 let name = format!("renamed {number}");
                 let rename = RenameConversation { conversation_id: self.group, temp_id, name };
                 self.actors[0].make(Command::Rename(rename)).await;
             }
             1 | 2 => {
-                let place = dice.random_range(0..self.coming.len());
+                let place = rng.random_range(0..self.coming.len());
                 let (user, is_there) = &mut self.coming[place];
                 let change = MembersChange { conversation_id: self.group, temp_id, user_ids: vec![*user] };
                 let command = if *is_there { Command::RemoveMembers(change) } else { Command::AddMembers(change) };
@@ -138,7 +138,7 @@ impl Others {
                 self.actors[0].make(command).await;
             }
             3 | 4 => {
-                let who = dice.random_range(0..2);
+                let who = rng.random_range(0..2);
                 if let Some(seq) = self.all.iter().filter(|it| it.conversation_id == self.group).map(|it| it.seq).max()
                 {
                     self.actors[who].read(self.group, seq).await;
@@ -146,12 +146,12 @@ impl Others {
             }
             _ => {
                 // Bea has no direct conversation with Dana.
-                let who = dice.random_range(0..2);
-                let place = if who == 0 && dice.random() { self.direct } else { self.group };
+                let who = rng.random_range(0..2);
+                let place = if who == 0 && rng.random() { self.direct } else { self.group };
                 let here = |events: &[Held]| {
                     events.iter().filter(|it| it.conversation_id == place).cloned().collect::<Vec<_>>()
                 };
-                let command = deed(dice, &here(&self.said[who]), &here(&self.all), place, temp_id);
+                let command = action(rng, &here(&self.said[who]), &here(&self.all), place, temp_id);
                 match self.actors[who].try_make(command).await.map(Held::from) {
                     Ok(event) if is_message(&&event) => {
                         self.said[who].push(event.clone());
@@ -213,25 +213,25 @@ async fn who_comes_and_goes_ends_with_what_everybody_has() {
     // Until then, pushes give a new member the edits of older messages, which history does not.
     cluster.wait_for_level().await;
     for round in 0..ROUNDS {
-        let mut dice = StdRng::seed_from_u64(seed.wrapping_add(round));
+        let mut rng = StdRng::seed_from_u64(seed.wrapping_add(round));
         let names = ["ana", "bea", "caro", "dana"].map(|name| format!("{name}{round}"));
         let mut ana = Actor::connect(&cluster, 1, &names[0], Transport::NativeJson).await;
         let bea = Actor::connect(&cluster, 2, &names[1], Transport::NativeMessagePack).await;
         let caro = cluster.login(&names[2]).await.user;
-        let phone = Device::new(&cluster, 1, &names[3], dice.random()).await;
-        let laptop = Device::new(&cluster, 2, &names[3], dice.random()).await;
+        let phone = Device::new(&cluster, 1, &names[3], rng.random()).await;
+        let laptop = Device::new(&cluster, 2, &names[3], rng.random()).await;
         let dana = phone.user();
         let group = ana.create("g", "everybody", &[bea.user(), caro, dana]).await.conversation_id;
         let direct = ana.make(Command::Send(message(dana, "d", "for you alone"))).await.conversation_id;
 
         let (go, going) = watch::channel(true);
-        let wandering = wander(phone, [group, direct], dice.random(), going.clone());
+        let wandering = wander(phone, [group, direct], rng.random(), going.clone());
         let staying = stay(laptop, going);
         let coming = vec![(caro, true), (dana, true)];
         let (said, all) = ([Vec::new(), Vec::new()], Vec::new());
         let mut others = Others { group, direct, actors: [ana, bea], said, all, coming };
-        for number in 0..DEEDS {
-            others.act(&mut dice, number).await;
+        for number in 0..ACTIONS {
+            others.act(&mut rng, number).await;
         }
         go.send(false).expect("the devices are there");
         let (mut phone, mut laptop) = (wandering.await.expect("no panic"), staying.await.expect("no panic"));

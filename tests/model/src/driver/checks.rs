@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use super::{Driver, Patience, list, text, transport::Transport};
+use super::{Driver, Retry, list, text, transport::Transport};
 use crate::{
     canary::{self, Canary},
     facts::{Consumer, Fact, Query},
@@ -17,9 +17,9 @@ impl Driver<'_> {
     /// Asks each query until its answer is the model's.
     pub(super) async fn agree(&mut self, queries: Vec<(User, Query)>) {
         for (reader, query) in queries {
-            let mut patience = Patience::new(self.stage);
+            let mut retry = Retry::new(self.stage);
             let mut differences = self.compare(reader, query).await;
-            while !differences.is_empty() && self.failures.is_empty() && patience.waits().await {
+            while !differences.is_empty() && self.failures.is_empty() && retry.waits().await {
                 differences = self.compare(reader, query).await;
             }
             differences.into_iter().for_each(|it| self.fail(it.kind, it.detail));
@@ -62,7 +62,7 @@ impl Driver<'_> {
 
     /// Scans the cluster until no canary is where it must not be.
     pub(super) async fn check_storage(&mut self) {
-        let (stage, mut patience) = (self.stage, Patience::new(self.stage));
+        let (stage, mut retry) = (self.stage, Retry::new(self.stage));
         loop {
             let found = stage.scanner.find(&stage.cluster, &stage.stores, self.names.world).await;
             let mut wrong = Vec::new();
@@ -77,7 +77,7 @@ impl Driver<'_> {
                     wrong.push(self.failure("the scan misses a message".into(), format!("{canary:?}")));
                 }
             }
-            if wrong.is_empty() || !self.failures.is_empty() || !patience.waits().await {
+            if wrong.is_empty() || !self.failures.is_empty() || !retry.waits().await {
                 return wrong.into_iter().for_each(|it| self.fail(it.kind, it.detail));
             }
         }

@@ -49,7 +49,7 @@ impl Driver<'_> {
         }
     }
 
-    /// Without patience, because a stream also expires by itself.
+    /// Does not retry, because a stream also expires by itself.
     async fn require_no_stream(&mut self, chat: Chat) {
         let listed = self.ask(User::App, Query::Streams(chat)).await;
         if !listed.as_ref().is_ok_and(|it| it["streams"] == json!([])) {

@@ -218,14 +218,14 @@ impl<'a> Driver<'a> {
 }
 
 /// Paces a loop that waits for the cluster. The pauses grow, because polling takes the cores from what it waits for.
-struct Patience {
+struct Retry {
     began: Instant,
     limit: Duration,
 }
 
-impl Patience {
+impl Retry {
     fn new(stage: &Stage) -> Self {
-        Self { began: Instant::now(), limit: stage.patience.get() }
+        Self { began: Instant::now(), limit: stage.timeout.get() }
     }
 
     /// Pauses, unless the time is up.

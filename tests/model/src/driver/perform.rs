@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{
-    Driver, Patience, list,
+    Driver, Retry, list,
     transport::{Refusal, Reply, Request},
 };
 use crate::{
@@ -78,11 +78,11 @@ impl Driver<'_> {
         let (request, mut allowed) = (self.sent[&no].clone(), self.model.readable(User::App));
         allowed.extend(canary::find(request.1.to_string().as_bytes()).map(|(_, canary)| canary));
         allowed.extend(PEOPLE.map(Canary::Id));
-        let mut patience = Patience::new(self.stage);
+        let mut retry = Retry::new(self.stage);
         loop {
             let answer = self.transport.call(by, via, &request).await.unwrap_or_else(|refusal| refusal.error);
             let leaks = self.leaks("a repeated answer", &answer.to_string(), &allowed);
-            if leaks.is_empty() || !patience.waits().await {
+            if leaks.is_empty() || !retry.waits().await {
                 return leaks.into_iter().for_each(|it| self.fail(it.kind, format!("{}: {answer}", it.detail)));
             }
         }
@@ -100,10 +100,10 @@ impl Driver<'_> {
     }
 
     async fn send_scheduled(&mut self, no: No) -> Result<(), Refusal> {
-        let (temp_id, mut patience) = (self.names.temp_id(no), Patience::new(self.stage));
+        let (temp_id, mut retry) = (self.names.temp_id(no), Retry::new(self.stage));
         loop {
             self.stage.bring_forward(&temp_id).await;
-            let waits = patience.waits().await;
+            let waits = retry.waits().await;
             if self.stage.hold_if_postponed(&temp_id).await {
                 return if self.model.is_held_back(no) { Ok(()) } else { Err(Refusal::new("a wait", Value::Null)) };
             }
@@ -120,13 +120,13 @@ impl Driver<'_> {
     async fn await_scheduled(&mut self, wait: &Step) -> Result<(), Refusal> {
         let (next, _) = self.model.after(wait).expect("the step is being taken");
         for no in self.model.due_soon() {
-            let mut patience = Patience::new(self.stage);
+            let mut retry = Retry::new(self.stage);
             loop {
                 match (self.outcome_of_scheduled(no).await, next.messages.contains_key(&no)) {
                     (Some(Ok(())), true) | (Some(Err(_)), false) => break,
                     (Some(Ok(())), false) => return Err(Refusal::new("a message", no.into())),
                     (Some(Err(refusal)), true) => return Err(refusal),
-                    (None, _) if patience.waits().await => {}
+                    (None, _) if retry.waits().await => {}
                     (None, _) => return Err(Refusal::new("no end", no.into())),
                 }
             }
@@ -169,9 +169,9 @@ impl Driver<'_> {
     }
 
     async fn poll(&mut self, name: &'static str, fields: Value, has_ended: impl Fn(&Value) -> bool) -> Reply {
-        let mut patience = Patience::new(self.stage);
+        let mut retry = Retry::new(self.stage);
         loop {
-            let waits = patience.waits().await;
+            let waits = retry.waits().await;
             match self.transport.as_app(name, fields.clone()).await? {
                 answer if has_ended(&answer) => return Ok(answer),
                 answer if !waits => return Err(Refusal::new("no end", answer)),

@@ -14,7 +14,7 @@ use tokio_tungstenite::{
     tungstenite::{ClientRequestBuilder, Message, protocol::WebSocketConfig},
 };
 
-use super::{Patience, text};
+use super::{Retry, text};
 use crate::{
     operations,
     stage::{API_KEY, Stage},
@@ -103,7 +103,7 @@ impl<'a> Transport<'a> {
 
     pub async fn call(&mut self, by: User, via: Via, Request(name, fields): &Request) -> Reply {
         let (via, operation) = operations::resolve(name, via);
-        let mut patience = Patience::new(self.stage);
+        let mut retry = Retry::new(self.stage);
         loop {
             let reply = match via {
                 Via::Socket => self.on_socket(by, &operation, fields).await,
@@ -111,7 +111,7 @@ impl<'a> Transport<'a> {
             };
             match &reply {
                 Ok(_) => self.stage.used.borrow_mut().extend([operation]),
-                Err(refusal) if refusal.passes() && patience.waits().await => continue,
+                Err(refusal) if refusal.passes() && retry.waits().await => continue,
                 Err(_) => {}
             }
             return reply;

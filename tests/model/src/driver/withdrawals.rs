@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Driver, Patience};
+use super::{Driver, Retry};
 use crate::steps::{No, User};
 
 /// A push that takes longer to arrive is not checked.
@@ -23,9 +23,9 @@ impl Driver<'_> {
         let unread = chat.members.iter().filter(|(user, it)| it.read < message.at && may_show(user));
         let phones: Vec<String> = unread.map(|(user, _)| self.phone(*user)).collect();
         tokio::time::sleep(UNDER_WAY).await;
-        let (event_id, mut patience) = (self.names.ids[&deleted].clone(), Patience::new(self.stage));
+        let (event_id, mut retry) = (self.names.ids[&deleted].clone(), Retry::new(self.stage));
         while let Some(phone) = phones.iter().find(|phone| self.stage.observers.shows(phone, &event_id)) {
-            if !patience.waits().await {
+            if !retry.waits().await {
                 return self.fail("a notification is not withdrawn".into(), format!("{phone} shows {event_id}"));
             }
         }

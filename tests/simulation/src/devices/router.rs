@@ -23,7 +23,7 @@ use crate::{
 
 /// Small, so that there are many.
 const PAGE: usize = 3;
-const PATIENCE: Span = Span::millis(5_000);
+const TIMEOUT: Span = Span::millis(5_000);
 /// Conversations that a batch has no page of.
 const LEFT_OUT_PER_MILLE: u64 = 100;
 const REFUSED_PER_MILLE: u64 = 20;
@@ -112,8 +112,8 @@ impl World {
     /// Carried out even where whoever said it is not there any more.
     pub(super) fn router_takes(&mut self, origin: Origin, command: Command) {
         let user = self.device(origin.device).user;
-        if !self.is_calm() && self.dice.happens(REFUSED_PER_MILLE) {
-            let code = *self.dice.pick(&[ErrorCode::Overloaded, ErrorCode::Unavailable]).expect("two codes");
+        if !self.is_calm() && self.rng.happens(REFUSED_PER_MILLE) {
+            let code = *self.rng.pick(&[ErrorCode::Overloaded, ErrorCode::Unavailable]).expect("two codes");
             return self.answer_device(origin, ClientReply::Error(ErrorReply::new(code, "simulated")));
         }
         match command {
@@ -157,7 +157,7 @@ impl World {
                 let mut pages = Vec::new();
                 for HistoryFrom { conversation_id, after_seq } in batch.conversations {
                     // For some there is no room.
-                    if !self.dice.happens(LEFT_OUT_PER_MILLE) {
+                    if !self.rng.happens(LEFT_OUT_PER_MILLE) {
                         let query = HistoryQuery { conversation_id, after_seq, before_seq: None, limit: None };
                         pages.extend(self.history_page(&query));
                     }
@@ -183,7 +183,7 @@ impl World {
     }
 
     fn device_asks(&mut self, origin: Origin, conversation: ConversationId, request: Request) {
-        self.agenda.put(self.now + PATIENCE, Event::Device(origin.device, DeviceEvent::GivesUp(origin)));
+        self.agenda.put(self.now + TIMEOUT, Event::Device(origin.device, DeviceEvent::GivesUp(origin)));
         self.devices.awaited.insert((origin.device, origin.id), origin.generation);
         self.client_relays(origin, conversation, Rc::new(request));
     }
@@ -222,7 +222,7 @@ impl World {
     fn answer_device(&mut self, origin: Origin, reply: ClientReply) {
         let Origin { device, generation, id } = origin;
         self.devices.awaited.remove(&(device, id));
-        if self.weather.fate(&mut self.dice) == Fate::Arrives {
+        if self.weather.fate(&mut self.rng) == Fate::Arrives {
             let heard = Input::Received(Outbound::Reply { id: Some(id), reply });
             self.tell_device(device, DeviceEvent::Happens(generation, heard));
         } else {
@@ -318,7 +318,7 @@ impl World {
         }
         let generation = self.device(id).generation;
         for push in pushes {
-            match self.weather.fate(&mut self.dice) {
+            match self.weather.fate(&mut self.rng) {
                 Fate::Arrives => {
                     self.tell_device(id, DeviceEvent::Happens(generation, Input::Received(Outbound::Push(push))))
                 }

@@ -64,7 +64,7 @@ impl World {
         self.tell_after(DELIVER_DEADLINE, at, Message::Delivered { id, outcome: SendOutcome::Failed });
         let map = self.process(at).and_then(|node| node.map.clone());
         if let Some(owner) = map.and_then(|map| map.owner(id.to))
-            && self.weather.fate(&mut self.dice) != Fate::Lost
+            && self.weather.fate(&mut self.rng) != Fate::Lost
         {
             self.tell(Process { node: owner.node, incarnation: owner.incarnation }, message);
         }

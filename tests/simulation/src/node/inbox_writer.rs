@@ -169,10 +169,10 @@ impl World {
             return self.commit_rows(at, store, changes, jobs);
         }
         if !has_timer && !jobs.is_empty() {
-            let delay = Span::millis(self.dice.within(0..DELAY_MS));
+            let delay = Span::millis(self.rng.within(0..DELAY_MS));
             self.tell_after(delay, at, Message::WriteRows(store));
         }
-        let reader = changes.keys().next().map(|(_, user, _)| *user).filter(|_| self.dice.happens(READER_PER_MILLE));
+        let reader = changes.keys().next().map(|(_, user, _)| *user).filter(|_| self.rng.happens(READER_PER_MILLE));
         let read: Changes = changes.extract_if(.., |(_, user, _), _| Some(*user) == reader).collect();
         let is_acked_early = reader.is_some() && self.has(KnownFault::AckBeforeRows);
         let acknowledged = if is_acked_early { mem::take(&mut jobs) } else { Vec::new() };
@@ -294,7 +294,7 @@ impl World {
                     });
                 }
                 for job in jobs {
-                    if self.weather.fate(&mut self.dice) == Fate::Arrives {
+                    if self.weather.fate(&mut self.rng) == Fate::Arrives {
                         self.tell(job.by, Message::Delivered { id: job.id, outcome: SendOutcome::Acknowledged });
                     }
                 }

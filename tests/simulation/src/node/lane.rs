@@ -159,7 +159,7 @@ impl World {
     }
 
     pub(super) fn reply(&mut self, id: CommandId, reply: Reply) {
-        if self.weather.fate(&mut self.dice) == Fate::Arrives {
+        if self.weather.fate(&mut self.rng) == Fate::Arrives {
             let at = self.soon();
             self.agenda.put(at, Event::ClientHears { id, reply });
         }
@@ -219,8 +219,8 @@ impl World {
         let mut details = look_up(&mut lane.log, &lane.unwritten, &pairs, held);
         let previous: BTreeMap<Slot, EventId> =
             pairs.iter().filter_map(|&(slot, _)| Some((slot, lane.log.last_entry(slot)?))).collect();
-        let dice = &mut self.dice;
-        let mut entropy = || u128::from(dice.number());
+        let rng = &mut self.rng;
+        let mut entropy = || u128::from(rng.number());
         let (decisions, draft) = lane.log.assign(&pairs, &mut details, Moment { now_ms, entropy: &mut entropy });
         let Draft { mut batch, entries, .. } = draft;
         lane.cursors.go_with(&mut batch);

@@ -20,8 +20,8 @@ use self::{
 };
 use crate::{
     agenda::{Message, Ticket},
-    dice::Dice,
     mover::Driver,
+    rng::Rng,
     store::{LaneKind, Wanted},
     time::Time,
     world::{Process, World},
@@ -66,14 +66,14 @@ struct Held {
 }
 
 impl Node {
-    pub fn new(id: NodeId, incarnation: Incarnation, dice: &mut Dice) -> Self {
+    pub fn new(id: NodeId, incarnation: Incarnation, rng: &mut Rng) -> Self {
         Self {
             id,
             incarnation,
             condition: Condition::Up,
             is_cut_off: false,
             silent_since: None,
-            clock_ahead_ms: dice.within(0..2_000),
+            clock_ahead_ms: rng.within(0..2_000),
             map: None,
             leads: false,
             drivers: BTreeMap::new(),

@@ -17,8 +17,8 @@ use crate::{
 };
 
 const RETRY_PAUSE: Span = Span::millis(250);
-/// [`KnownFault::UnsealByTimeout`]: an owner's patience with a seal.
-const SEAL_PATIENCE: Span = Span::millis(150);
+/// [`KnownFault::UnsealByTimeout`]: how long an owner keeps a slot sealed.
+const SEAL_TIMEOUT: Span = Span::millis(150);
 
 /// What the map gives to a process.
 fn wanted(map: &ShardMap, by: Process) -> BTreeMap<Slot, Held> {
@@ -103,7 +103,7 @@ impl World {
         if held.wanted.seal == Seal::Closed {
             self.note(|| format!("{at} has slot {slot} sealed in store {store}, epoch {epoch}"));
             if self.has(KnownFault::UnsealByTimeout) {
-                self.tell_after(SEAL_PATIENCE, at, Message::SealIsOld(held.wanted));
+                self.tell_after(SEAL_TIMEOUT, at, Message::SealIsOld(held.wanted));
             }
             return;
         }

@@ -82,12 +82,12 @@ impl Talk {
         if mine.is_empty() || !self.world.take_due(self.me) {
             return None;
         }
-        let mut dice = rand::rng();
-        let place = if dice.random::<u8>() < TO_THE_FRIEND { 0 } else { dice.random_range(0..mine.len()) };
+        let mut rng = rand::rng();
+        let place = if rng.random::<u8>() < TO_THE_FRIEND { 0 } else { rng.random_range(0..mine.len()) };
         let conversation = mine[place];
         let own = self.own.get(&conversation).copied();
-        let anybodys = if dice.random() { own } else { self.others.get(&conversation).copied().or(own) };
-        let (what, about) = match (dice.random::<u8>(), own, anybodys) {
+        let anybodys = if rng.random() { own } else { self.others.get(&conversation).copied().or(own) };
+        let (what, about) = match (rng.random::<u8>(), own, anybodys) {
             (0..=2, Some(own), _) => (What::Edit, Some(own)),
             (3, Some(own), _) => {
                 self.own.remove(&conversation);

@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 use crate::ctl::Ctl;
 
 /// Covers several faults in a row, and a background job's backoff after them.
-pub const PATIENCE: Duration = Duration::from_secs(300);
+pub const TIMEOUT: Duration = Duration::from_secs(300);
 /// A router answers within 15 s.
 const REQUEST_LIMIT: Duration = Duration::from_secs(16);
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -60,7 +60,7 @@ impl Api {
 
     /// The final answer to a `route` such as `GET /v1/sync`. A refusal has a `code`.
     pub async fn answer(&self, token: &str, route: &str, body: Value) -> anyhow::Result<Value> {
-        until(PATIENCE, async || self.attempt(token, route, &body).await).await.with_context(|| route.to_owned())
+        until(TIMEOUT, async || self.attempt(token, route, &body).await).await.with_context(|| route.to_owned())
     }
 
     /// The same for a request that must succeed.
@@ -90,7 +90,7 @@ impl Api {
 
     /// Runs an operator's command until it succeeds.
     pub async fn operate(&self, arguments: &[&str]) -> anyhow::Result<String> {
-        let done = until(PATIENCE, async || timeout(PATIENCE, self.ctl.run(arguments)).await?).await;
+        let done = until(TIMEOUT, async || timeout(TIMEOUT, self.ctl.run(arguments)).await?).await;
         done.with_context(|| arguments.join(" "))
     }
 

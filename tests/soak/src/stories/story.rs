@@ -9,7 +9,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::api::{Api, PATIENCE, User, items, text, until};
+use super::api::{Api, TIMEOUT, User, items, text, until};
 
 /// Spreads a story's writes over several faults.
 const PACE: Duration = Duration::from_millis(300);
@@ -158,7 +158,7 @@ impl Story {
         self.api
             .ask(token, "POST /v1/schedule/cancel", json!({ "conversation_id": group, "temp_id": "never" }))
             .await?;
-        let mut sent = until(PATIENCE, async || {
+        let mut sent = until(TIMEOUT, async || {
             let sent = self.history(&self.owner).await?.into_iter().find(|it| it["temp_id"] == "soon");
             sent.with_context(|| format!("a scheduled message was not sent; the answer was {answer}"))
         })
@@ -186,7 +186,7 @@ impl Story {
             let sanction = json!({ "temp_id": "sanction", "kind": "write", "reason": "Spam." });
             self.api.ask(key, &format!("{user}/sanctions"), sanction).await?;
             let removal = json!({ "temp_id": "removal", "conversation_id": spam["conversation_id"] });
-            until(PATIENCE, async || {
+            until(TIMEOUT, async || {
                 let progress = self.api.ask(key, &format!("{user}/removals"), removal.clone()).await?;
                 let is_done = progress["finished_at_ms"].is_number() && progress["removed"] == 1;
                 ensure!(is_done, "the removal of one message: {progress}");

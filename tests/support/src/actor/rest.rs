@@ -27,16 +27,16 @@ pub struct Rest {
     rev: Rev,
     /// By conversation, the newest event that was.
     seen: HashMap<ConversationId, Seq>,
-    heard: VecDeque<Push>,
+    pushes: VecDeque<Push>,
 }
 
 impl Rest {
     /// Hears of what others do from now on.
     pub async fn new(router: SocketAddr, login: Login) -> Self {
-        let (seen, heard) = (HashMap::new(), VecDeque::new());
-        let mut rest = Self { router, login, rev: Rev::ZERO, seen, heard };
+        let (seen, pushes) = (HashMap::new(), VecDeque::new());
+        let mut rest = Self { router, login, rev: Rev::ZERO, seen, pushes };
         rest.look().await;
-        rest.heard.clear();
+        rest.pushes.clear();
         rest
     }
 
@@ -66,7 +66,7 @@ impl Rest {
     pub async fn push(&mut self) -> Push {
         within("something new by REST", DEADLINE, async {
             loop {
-                if let Some(push) = self.heard.pop_front() {
+                if let Some(push) = self.pushes.pop_front() {
                     return push;
                 }
                 tokio::time::sleep(LOOK_EVERY).await;
@@ -78,7 +78,7 @@ impl Rest {
 
     pub async fn pushes_so_far(&mut self) -> Vec<Push> {
         self.look().await;
-        self.heard.drain(..).collect()
+        self.pushes.drain(..).collect()
     }
 
     /// What others did in the conversations that changed. Of one that the user has left nothing more can be read.
@@ -112,7 +112,7 @@ impl Rest {
             after = last.seq;
             // Later ones come with a later row.
             let events = page.events.into_iter().filter(|event| event.seq <= to && event.sender_id != self.login.user);
-            self.heard.extend(events.map(push_of));
+            self.pushes.extend(events.map(push_of));
         }
     }
 

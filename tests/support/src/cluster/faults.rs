@@ -115,22 +115,22 @@ impl Cluster {
 
     /// Has Redis forget everything.
     pub async fn flush_redis(&self) -> std::io::Result<()> {
-        self.tell_redis("FLUSHALL").await
+        self.send_to_redis("FLUSHALL").await
     }
 
     /// Has Redis refuse whatever would take room, or no longer.
     pub async fn fill_redis(&self, is_full: bool) -> std::io::Result<()> {
-        self.tell_redis(if is_full { "CONFIG SET maxmemory 1" } else { "CONFIG SET maxmemory 0" }).await
+        self.send_to_redis(if is_full { "CONFIG SET maxmemory 1" } else { "CONFIG SET maxmemory 0" }).await
     }
 
     /// All that Redis holds, uncompressed. It is also left in the cluster's folder, as `dump.rdb`.
     pub async fn dump_redis(&self) -> std::io::Result<Vec<u8>> {
-        self.tell_redis("CONFIG SET rdbcompression no").await?;
-        self.tell_redis("SAVE").await?;
+        self.send_to_redis("CONFIG SET rdbcompression no").await?;
+        self.send_to_redis("SAVE").await?;
         std::fs::read(self.folder.join("dump.rdb"))
     }
 
-    async fn tell_redis(&self, command: &str) -> std::io::Result<()> {
+    async fn send_to_redis(&self, command: &str) -> std::io::Result<()> {
         let mut stream = tokio::net::TcpStream::connect(self.address(Member::Redis)).await?;
         stream.write_all(format!("{command}\r\n").as_bytes()).await?;
         let mut answer = [0; 5];

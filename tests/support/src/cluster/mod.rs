@@ -282,7 +282,7 @@ impl Cluster {
             Member::Worker(id) => ("tertulia-worker", id),
         };
         let mut command = self.program(member, self.binary_of(member, name));
-        self.tell(&mut command);
+        self.configure(&mut command);
         if let (Member::Node(_) | Member::Router(_), Some(clock)) = (member, &self.clock) {
             clock.apply(&mut command);
         }
@@ -305,12 +305,12 @@ impl Cluster {
 
     /// One of our binaries, told of this cluster and of nothing else, in its folder.
     pub fn binary(&self, name: &str) -> Command {
-        self.told(&binary(name))
+        self.configured(&binary(name))
     }
 
-    fn told(&self, program: &Path) -> Command {
+    fn configured(&self, program: &Path) -> Command {
         let mut command = Command::new(program);
-        self.tell(&mut command);
+        self.configure(&mut command);
         self.clock.iter().for_each(|clock| clock.apply(&mut command));
         command
     }
@@ -323,7 +323,7 @@ impl Cluster {
         command
     }
 
-    fn tell(&self, command: &mut Command) {
+    fn configure(&self, command: &mut Command) {
         command.current_dir(&self.folder).arg("--config").arg(self.config_path());
         for (variable, _) in std::env::vars_os() {
             if variable.to_string_lossy().starts_with("TERTULIA__") {

@@ -50,7 +50,7 @@ impl Cluster {
     /// As [`binary`](Self::binary), of the release that the cluster began with.
     pub fn first_binary(&self, name: &str) -> Command {
         match &self.earlier {
-            Some(earlier) => self.told(&earlier.release.program(name)),
+            Some(earlier) => self.configured(&earlier.release.program(name)),
             None => self.binary(name),
         }
     }

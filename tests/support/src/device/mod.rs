@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub use self::held::Held;
 use crate::{
     Client, Cluster, DEADLINE, Login, Member,
-    client::{self, Closed, Heard},
+    client::{self, Closed, Received},
     within,
 };
 
@@ -94,7 +94,7 @@ impl Device {
             welcomes: 0,
             closes: Vec::new(),
         };
-        device.tell(Input::Stage(Stage::Foreground));
+        device.handle(Input::Stage(Stage::Foreground));
         device
     }
 
@@ -187,14 +187,14 @@ impl Device {
             _ => field("conversation_id").parse().expect("an id"),
         };
         let said = self.store().enqueue(Draft { conversation, command, encrypts: false }, field("temp_id"), 0);
-        self.tell(Input::Enqueued(said.expect("it is kept").0));
+        self.handle(Input::Enqueued(said.expect("it is kept").0));
     }
 
     /// Marks everything held of a conversation as read.
     pub fn read(&mut self, conversation: ConversationId) {
         let Some(Held { seq, .. }) = self.events(conversation).pop() else { return };
         self.store().see(conversation, seq).expect("it is kept");
-        self.tell(Input::Seen { conversation, seq });
+        self.handle(Input::Seen { conversation, seq });
     }
 
     /// Loses or closes its connection. It comes back with the next [`run`](Self::run).
@@ -205,8 +205,8 @@ impl Device {
             Leaving::Close => client.close().await,
             Leaving::Drop => drop(client),
         }
-        self.tell(Input::Closed { code: None });
-        self.tell(Input::Network(Reachability::Up));
+        self.handle(Input::Closed { code: None });
+        self.handle(Input::Network(Reachability::Up));
     }
 
     /// Lives for so long.
@@ -230,10 +230,10 @@ impl Device {
 
     /// Asks for what has changed, once more, and for a page of older events of each conversation. Lives until nothing is waiting.
     pub async fn catch_up(&mut self) {
-        self.tell(Input::Received(Outbound::Push(Push::Resync(Resync { reason: ResyncReason::Overflow }))));
+        self.handle(Input::Received(Outbound::Push(Push::Resync(Resync { reason: ResyncReason::Overflow }))));
         self.run_until("to have caught up", Self::is_settled).await;
         for row in self.rows.clone().into_values().filter(|row| row.left_seq.is_none()) {
-            self.tell(Input::WantsOlder(row.conversation_id));
+            self.handle(Input::WantsOlder(row.conversation_id));
         }
         self.run_until("to have older events", Self::is_settled).await;
     }
@@ -243,17 +243,17 @@ impl Device {
     async fn step(&mut self) {
         let began = Instant::now();
         self.perform().await;
-        let heard = match &mut self.client {
-            Some(client) => timeout(TICK, client.hear()).await.ok(),
+        let received = match &mut self.client {
+            Some(client) => timeout(TICK, client.receive()).await.ok(),
             None => {
                 sleep(TICK).await;
                 None
             }
         };
-        let input = match heard {
+        let input = match received {
             None => Input::Tick,
-            Some(Ok(Heard::Reply(id, reply))) => Input::Received(Outbound::Reply { id: Some(id), reply }),
-            Some(Ok(Heard::Push(push))) => {
+            Some(Ok(Received::Reply(id, reply))) => Input::Received(Outbound::Reply { id: Some(id), reply }),
+            Some(Ok(Received::Push(push))) => {
                 self.goaways += u32::from(matches!(push, Push::GoAway(_)));
                 Input::Received(Outbound::Push(push))
             }
@@ -264,11 +264,11 @@ impl Device {
                 Input::Closed { code }
             }
         };
-        self.tell(input);
+        self.handle(input);
         self.lived += began.elapsed();
     }
 
-    fn tell(&mut self, input: Input) {
+    fn handle(&mut self, input: Input) {
         let mut effects = Vec::new();
         self.engine.step(Moment::from_ms(self.lived.as_millis() as u64), input, &mut effects);
         for effect in effects {
@@ -296,7 +296,7 @@ impl Device {
     async fn perform(&mut self) {
         while let Some(effect) = self.effects.pop_front() {
             match (effect, &mut self.client) {
-                (Effect::GetToken { .. }, _) => self.tell(Input::Token(Some(self.login.token.clone()))),
+                (Effect::GetToken { .. }, _) => self.handle(Input::Token(Some(self.login.token.clone()))),
                 (Effect::Open, _) => self.open().await,
                 (Effect::Close, client) => {
                     if let Some(client) = client.take() {
@@ -315,6 +315,6 @@ impl Device {
         self.router = (self.router + usize::from(self.opens > 0)) % self.routers.len();
         self.opens += 1;
         self.client = Client::try_connect(&self.routers[self.router], Format::Json).await.ok();
-        self.tell(if self.client.is_some() { Input::Opened } else { Input::NotOpened { retry_after_ms: None } });
+        self.handle(if self.client.is_some() { Input::Opened } else { Input::NotOpened { retry_after_ms: None } });
     }
 }

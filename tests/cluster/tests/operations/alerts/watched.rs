@@ -9,7 +9,7 @@ use std::{
 use tertulia_shard_map::{DirectPair, UserId};
 use tertulia_test_support::{
     Builder, Client, Cluster, Prometheus,
-    client::{Heard, hello, message},
+    client::{Received, hello, message},
     eventually_within,
 };
 use tertulia_wire::client::{Command, Format, HistoryQuery, Reply};
@@ -102,8 +102,8 @@ async fn read(mut client: Client, from: UserId) {
     loop {
         let id = client.begin(&Command::History(newest.clone())).await;
         loop {
-            match client.hear().await {
-                Ok(Heard::Reply(answered, _)) if answered == id => break,
+            match client.receive().await {
+                Ok(Received::Reply(answered, _)) if answered == id => break,
                 Ok(_) => {}
                 Err(_) => return,
             }

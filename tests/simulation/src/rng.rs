@@ -1,12 +1,12 @@
-//! The only source of chance: the same seed throws the same dice, for ever and on every machine.
+//! The only source of randomness. A seed gives the same numbers in every version and on every machine.
 
 use std::ops::Range;
 
 /// SplitMix64 (Steele, Lea, Flood: *Fast splittable pseudorandom number generators*, 2014).
 #[derive(Debug, Clone)]
-pub struct Dice(u64);
+pub struct Rng(u64);
 
-impl Dice {
+impl Rng {
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
@@ -41,8 +41,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_seed_throws_the_same() {
-        let mut dice = Dice::new(1);
-        assert_eq!([dice.number(), dice.number()], [0x910a_2dec_8902_5cc1, 0xbeeb_8da1_658e_ec67]);
+    fn the_same_seed_gives_the_same_numbers() {
+        let mut rng = Rng::new(1);
+        assert_eq!([rng.number(), rng.number()], [0x910a_2dec_8902_5cc1, 0xbeeb_8da1_658e_ec67]);
     }
 }
