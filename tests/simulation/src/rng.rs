@@ -2,21 +2,17 @@
 
 use std::ops::Range;
 
-/// SplitMix64 (Steele, Lea, Flood: *Fast splittable pseudorandom number generators*, 2014).
+/// The client engine's SplitMix64, with the distributions that the simulation needs.
 #[derive(Debug, Clone)]
-pub struct Rng(u64);
+pub struct Rng(tertulia_client_engine::Rng);
 
 impl Rng {
     pub fn new(seed: u64) -> Self {
-        Self(seed)
+        Self(tertulia_client_engine::Rng::new(seed))
     }
 
     pub fn number(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
+        self.0.up_to(u64::MAX)
     }
 
     /// # Panics
