@@ -1,12 +1,13 @@
 //! `tertuliactl api-key`: generates a key for the app's back end. The key is not stored, so a lost one must be
 //! replaced.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use anyhow::ensure;
 use clap::Args;
 use sha2::{Digest, Sha256};
-use tertulia_runtime::config::{Expiry, InvalidNetwork, Network, Scope};
+use tertulia_runtime::{
+    clock::unix_ms,
+    config::{Expiry, InvalidNetwork, Network, Scope},
+};
 
 #[derive(Debug, Args)]
 pub struct ApiKeyArgs {
@@ -38,10 +39,7 @@ fn name(text: &str) -> Result<String, &'static str> {
 
 fn future(text: &str) -> anyhow::Result<Expiry> {
     let expiry: Expiry = text.parse()?;
-    ensure!(
-        expiry.unix_ms() > SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64,
-        "the expiry time is in the past"
-    );
+    ensure!(expiry.unix_ms() > unix_ms(), "the expiry time is in the past");
     Ok(expiry)
 }
 

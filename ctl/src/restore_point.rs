@@ -4,7 +4,7 @@
 use anyhow::Context as _;
 use clap::Args;
 use futures_util::future::try_join_all;
-use tertulia_runtime::config::Config;
+use tertulia_runtime::{clock::unix_time, config::Config};
 use tertulia_shard_map::StoreId;
 use tokio_postgres::{Client, types::ToSql};
 
@@ -32,7 +32,7 @@ fn name(text: &str) -> Result<String, String> {
 }
 
 pub async fn run(config: &Config, args: &RestorePointArgs) -> anyhow::Result<()> {
-    let seconds = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_secs();
+    let seconds = unix_time().as_secs();
     let name = args.name.clone().unwrap_or_else(|| format!("tertulia-{seconds}"));
     let named: &[&(dyn ToSql + Sync)] = &[&name];
     let paused = pause(config, async |stores| ask_all(stores, NOTE, named).await).await?;

@@ -1,11 +1,10 @@
 //! `tertuliactl token`: creates the same token as the development sign-in, without a router, or one for any user id.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use clap::Args;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde::Serialize;
 use tertulia_runtime::{
+    clock::unix_time,
     config::{Config, Unusable, read_text},
     pki::JWT_KEY_FILE,
 };
@@ -58,7 +57,7 @@ pub fn mint(config: &Config, args: &TokenArgs) -> anyhow::Result<String> {
     };
     let pem = read_text(path).map_err(|error| Unusable::file(KEY, path, error))?;
     let key = EncodingKey::from_ec_pem(pem.as_bytes()).map_err(|error| Unusable::file(KEY, path, error))?;
-    let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
+    let now = unix_time().as_secs();
     let development_user = args.development_user.as_ref();
     let claims = Claims {
         sub: args.user.clone().or_else(|| development_user.map(|name| name.user_id().to_string())),

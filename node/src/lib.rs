@@ -15,8 +15,8 @@
 //! - [`store`] has all SQL.
 
 pub mod admin;
-mod clock;
 pub mod cluster;
+mod errors;
 pub mod fanout;
 pub mod features;
 mod jobs;

@@ -17,12 +17,12 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    clock,
     cluster::{
         controller::Levels,
         slots::{Serving, SlotTable},
         store_catalog::StoreCatalog,
     },
+    errors,
     fanout::FanoutHandle,
     jobs::webhooks::WebhooksHandle,
     log::lanes::Lanes,
@@ -104,7 +104,7 @@ impl Ownership {
             match timeout(PREPARE_AHEAD_TIMEOUT, self.prepare(store, map)).await {
                 Ok(Ok(())) => drop(prepared.insert(id)),
                 Ok(Err(error)) => {
-                    tracing::debug!(store = %id, error = %clock::chain(&error), "failed to prepare the store in advance")
+                    tracing::debug!(store = %id, error = %errors::chain(&error), "failed to prepare the store in advance")
                 }
                 Err(_) => tracing::debug!(store = %id, "timed out preparing the store in advance"),
             }
@@ -161,7 +161,7 @@ impl Ownership {
                     return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
                 }
                 Err(error) => {
-                    tracing::warn!(%store, error = %clock::chain(&error), "slots cannot be taken over yet");
+                    tracing::warn!(%store, error = %errors::chain(&error), "slots cannot be taken over yet");
                     if let Some(store) = self.stores.get(&store) {
                         store.meter().could_not_reach();
                     }

@@ -25,7 +25,6 @@ pub mod attachments;
 pub mod auth;
 mod background;
 mod checks;
-mod clock;
 pub mod commands;
 pub mod device_owners;
 pub mod edge;

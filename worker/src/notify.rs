@@ -16,7 +16,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use tertulia_cluster_client::{Key, Routes, Unanswered};
 use tertulia_queue::{Consumer, Taken};
-use tertulia_runtime::config::Domain;
+use tertulia_runtime::{clock::unix_ms, config::Domain};
 use tertulia_shard_map::{ConversationId, DeviceId, EventId, Seq, UserId};
 use tertulia_wire::{
     DeviceJob, PushJob, Trace,
@@ -27,10 +27,7 @@ use tertulia_wire::{
     decode_job,
 };
 
-use self::{
-    attempts::{DeviceResult, unix_ms},
-    texts::Wording,
-};
+use self::{attempts::DeviceResult, texts::Wording};
 pub use self::{silent::SilentBudget, texts::Texts};
 use crate::{
     ask::{ask, retry},

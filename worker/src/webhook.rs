@@ -8,7 +8,7 @@ mod events;
 
 use std::{
     sync::Arc,
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant},
 };
 
 use aws_lc_rs::hmac;
@@ -21,7 +21,7 @@ use reqwest::{
 use serde::Serialize;
 use tertulia_cluster_client::{Routes, Unanswered};
 use tertulia_queue::Taken;
-use tertulia_runtime::{config::WebhookSecret, reload::Live};
+use tertulia_runtime::{clock::unix_time, config::WebhookSecret, reload::Live};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, UserId};
 use tertulia_wire::{
     PushJob, ScreenedMessage, Trace, WebhookEvent, WebhookJob,
@@ -282,7 +282,7 @@ fn judge(status: StatusCode, retry_after: Option<Duration>) -> JobOutcome {
 
 /// Gives a request its JSON body, and the headers that sign it.
 pub(crate) fn signed(request: RequestBuilder, key: &hmac::Key, id: &str, body: Vec<u8>) -> RequestBuilder {
-    let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    let seconds = unix_time().as_secs();
     request
         .header(CONTENT_TYPE, "application/json")
         .header(ID, id)

@@ -28,6 +28,7 @@ mod app_state;
 mod backoff;
 mod changes;
 mod client;
+mod clock;
 mod driver;
 mod encryption;
 mod fault;

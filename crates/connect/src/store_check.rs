@@ -2,7 +2,7 @@
 
 use std::{error::Error, time::Duration};
 
-use tertulia_runtime::tls::unix_time;
+use tertulia_runtime::clock::unix_time;
 use tertulia_shard_map::SlotCount;
 use tertulia_wire::cluster::{Check, Severity};
 use tokio::time::timeout;

@@ -1,11 +1,9 @@
 //! Takes jobs and finishes them.
 
-use std::{
-    collections::HashSet,
-    time::{Duration, SystemTime, UNIX_EPOCH},
-};
+use std::{collections::HashSet, time::Duration};
 
 use tertulia_connect::RedisClient;
+use tertulia_runtime::clock::unix_time;
 use tokio::sync::Mutex;
 
 use crate::{
@@ -188,7 +186,7 @@ impl Consumer {
 
     /// Postpones a job for lack of capacity. No attempt is counted.
     pub async fn postpone(&self, job: &Taken, why: &str) -> Result<(), QueueError> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let now = unix_time();
         let age = now.saturating_sub(Duration::from_millis(job.first_ms.unsigned_abs()));
         self.end(job, why, Some(postponement(age, rand::random())), -1).await.map(drop)
     }

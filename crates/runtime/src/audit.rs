@@ -9,7 +9,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, SystemTime},
+    time::Duration,
 };
 
 use tertulia_wire::audit::{ACTS_MAX, Act, Actor, Outcome, Stamped};
@@ -19,6 +19,7 @@ use tokio::{
 };
 
 use crate::{
+    clock::unix_ms,
     metrics::AUDIT_ACTS_TOTAL,
     tasks::{Supervisor, TaskSpec},
 };
@@ -50,7 +51,7 @@ struct Waiting {
 
 /// Gives an act its time and its id.
 pub fn stamp(act: Act) -> Stamped {
-    let at_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis() as i64);
+    let at_ms = unix_ms();
     Stamped { id: rand::random(), at_ms, act: act.clipped() }
 }
 

@@ -14,8 +14,9 @@ use tertulia_shard_map::ProcessRole;
 
 use crate::{
     ClusterName, Holder, PeerName,
+    clock::unix_time,
     config::{TlsConfig, Unusable},
-    tls::{Keys, expiry, unix_time, verify},
+    tls::{Keys, expiry, verify},
 };
 
 /// The stem of `issuer.pem` and `issuer.key` in `tls.dir`.

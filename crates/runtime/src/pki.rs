@@ -16,10 +16,11 @@ use tertulia_shard_map::ProcessRole;
 
 use crate::{
     ClusterName, Holder, PeerName,
+    clock::unix_time,
     config::TlsConfig,
     issuer::{self, common_name, leaf_params, new_key},
     peer::domain,
-    tls::{Identity, IdentityError, Keys, PeerNameError, expiry, unix_time},
+    tls::{Identity, IdentityError, Keys, PeerNameError, expiry},
 };
 
 pub const CA_FILE: &str = "ca.pem";

@@ -14,9 +14,9 @@ use tokio::{
 
 use crate::{
     PeerName,
+    clock::{unix_ms, unix_time},
     config::Config,
     rpc::{CallOptions, Client},
-    tls::unix_time,
 };
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -39,7 +39,7 @@ pub async fn keep_reporting<T>(
         for node in nodes() {
             let known = sent.get(&node.peer()).map(|(generation, _)| *generation);
             let Some(generation) = node.generation().filter(|now| Some(*now) != known) else { continue };
-            let report = ProcessReport { clock_ms: unix_time().as_millis() as i64, ..report.clone() };
+            let report = ProcessReport { clock_ms: unix_ms(), ..report.clone() };
             calls.push(async move {
                 node.ask(report, CallOptions::within(ANSWER_TIMEOUT)).await.ok()?;
                 Some((node.peer(), (generation, Instant::now())))

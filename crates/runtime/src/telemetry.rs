@@ -7,7 +7,7 @@ pub mod traces;
 use std::{
     fmt,
     sync::{Arc, OnceLock},
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::Duration,
 };
 
 use metrics::{gauge, with_local_recorder};
@@ -19,6 +19,7 @@ pub(crate) use logs::log_as;
 pub use recurring::{Recurring, Trouble};
 
 use crate::{
+    clock::unix_time,
     config::MetricsConfig,
     metrics as names,
     process_status::{ProcessStatus, memory_limit},
@@ -134,7 +135,7 @@ fn builder() -> Result<PrometheusBuilder, TelemetryError> {
 fn introduce(version: &'static str) {
     names::describe();
     gauge!(names::BUILD_INFO, "version" => version).set(1.0);
-    let started = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let started = unix_time();
     gauge!(names::PROCESS_START_TIME_SECONDS).set(started.as_secs_f64());
     memory_limit().inspect(|limit| gauge!(names::MEMORY_LIMIT_BYTES).set(*limit as f64));
 }

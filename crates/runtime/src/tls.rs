@@ -7,7 +7,7 @@ use std::{
     fmt, io,
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, SystemTime},
+    time::Duration,
 };
 
 use quinn::crypto::{
@@ -31,7 +31,7 @@ use tertulia_wire::cluster::{
 };
 use x509_cert::der::Decode;
 
-use crate::{ClusterName, Holder, PeerName, config::TlsConfig, issuer::Issuer, report::check_expiry};
+use crate::{ClusterName, Holder, PeerName, clock::unix_time, config::TlsConfig, issuer::Issuer, report::check_expiry};
 
 /// Certificate, key and trusted authority of this process.
 #[derive(Debug, Clone)]
@@ -281,11 +281,6 @@ fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, 
     let mut roots = RootCertStore::empty();
     authorities.iter().try_for_each(|authority| roots.add(authority.clone()))?;
     Ok(Arc::new(roots))
-}
-
-/// The time since 1970.
-pub fn unix_time() -> Duration {
-    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
 }
 
 /// When the first of these certificates expires, since 1970.

@@ -18,9 +18,8 @@ use tokio::{
 };
 
 use crate::{
-    clock,
     cluster::raft::Leadership,
-    metrics as names,
+    errors, metrics as names,
     store::{Store, Stores},
 };
 
@@ -88,7 +87,7 @@ async fn watch_store(store: Store, mut leadership: watch::Receiver<Leadership>) 
             loop {
                 let began = Instant::now();
                 let measured = store.size_bytes().await.inspect_err(|error| {
-                    tracing::debug!(store = %store.id(), error = %clock::chain(error), "cannot measure the store");
+                    tracing::debug!(store = %store.id(), error = %errors::chain(error), "cannot measure the store");
                 });
                 let pause = if measured.is_ok() { began.elapsed() * PAUSE_FACTOR } else { Duration::ZERO };
                 size.set(measured.map_or(f64::NAN, |bytes| bytes as f64));

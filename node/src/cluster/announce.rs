@@ -7,7 +7,7 @@ use tertulia_wire::cluster::TOPOLOGY;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use crate::{clock, cluster::raft::Raft, store::Writer};
+use crate::{cluster::raft::Raft, errors, store::Writer};
 
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -28,7 +28,9 @@ impl Announcement {
                 match raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
                     Ok(version) => tracing::info!(%version, "announced this incarnation"),
                     // An earlier attempt may have been applied after all. The next map will show that.
-                    Err(error) => tracing::debug!(error = %clock::chain(&error), "could not announce this incarnation"),
+                    Err(error) => {
+                        tracing::debug!(error = %errors::chain(&error), "could not announce this incarnation")
+                    }
                 }
             }
             tokio::select! {

@@ -8,13 +8,11 @@ use std::{
 };
 
 use tertulia_runtime::{
-    PeerName,
+    PeerName, clock,
     rpc::{Connection, ConnectionId},
 };
 use tertulia_wire::cluster::{Check, Notice, ProcessFacts, ProcessReport};
 use tokio::time::{Instant, sleep};
-
-use crate::clock;
 
 /// How long to wait for a process's check results. Longer than the timeouts of its own checks.
 const FINDINGS_TIMEOUT: Duration = Duration::from_secs(12);

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use anyhow::ensure;
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Change, Epoch, Level, Rev, Slot};
 use tokio::{
     sync::mpsc,
@@ -14,7 +15,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{clock, cluster::raft::Raft};
+use crate::{cluster::raft::Raft, errors};
 
 /// The capacity of the channel. It can be small, because any one report resets all slots.
 const WAITING: usize = 8;
@@ -65,7 +66,7 @@ pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyho
             if map.level() >= SINCE_LEVEL {
                 let change = Change::GoBack { known: map.revs_from(), revs_from: new_revs() };
                 if let Err(error) = raft.propose_anywhere(change, PROPOSE_TIMEOUT).await {
-                    tracing::info!(error = %clock::chain(&error), "failed to record a store's data loss in the shard map; retrying");
+                    tracing::info!(error = %errors::chain(&error), "failed to record a store's data loss in the shard map; retrying");
                 }
             } else {
                 ensure!(

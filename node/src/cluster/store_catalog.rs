@@ -17,7 +17,7 @@ use tertulia_shard_map::{ShardMap, StoreId, StoreLocation};
 use tokio::sync::watch;
 
 use crate::{
-    clock,
+    errors,
     store::{Store, Stores, Writer},
 };
 
@@ -113,7 +113,7 @@ impl StoreCatalog {
                     self.stores.close(id);
                 }
             } else if let Err(error) = self.open(state, id, location) {
-                let error = clock::chain(&error).to_string();
+                let error = errors::chain(&error).to_string();
                 if state.failures.insert(id, error.clone()).is_none_or(|before| before != error) {
                     tracing::warn!(store = %id, error, "cannot open a store");
                 }

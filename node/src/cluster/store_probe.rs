@@ -16,8 +16,8 @@ use tokio::{sync::watch, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    clock,
     cluster::{losses::Losses, slots::SlotTable},
+    errors,
     metrics::STORE_COPIES_MISSING,
     store::{HealthCheck, PerStore, Store, Stores},
 };
@@ -129,7 +129,7 @@ impl Prober {
                 Err(error) if takes_part => {
                     store.meter().could_not_reach();
                     if let Some(Trouble { failures, .. }) = trouble.failed(now) {
-                        tracing::warn!(store = %store.id(), error = %clock::chain(&error), failures, "the store is not responding");
+                        tracing::warn!(store = %store.id(), error = %errors::chain(&error), failures, "the store is not responding");
                     }
                 }
                 Err(_) => {}

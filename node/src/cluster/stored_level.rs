@@ -8,7 +8,7 @@ use tertulia_wire::cluster::{LEVEL, MERGES, PROBES};
 use tokio::{sync::watch, time::timeout};
 
 use crate::{
-    clock,
+    errors,
     store::{Store, Stores},
 };
 
@@ -54,7 +54,7 @@ async fn record(store: Store, mut maps: Maps) -> anyhow::Result<()> {
                 Ok(true) => recorded = Some(wanted),
                 Ok(false) => {}
                 Err(error) => {
-                    tracing::debug!(store = %store.id(), error = %clock::chain(&error), "failed to record the level");
+                    tracing::debug!(store = %store.id(), error = %errors::chain(&error), "failed to record the level");
                 }
             }
         }

@@ -15,8 +15,8 @@ use tokio::{
 };
 
 use crate::{
-    clock,
     cluster::raft::{Leadership, ProposeError, Raft},
+    errors,
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -39,7 +39,7 @@ pub async fn run(raft: Raft, absent: watch::Receiver<BTreeSet<NodeId>>) -> anyho
             for outcome in [change_members(&raft, &map, &absent_since).await, rebalance(&raft, &map).await] {
                 // The next iteration retries.
                 if let Err(error) = outcome {
-                    tracing::debug!(error = %clock::chain(&error), "a step of the leader failed");
+                    tracing::debug!(error = %errors::chain(&error), "a step of the leader failed");
                 }
             }
         }

@@ -8,8 +8,9 @@ use std::{
     time::Duration,
 };
 
+use tertulia_runtime::clock;
+
 use super::tail::{Priority, Tail};
-use crate::clock;
 
 use crate::store::entry::made_ms;
 

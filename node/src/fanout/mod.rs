@@ -31,8 +31,8 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    clock,
     cluster::peers::Peers,
+    errors,
     jobs::webhooks::WebhooksHandle,
     log::{append::Committed, lanes::Lanes},
     mailbox::MailboxHandle,
@@ -299,7 +299,7 @@ impl Driver {
                 match page {
                     Ok(entries) => tail.page(purpose, entries, effects),
                     Err(error) => {
-                        tracing::warn!(%slot, %store, error = %clock::chain(&error), "failed to read the event log");
+                        tracing::warn!(%slot, %store, error = %errors::chain(&error), "failed to read the event log");
                         tail.read_failed(purpose, effects);
                     }
                 }

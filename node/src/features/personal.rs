@@ -15,14 +15,14 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use tertulia_runtime::rpc::Responder;
+use tertulia_runtime::{clock, rpc::Responder};
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::{Answer, ErasedRows, ListedErasure, PersonalCall};
 use tokio::time::timeout;
 
 use crate::{
-    clock,
     cluster::slots::{Serving, SlotTable},
+    errors,
     features::{personal_webhooks::PersonalWebhooks, reports::ReportsHandle},
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
     store::{LaneConnection, LaneId, PerStore, Store, StoreError, Stores},
@@ -98,7 +98,7 @@ impl PersonalHandle {
             let times = match timeout(READ_TIMEOUT, store.next_personal_jobs(&slots)).await.ok()? {
                 Ok(times) => times,
                 Err(error) => {
-                    tracing::debug!(error = %clock::chain(&error), "failed to read exports and erasures; will retry");
+                    tracing::debug!(error = %errors::chain(&error), "failed to read exports and erasures; will retry");
                     return None;
                 }
             };

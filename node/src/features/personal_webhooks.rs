@@ -6,7 +6,10 @@
 use std::time::Duration;
 
 use tertulia_queue::JobStage;
-use tertulia_runtime::tasks::{Supervisor, TaskSpec};
+use tertulia_runtime::{
+    clock,
+    tasks::{Supervisor, TaskSpec},
+};
 use tertulia_shard_map::StoreId;
 use tertulia_wire::{
     WebhookEvent, WebhookJob,
@@ -18,7 +21,6 @@ use tokio::{
 };
 
 use crate::{
-    clock,
     cluster::slots::SlotTable,
     jobs::{
         scheduler::{Claim, DueWork, Owned, Scheduler, Work},

@@ -1,5 +1,6 @@
 //! Applies sanctions to messages that a node sends for their senders: scheduled ones, and held ones that are released.
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, Epoch, Slot};
 use tertulia_wire::{
     client::ProfileFields,
@@ -7,10 +8,7 @@ use tertulia_wire::{
     sanctions::Writing,
 };
 
-use crate::{
-    clock,
-    store::{Store, StoreError},
-};
+use crate::store::{Store, StoreError};
 
 /// Applies the sanctions that are in force now. All senders must belong to this slot.
 pub async fn apply(store: &Store, (slot, epoch): (Slot, Epoch), appends: Vec<&mut Append>) -> Result<(), StoreError> {

@@ -13,8 +13,8 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    clock,
     cluster::slots::Serving,
+    errors,
     store::{LaneConnection, LaneId, PerStore, Recovery, StoreError, Stores},
 };
 
@@ -197,7 +197,7 @@ impl<T> Round<T> {
                     }
                 }
                 Recovery::Refused(error) => {
-                    tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "failed to write {}", W::WHAT);
+                    tracing::warn!(store = %lane.store_id(), error = %errors::chain(&error), "failed to write {}", W::WHAT);
                     self.refuse_all(&Refusal::StoreUnavailable);
                 }
             }

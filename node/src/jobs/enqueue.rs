@@ -5,7 +5,7 @@ use tertulia_queue::{Job, JobStatus, OFFER_MAX, Producer, QueueError, QueueName}
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tokio::sync::mpsc;
 
-use crate::clock;
+use crate::errors;
 
 pub const AT_ONCE: usize = OFFER_MAX;
 
@@ -74,7 +74,7 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
                         metrics::counter!(what.failures_total).increment(1);
                         match error {
                             QueueError::Full => tracing::warn!("failed to enqueue {}: Redis is full; will retry", what.name),
-                            error => tracing::debug!(error = %clock::chain(&error), "failed to enqueue {}; will retry", what.name),
+                            error => tracing::debug!(error = %errors::chain(&error), "failed to enqueue {}; will retry", what.name),
                         }
                         None
                     }

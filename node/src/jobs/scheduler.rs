@@ -6,6 +6,7 @@
 
 use std::{collections::HashMap, time::Duration};
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::Refusal;
 use tokio::{
@@ -15,8 +16,8 @@ use tokio::{
 };
 
 use crate::{
-    clock,
     cluster::slots::SlotTable,
+    errors,
     store::{LaneConnection, LaneId, Recovery, Store, StoreError, Superseded},
 };
 
@@ -188,7 +189,7 @@ impl<D: DueWork> Scheduler<D> {
             Ok(times) => {
                 self.next.extend(unread.into_iter().zip(times.into_iter().map(|ms| Next::At(ms.unwrap_or(i64::MAX)))));
             }
-            Err(error) => tracing::debug!(error = %clock::chain(&error), "failed to read {}; will retry", D::WHAT),
+            Err(error) => tracing::debug!(error = %errors::chain(&error), "failed to read {}; will retry", D::WHAT),
         }
     }
 
@@ -244,7 +245,7 @@ impl<D: DueWork> Scheduler<D> {
             }
             Recovery::Refused(error) => {
                 let store = self.lane.store_id();
-                tracing::warn!(%store, error = %clock::chain(&error), "failed to write {}", D::WHAT);
+                tracing::warn!(%store, error = %errors::chain(&error), "failed to write {}", D::WHAT);
                 Some(Refusal::StoreUnavailable)
             }
         })

@@ -29,6 +29,7 @@ use std::sync::{
 
 use tertulia_connect::RedisClient;
 use tertulia_runtime::{
+    clock,
     rpc::{Connection, ConnectionId, Responder},
     tasks::{Supervisor, TaskSpec},
     telemetry::traces::Traces,
@@ -290,7 +291,7 @@ impl MailboxHandle {
     /// Erases a profile, and replies after the commit.
     pub fn erase_profile(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, reply: Responder) {
         let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
-        let what = PersonWork::Erase { at_ms: crate::clock::unix_ms() };
+        let what = PersonWork::Erase { at_ms: clock::unix_ms() };
         inbox_writer.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
     }
 
@@ -302,7 +303,7 @@ impl MailboxHandle {
         reply: Responder,
     ) {
         let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
-        let what = PersonWork::Merge { change: Box::new(change), at_ms: crate::clock::unix_ms() };
+        let what = PersonWork::Merge { change: Box::new(change), at_ms: clock::unix_ms() };
         inbox_writer.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
     }
 

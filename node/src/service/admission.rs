@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tertulia_runtime::{Holder, PeerName, config::Config, issuer::Issuer};
+use tertulia_runtime::{Holder, PeerName, clock, config::Config, issuer::Issuer};
 use tertulia_shard_map::{JoinTokenId, JoinedNode, NodeId, ProcessRole, SecretHash, ShardMap, TopologyChange};
 use tertulia_wire::cluster::{
     TOPOLOGY,
@@ -11,7 +11,7 @@ use tertulia_wire::cluster::{
 use tokio::time::timeout;
 
 use super::{Shared, inspect_store};
-use crate::{clock, cluster::raft::ProposeError};
+use crate::cluster::raft::ProposeError;
 
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const APPLY_TIMEOUT: Duration = Duration::from_secs(2);

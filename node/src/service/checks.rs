@@ -12,7 +12,7 @@ use super::{
     Shared,
     probes::{Depth, check_disk},
 };
-use crate::{clock, cluster::directory::Lost};
+use crate::{cluster::directory::Lost, errors};
 
 /// The clock skew that `doctor` accepts. Each machine checks the expiry of tokens and certificates by its own clock.
 const CLOCK_SKEW_MAX_MS: u64 = 5_000;
@@ -58,7 +58,7 @@ impl Shared {
         let subject = format!("store {id}");
         let store = match self.catalog.trial(id, location) {
             Ok(store) => store,
-            Err(error) => return vec![unopened(subject, &clock::chain(&error).to_string())],
+            Err(error) => return vec![unopened(subject, &errors::chain(&error).to_string())],
         };
         let map = self.map.borrow().clone();
         let is_known = map.as_ref().is_some_and(|map| map.store(id).is_some());
@@ -78,7 +78,7 @@ impl Shared {
                 "this database is empty, but the store has slots".to_owned()
             }
             Ok(_) => return checks,
-            Err(error) => clock::chain(&error).to_string(),
+            Err(error) => errors::chain(&error).to_string(),
         };
         checks.push(Check::problem(subject, wrong, "check the host and the database in --dsn"));
         checks
@@ -101,7 +101,7 @@ impl Shared {
         let fix = "delete issuer.pem and issuer.key beside the CA's key, run tertuliactl pki --issuer, and copy both to the nodes";
         match Issuer::load(&self.config.tls) {
             Ok(issuer) => issuer.map(|it| check_expiry(Check::ISSUER, it.expires_at(), fix)).into_iter().collect(),
-            Err(error) => vec![Check::problem(Check::ISSUER, clock::chain(&error).to_string(), fix)],
+            Err(error) => vec![Check::problem(Check::ISSUER, errors::chain(&error).to_string(), fix)],
         }
     }
 

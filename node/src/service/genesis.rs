@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tertulia_runtime::{
+    clock,
     config::{Config, StoreConfig},
-    tls::unix_time,
 };
 use tertulia_shard_map::{
     Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount,
@@ -16,8 +16,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Shared, processes::refuse_password_in};
 use crate::{
-    clock,
     cluster::{losses, stored_level},
+    errors,
     store::{Holdings, Stamp, Store, StoreError},
 };
 
@@ -59,7 +59,7 @@ pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId,
         shared
             .catalog
             .open_for_founding(*id, location)
-            .map_err(|it| Refusal::Invalid(clock::chain(&it).to_string()))?;
+            .map_err(|it| Refusal::Invalid(errors::chain(&it).to_string()))?;
     }
     let open = stores.iter().filter_map(|store| Some((store.id, shared.stores.get(&store.id)?))).collect();
     let (cluster, inherited) = match adopts {
@@ -82,7 +82,7 @@ pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId,
 
 /// Skips ahead in token ids, because processes may hold certificates from the former cluster's tokens.
 fn void_unknown_tokens(topology: Topology) -> Topology {
-    Topology { last_token: last_token_after_loss(topology.last_token, unix_time().as_secs()), ..topology }
+    Topology { last_token: last_token_after_loss(topology.last_token, clock::unix_time().as_secs()), ..topology }
 }
 
 fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
@@ -105,7 +105,7 @@ async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
 /// Transfers the stores to their cluster's successor. Safe to repeat after an interruption.
 async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Result<(ClusterId, Inherited), Refusal> {
     let refuse =
-        |id: StoreId| move |error: StoreError| Refusal::Invalid(format!("store {id}: {}", clock::chain(&error)));
+        |id: StoreId| move |error: StoreError| Refusal::Invalid(format!("store {id}: {}", errors::chain(&error)));
     let mut formers = BTreeMap::new();
     for (id, store) in stores {
         if let Some(former) = store.former().await.map_err(refuse(*id))? {

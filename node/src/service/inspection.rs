@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::checks::unopened;
 use crate::{
-    clock,
+    errors,
     store::{Store, StoreError, Writer},
 };
 
@@ -25,7 +25,7 @@ pub fn inspect_store(config: Config, id: StoreId, location: Option<StoreLocation
     async move {
         let store = match open(&config, id, location.as_ref()) {
             Ok(store) => store,
-            Err(error) => return failed(vec![unopened(subject, &clock::chain(&error).to_string())]),
+            Err(error) => return failed(vec![unopened(subject, &errors::chain(&error).to_string())]),
         };
         let mut problems = store.check(StoreUse::Serve, config.cluster.slots).await;
         problems.retain(|check| check.severity == Severity::Problem);
@@ -34,7 +34,9 @@ pub fn inspect_store(config: Config, id: StoreId, location: Option<StoreLocation
         }
         match timeout(RECORD_TIMEOUT, store.former()).await.unwrap_or(Err(StoreError::Unavailable(None))) {
             Ok(record) => Answer::Store { problems, record: record.map(Box::new) },
-            Err(error) => failed(vec![Check::problem(subject, clock::chain(&error).to_string(), "see Postgres's log")]),
+            Err(error) => {
+                failed(vec![Check::problem(subject, errors::chain(&error).to_string(), "see Postgres's log")])
+            }
         }
     }
     .boxed()

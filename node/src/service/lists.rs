@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use futures_util::{StreamExt, stream};
-use tertulia_runtime::rpc::Responder;
+use tertulia_runtime::{clock, rpc::Responder};
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Role, Trace,
@@ -16,7 +16,6 @@ use tokio::time::Instant;
 
 use super::{NodeService, Shared, directory, mailboxes::flush};
 use crate::{
-    clock,
     cluster::slots::Serving,
     store::{PreviewDetail, page_bytes},
 };

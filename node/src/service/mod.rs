@@ -65,7 +65,6 @@ use tracing::Instrument;
 use self::reads::Reads;
 pub use self::{inspection::inspect_store, own::Own};
 use crate::{
-    clock,
     cluster::{
         controller::Heartbeats,
         directory::Directory,
@@ -78,6 +77,7 @@ use crate::{
         store_catalog::StoreCatalog,
         store_probe::StoreProbe,
     },
+    errors,
     fanout::{Backlog, FanoutHandle},
     features::{
         audit::Audit, external_ids::ExternalIdsHandle, keys::KeysHandle, personal::PersonalHandle,
@@ -268,12 +268,12 @@ impl Shared {
                 Refusal::NotOwner { version: self.map.borrow().as_ref().map(|map| map.version()).unwrap_or_default() }
             }
             StoreError::Unreadable(_) => {
-                tracing::error!(error = %clock::chain(error), "a read failed");
+                tracing::error!(error = %errors::chain(error), "a read failed");
                 Refusal::Internal
             }
             other => {
                 if let Some(Trouble { failures, .. }) = self.failed_reads.failed(time::Instant::now()) {
-                    tracing::warn!(error = %clock::chain(other), failures, "store reads are failing");
+                    tracing::warn!(error = %errors::chain(other), failures, "store reads are failing");
                 }
                 Refusal::StoreUnavailable
             }

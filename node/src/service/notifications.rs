@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tertulia_runtime::PeerName;
+use tertulia_runtime::{PeerName, clock};
 use tertulia_shard_map::Slot;
 use tertulia_wire::{
     Open,
@@ -18,8 +18,8 @@ use super::{
     mailboxes::{flush, inbox},
 };
 use crate::{
-    clock,
     cluster::slots::Serving,
+    errors,
     jobs::notify::{Item, NotificationNeed},
     store::{NoticeFacts, StoredDevice},
     time_zones,
@@ -144,7 +144,7 @@ async fn is_acknowledged(shared: &Shared, read: &NotificationRead) -> Result<boo
         Ok(Some(member)) => Ok(member.delivered_seq.max(member.read_seq) >= read.seq),
         Ok(None) => Ok(true),
         Err(error) => {
-            tracing::debug!(error = %clock::chain(&*error), "failed to read a member's receipts");
+            tracing::debug!(error = %errors::chain(&*error), "failed to read a member's receipts");
             Err(Refusal::NotServing)
         }
     }

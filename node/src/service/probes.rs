@@ -17,7 +17,7 @@ use tokio::{task::spawn_blocking, time::timeout};
 
 use super::Shared;
 use crate::{
-    clock,
+    errors,
     store::{Store, StoreError},
 };
 
@@ -97,7 +97,7 @@ impl Shared {
         };
         let check = with_retry(attempt).await.unwrap_or_else(|error| {
             let fix = "bring Redis back, or the shard that has this queue, and see that it has free memory";
-            Some(Check::problem(&subject, clock::chain(&error).to_string(), fix))
+            Some(Check::problem(&subject, errors::chain(&error).to_string(), fix))
         })?;
         // Chat works without the queues, so a read-only check only warns.
         Some(if depth == Depth::Look { Check { severity: Severity::Warning, ..check } } else { check })
@@ -157,7 +157,7 @@ async fn check_writes(store: &Store, cluster: ClusterId, copies: u32, depth: Dep
     };
     let outcome = timeout(STORE_WITHIN, checking).await.unwrap_or(Err(StoreError::Unavailable(None)));
     let fix = "mend that cause in Postgres, or in the password's file; Postgres's log has more";
-    outcome.unwrap_or_else(|error| Some(takes_no_writes(store.id(), &clock::chain(&error).to_string(), fix)))
+    outcome.unwrap_or_else(|error| Some(takes_no_writes(store.id(), &errors::chain(&error).to_string(), fix)))
 }
 
 /// Writes and syncs a file beside the Raft log, and deletes it.

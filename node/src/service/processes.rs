@@ -17,7 +17,7 @@ use tertulia_wire::{
 };
 
 use super::{NodeService, Shared};
-use crate::{clock, cluster::directory::Listing};
+use crate::{cluster::directory::Listing, errors};
 
 impl NodeService {
     pub(super) fn process_call(&self, from: &Connection, trace: Option<Trace>, call: ProcessCall, reply: Responder) {
@@ -110,6 +110,6 @@ pub fn refuse_password_in(location: &StoreLocation) -> Result<(), Refusal> {
         Ok(true) => {
             Err(Refusal::Invalid("a DSN in the shard map must have no password: use --password-secret".to_owned()))
         }
-        Err(error) => Err(Refusal::Invalid(clock::chain(&error).to_string())),
+        Err(error) => Err(Refusal::Invalid(errors::chain(&error).to_string())),
     })
 }

@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use tertulia_runtime::tls::unix_time;
+use tertulia_runtime::clock::unix_time;
 use tertulia_shard_map::{NodeId, RecoveryRefused, ShardMap, StoresEvidence, TopologyCopy};
 use tertulia_wire::cluster::{LEVEL, RecoveredState, Refusal};
 
 use super::Shared;
-use crate::{clock, cluster::losses, store::StoreError};
+use crate::{cluster::losses, errors, store::StoreError};
 
 impl Shared {
     /// Computes the shard map for the surviving nodes. It checks this node's map against all stores, because the lost
@@ -22,7 +22,7 @@ impl Shared {
                 Ok::<_, StoreError>(Some((record, store.fences().await?)))
             };
             let read =
-                reading.await.map_err(|error| Refusal::Invalid(format!("store {id}: {}", clock::chain(&error))))?;
+                reading.await.map_err(|error| Refusal::Invalid(format!("store {id}: {}", errors::chain(&error))))?;
             let Some((record, fences)) = read else { continue };
             if record.cluster != map.cluster() {
                 return Err(Refusal::Invalid(format!("store {id} belongs to cluster {} now", record.cluster)));

@@ -3,7 +3,7 @@
 use std::{cmp::Reverse, sync::Arc};
 
 use futures_util::future::try_join_all;
-use tertulia_runtime::{PeerName, rpc::Responder};
+use tertulia_runtime::{PeerName, clock, rpc::Responder};
 use tertulia_shard_map::{ReportId, Slot, StoreId};
 use tertulia_wire::{
     Trace,
@@ -17,7 +17,6 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::{NodeService, Shared, relayed::CommandCaller};
 use crate::{
-    clock,
     cluster::slots::Serving,
     features::reports::{ReportWrite, evidence},
     log::append::{check, payload_hash},

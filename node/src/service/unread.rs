@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::{Refusal, StillUnread, Unneeded, UnreadCheck};
 
 use super::{Shared, mailboxes::flush};
-use crate::{clock, cluster::slots::Serving, store::InboxKey};
+use crate::{cluster::slots::Serving, store::InboxKey};
 
 pub(super) async fn check(
     shared: Arc<Shared>,

@@ -1,5 +1,6 @@
 //! Push devices and notices: what users have been notified of, and their notification preferences.
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::{
     Open, SignIn, SignOuts,
@@ -13,7 +14,7 @@ use super::{
     Store, StoreError, conversation_column, conversation_from, counter, event_from, meter::Query, record::open,
     slot_column, user_column,
 };
-use crate::{clock, time_zones};
+use crate::time_zones;
 
 /// The pseudo conversation id under which a user's global preferences are stored.
 pub(super) const ALL: ConversationId = ConversationId::from_u128(0);

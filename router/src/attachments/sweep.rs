@@ -3,6 +3,7 @@
 use std::error::Error;
 
 use futures_util::{StreamExt, stream};
+use tertulia_runtime::clock::unix_ms;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
@@ -11,10 +12,7 @@ use super::{
     path::{UPLOADS, announced_at_ms},
     storage::{Page, StorageError},
 };
-use crate::{
-    clock::unix_ms,
-    metrics::{SWEEPS, UPLOADS_SWEPT},
-};
+use crate::metrics::{SWEEPS, UPLOADS_SWEPT};
 
 const DELETIONS_AT_ONCE: usize = 4;
 

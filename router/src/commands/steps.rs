@@ -2,6 +2,7 @@
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key, Routes};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
 use tertulia_wire::{
     Open, Trace,
@@ -19,7 +20,6 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{Failure, Outcome, bans::concerns_bans};
-use crate::clock::unix_ms;
 
 /// Owners that one command asks at the same time.
 const OWNERS_AT_ONCE: usize = 16;

@@ -10,7 +10,7 @@ use axum::{
     routing::{any, get, post},
 };
 use serde::{Deserialize, Serialize};
-use tertulia_runtime::{audit::Auditor, health::Findings, telemetry::Metrics};
+use tertulia_runtime::{audit::Auditor, clock::unix_ms, health::Findings, telemetry::Metrics};
 use tertulia_shard_map::{DevName, UserId};
 use tertulia_wire::limits::CLIENT_FRAME_BYTES;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -18,7 +18,6 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use crate::{
     attachments::Attachments,
     auth::{ApiKeys, dev::DevSigner, staff::StaffAuth},
-    clock::unix_ms,
     handshake::{Handshake, handshake, refuse_if_draining},
     metrics::HELD_BYTES,
     page, rest,

@@ -11,6 +11,7 @@ use reqwest::{Client, Url, header::CONTENT_TYPE, redirect::Policy};
 use serde::{Deserialize, Serialize};
 use tertulia_cluster_client::Routes;
 use tertulia_runtime::{
+    clock::unix_ms,
     config::{HookConfig, Unanswered, Unusable},
     telemetry::{Recurring, Trouble},
 };
@@ -25,10 +26,7 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-use crate::{
-    clock::unix_ms,
-    metrics::{HOOK_CALLS, HOOK_LATENCY},
-};
+use crate::metrics::{HOOK_CALLS, HOOK_LATENCY};
 
 /// Room for the longest content, with every character escaped.
 const ANSWER_BYTES_MAX: usize = 128 * 1024;

@@ -4,6 +4,7 @@ use anyhow::{Context as _, anyhow, ensure};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     client::Event,
@@ -22,7 +23,6 @@ use super::{
 };
 use crate::{
     attachments::{Attachments, FileContent, Folder},
-    clock::unix_ms,
     commands::{conversation_row, profile, schedule_of},
 };
 

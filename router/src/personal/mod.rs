@@ -21,7 +21,7 @@ use rand::seq::SliceRandom;
 use tertulia_cluster_client::Key;
 use tertulia_connect::{RedisClient, redis_client};
 use tertulia_queue::QueueName;
-use tertulia_runtime::{audit::Auditor, config::Config, tasks::Supervisor};
+use tertulia_runtime::{audit::Auditor, clock::unix_ms, config::Config, tasks::Supervisor};
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     Open, WebhookJob,
@@ -35,8 +35,7 @@ use tokio::{
 
 use self::calls::Calls;
 use crate::{
-    attachments::Attachments, background::spawn, clock::unix_ms, metrics::PERSONAL_JOBS, moderation::Screener,
-    session::Sessions,
+    attachments::Attachments, background::spawn, metrics::PERSONAL_JOBS, moderation::Screener, session::Sessions,
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

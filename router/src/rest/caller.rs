@@ -7,7 +7,10 @@ use axum::{
 };
 use futures_util::FutureExt as _;
 use sha2::{Digest, Sha256};
-use tertulia_runtime::config::{Access, PushConfig, Resource, Scope};
+use tertulia_runtime::{
+    clock::unix_ms,
+    config::{Access, PushConfig, Resource, Scope},
+};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
@@ -26,7 +29,6 @@ use super::{
 use crate::{
     admission::ClientAddress,
     auth::{ApiKey, Identity, KeyRefusal, TokenError, staff::StaffRole},
-    clock::unix_ms,
     commands::Caller,
     device_owners::DeviceOwners,
     moderation::{Restraints, Screener},

@@ -9,6 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     SignIn, SignOuts,
@@ -17,7 +18,7 @@ use tertulia_wire::{
 };
 
 use super::{Problem, cluster::ClusterAccess};
-use crate::{auth::Identity, clock::unix_ms, moderation::Restraints};
+use crate::{auth::Identity, moderation::Restraints};
 
 /// How long an answer is used, counted from the request. Disabling or signing out can take this long to have an effect.
 const CACHE_TTL: Duration = Duration::from_secs(1);

@@ -24,7 +24,7 @@ use std::{
 };
 
 use tertulia_cluster_client::{Routes, StoredExternalIds};
-use tertulia_runtime::{config::PushConfig, telemetry::traces::Traces};
+use tertulia_runtime::{clock::unix_ms, config::PushConfig, telemetry::traces::Traces};
 use tertulia_shard_map::{SessionId, SlotCount, UserId};
 use tertulia_wire::{
     SignIn, Trace,
@@ -46,7 +46,6 @@ use super::{
 use crate::{
     attachments::Attachments,
     auth::{Identity, Verifier},
-    clock::unix_ms,
     commands::{Caller, ReplyContext, Routed, Work, overloaded},
     device_owners::DeviceOwners,
     limits::Limits,

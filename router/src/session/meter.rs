@@ -3,9 +3,9 @@
 use std::{num::NonZeroI64, time::Duration};
 
 use metrics::{Counter, Histogram};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_wire::client::{Command, ErrorReply, Reply};
 
-use crate::clock::unix_ms;
 use crate::metrics::{COMMAND_LATENCY, COMMANDS, DELIVERY_LATENCY, ERRORS, MESSAGES_SENT, SEND, count_command};
 
 pub struct Meter {

@@ -17,6 +17,7 @@ use std::{
 use bytes::Bytes;
 use futures_util::task::AtomicWaker;
 use tertulia_cluster_client::Attachment;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{Level, SessionId, UserId};
 use tertulia_wire::{
     SignIn,
@@ -30,7 +31,7 @@ use super::{
     drain::LeaveSchedule,
     watches::{TooManyWatched, Watches},
 };
-use crate::{clock::unix_ms, moderation::Restraints};
+use crate::moderation::Restraints;
 
 /// The bytes charged for each queued push on top of its size, so that many small pushes are bounded too.
 const PUSH_OVERHEAD_BYTES: usize = 64;

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Instant};
 
 use tertulia_cluster_client::Routes;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::SessionId;
 use tertulia_wire::{
     Trace,
@@ -21,7 +22,6 @@ use super::{
     write_order::Ticket,
 };
 use crate::{
-    clock::unix_ms,
     limits::SessionLimiter,
     metrics::{ACTIVE_CONNECTIONS, SESSIONS_CLOSED},
     pipe::Carrier,

@@ -1,8 +1,9 @@
 //! Records what became of each push, with the owner of the user's slot.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{DeviceId, UserId};
 use tertulia_wire::cluster::{PushAttempt, PushSubject, call};
 use tokio::time::Instant;
@@ -59,8 +60,4 @@ impl Notifier {
         let record = call::notify::Record { user, attempts: results.iter().map(attempt).collect() };
         self.routes.ask_once(Key::User(user), record, Instant::now() + RECORD_TIMEOUT, None).await.is_ok()
     }
-}
-
-pub(super) fn unix_ms() -> i64 {
-    UNIX_EPOCH.elapsed().map_or(0, |since| i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
 }

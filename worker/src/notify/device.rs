@@ -5,16 +5,13 @@ use std::time::Instant;
 use futures_util::future::try_join_all;
 use tertulia_cluster_client::{Key, Unanswered};
 use tertulia_queue::Taken;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{DeviceId, UserId};
 use tertulia_wire::cluster::{
     DeviceChange, DeviceOptions, DeviceWork, NotificationDevice, Platform, PushProvider, Refusal, call,
 };
 
-use super::{
-    EarlyExit, Notifier, Sending,
-    attempts::{DeviceResult, unix_ms},
-    finished,
-};
+use super::{EarlyExit, Notifier, Sending, attempts::DeviceResult, finished};
 use crate::{
     ask::ask,
     jobs::JobOutcome,

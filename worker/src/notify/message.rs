@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use reqwest::Url;
 use tertulia_cluster_client::Key;
-use tertulia_runtime::config::Domain;
+use tertulia_runtime::{clock::unix_ms, config::Domain};
 use tertulia_shard_map::Seq;
 use tertulia_wire::{
     EventRecord, PushJob, Trace,
@@ -19,7 +19,7 @@ use tertulia_wire::{
 
 use super::{
     EarlyExit, Notifier, Sending,
-    attempts::{DeviceResult, unix_ms},
+    attempts::DeviceResult,
     badge::Badge,
     finished,
     texts::{Content, Wording},

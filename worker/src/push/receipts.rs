@@ -3,19 +3,17 @@
 //! Taking a ticket only postpones it, so another worker checks it if this one dies. A lost ticket is harmless: the next
 //! notification to a dead token gets the same receipt. Entries hold ids, and no text or push token.
 
-use std::{
-    sync::Arc,
-    time::{Duration, SystemTime},
-};
+use std::{sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
 use redis::RedisResult;
 use serde::{Deserialize, Serialize};
 use tertulia_connect::{RedisClient, RedisLink};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{DeviceId, UserId};
 use tertulia_wire::{cluster::PushProvider, decode_job, encode_job};
 
-use super::{PushOutcome, Services, expo::Expo, services::results, unix_time};
+use super::{PushOutcome, Services, expo::Expo, services::results};
 
 /// The most waiting tickets per app. Further ones are not checked.
 const WAITING_MAX: usize = 100_000;
@@ -106,13 +104,13 @@ impl Receipts {
         settle: &impl Fn(Awaited, PushOutcome) -> F,
     ) -> RedisResult<usize> {
         let mut take = redis::cmd("EVAL");
-        take.arg(TAKE).arg(1).arg(key(app)).arg(now_ms()).arg(BATCH_MAX).arg(self.due_ms());
+        take.arg(TAKE).arg(1).arg(key(app)).arg(unix_ms()).arg(BATCH_MAX).arg(self.due_ms());
         let entries: Vec<Vec<u8>> = self.redis.command(&take, REDIS_TIMEOUT).await?;
         let mut checked = entries.len();
         let (mut finished, mut waiting) = (Vec::new(), Vec::new());
         for entry in entries {
             match decode_job::<Awaited>(&entry) {
-                Ok(awaited) if now_ms().saturating_sub(awaited.sent_ms) < RECEIPT_TTL_MS => {
+                Ok(awaited) if unix_ms().saturating_sub(awaited.sent_ms) < RECEIPT_TTL_MS => {
                     waiting.push((entry, awaited))
                 }
                 _ => finished.push(entry),
@@ -144,14 +142,10 @@ impl Receipts {
     }
 
     fn due_ms(&self) -> i64 {
-        now_ms() + self.delay.as_millis() as i64
+        unix_ms() + self.delay.as_millis() as i64
     }
 }
 
 fn key(app: Option<&str>) -> String {
     format!("tertulia:push:tickets:{}", app.unwrap_or("default"))
-}
-
-fn now_ms() -> i64 {
-    unix_time(SystemTime::now()).as_millis() as i64
 }

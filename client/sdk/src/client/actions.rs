@@ -1,9 +1,6 @@
 //! The user's actions. Each is stored and shown at once, and sent as soon as possible.
 
-use std::{
-    sync::PoisonError,
-    time::{SystemTime, UNIX_EPOCH},
-};
+use std::sync::PoisonError;
 
 use tertulia_client_engine::Order;
 use tertulia_client_store::{DecryptState, Draft, MessageId, NewFile};
@@ -20,7 +17,7 @@ use tertulia_wire::{
 use ulid::Ulid;
 
 use super::{Client, ClientError};
-use crate::driver::Request;
+use crate::{clock::now_ms, driver::Request};
 
 impl Client {
     fn enqueue(
@@ -47,9 +44,8 @@ impl Client {
         temp_id: String,
         files: Vec<NewFile>,
     ) -> Result<(Order, Option<MessageId>), ClientError> {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let draft = Draft { conversation, command, encrypts: false };
-        let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
+        let now_ms = now_ms();
         self.write(|answer| Request::Enqueue { draft: Box::new(draft), files, temp_id, now_ms, answer })?
     }
 

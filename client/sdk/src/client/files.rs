@@ -15,7 +15,10 @@ use tertulia_wire::{
 };
 
 use super::{Client, ClientError};
-use crate::encryption::{KeysRequest, Progress, RestError, Server, TRANSFER_TIMEOUT, now_ms};
+use crate::{
+    clock::now_ms,
+    encryption::{KeysRequest, Progress, RestError, Server, TRANSFER_TIMEOUT},
+};
 
 /// The largest file that is sent or downloaded, with its thumbnail. The cluster's own limit is usually lower.
 pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;

@@ -99,7 +99,7 @@ impl Client {
     /// # Errors
     /// If the database cannot be read.
     pub fn badge(&self) -> Result<u64, ClientError> {
-        self.read(|reads| reads.badge(crate::encryption::now_ms()))
+        self.read(|reads| reads.badge(crate::clock::now_ms()))
     }
 
     /// Returns a user's name, if it is known on this device.

@@ -1,11 +1,12 @@
 //! Runs the timers of disappearing messages by the device's clock.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use tertulia_client_store::{Store, StoreError, Touched};
 use tokio::time::Instant;
 
 use super::{Driver, explain};
+use crate::clock::now_ms;
 
 /// The monotonic clock stops while the device sleeps, so the wall clock is checked at least this often.
 const WAIT_MAX: Duration = Duration::from_secs(10);
@@ -13,8 +14,7 @@ const WAIT_MAX: Duration = Duration::from_secs(10);
 /// Runs the due timers. Returns what they changed, and how long to wait before the next call.
 pub(super) fn run(store: &mut Store) -> Result<(Touched, Option<Duration>), StoreError> {
     let Some(mut due_ms) = store.next_disappearance()? else { return Ok((Touched::default(), None)) };
-    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let now_ms = i64::try_from(since_1970.as_millis()).unwrap_or(i64::MAX);
+    let now_ms = now_ms();
     let mut touched = Touched::default();
     if due_ms <= now_ms {
         touched = store.disappear(now_ms)?;

@@ -18,7 +18,8 @@ use super::{Driver, explain};
 use crate::{
     changes::ClientEvent,
     client::{ClientError, Upload},
-    encryption::{Progress, RestError, Server, now_ms},
+    clock::now_ms,
+    encryption::{Progress, RestError, Server},
     fault,
 };
 

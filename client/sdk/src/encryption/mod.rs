@@ -22,10 +22,7 @@ mod tasks;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    sync::Arc,
-    time::{Duration, SystemTime, UNIX_EPOCH},
-};
+use std::{sync::Arc, time::Duration};
 
 use rustls::ClientConfig;
 use tertulia_client_encryption::{Encryption, EncryptionError};
@@ -40,7 +37,7 @@ pub use requests::{Answer, KeysRequest};
 pub use rest::{Progress, RestError, Server, TRANSFER_TIMEOUT};
 pub use tasks::TaskResult;
 
-use crate::{backoff::FailureBackoff, changes::Announcer};
+use crate::{backoff::FailureBackoff, changes::Announcer, clock::now_ms};
 use members::Members;
 use requests::DeviceQuery;
 use sealing::Waiting;
@@ -98,11 +95,6 @@ enum Fetch {
     Underway,
     /// A fetch is in flight, and more messages have arrived since it started.
     UnderwayAndDue,
-}
-
-pub fn now_ms() -> i64 {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
 }
 
 impl Encrypter {

@@ -9,12 +9,12 @@ use tertulia_wire::client::{ErrorCode, ErrorReply};
 use tokio::time::Instant;
 
 use super::{
-    Encrypter, Fetch, RestError, TaskResult, now_ms,
+    Encrypter, Fetch, RestError, TaskResult,
     rest::{EntryPage, MessagePage},
     steps::ENTRIES_MAX,
     tasks::Restoring,
 };
-use crate::changes::ClientEvent;
+use crate::{changes::ClientEvent, clock::now_ms};
 
 /// The delay before background work is retried after the server did not answer.
 const RETRY_DELAY: Duration = Duration::from_secs(5);

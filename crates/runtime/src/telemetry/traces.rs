@@ -20,12 +20,10 @@ use std::{
 
 use tertulia_wire::{SpanId, Trace, TraceId};
 
-use crate::tls::unix_time;
-
 pub use export::TracesError;
 use export::{Ended, Export, Value};
 
-use crate::config::TracesConfig;
+use crate::{clock::unix_ms, config::TracesConfig};
 
 /// The most traces per second that a process records at clients' request. Further ones are sampled like any other.
 const ASKED_PER_SECOND: u32 = 20;
@@ -49,7 +47,7 @@ impl Traces {
 
     /// Starts a command's first step, which notes the time and decides whether the trace is sampled.
     pub fn begin(&self, name: &'static str, trace: Trace) -> Step {
-        let trace = Trace { received_at_ms: NonZeroI64::new(unix_time().as_millis() as i64), ..trace };
+        let trace = Trace { received_at_ms: NonZeroI64::new(unix_ms()), ..trace };
         match &self.0 {
             Some(recorder) if recorder.sampler.takes(&trace) => Step::open(recorder, name, trace, SystemTime::now()),
             _ => Step { trace: Some(decided(trace, false)), open: None },

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use tertulia_queue::{Depth, Operator, QueueName};
-use tertulia_runtime::{PeerName, rpc::CallOptions};
+use tertulia_runtime::{PeerName, clock, rpc::CallOptions};
 use tertulia_shard_map::{NodeId, ShardMap};
 use tertulia_wire::cluster::{
     MoveProgress, NodeLoad, NodeStatus, ProcessLevel,
@@ -12,7 +12,7 @@ use tertulia_wire::cluster::{
 };
 use tokio::time::timeout;
 
-use crate::{clock, cluster::peers::Peers, service::Own};
+use crate::{cluster::peers::Peers, service::Own};
 
 /// The timeout for a node's status. Shorter than the one-second polling interval.
 const NODES_TIMEOUT: Duration = Duration::from_millis(700);

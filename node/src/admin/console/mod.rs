@@ -43,6 +43,7 @@ use tertulia_queue::{Operator, QueueName};
 use tertulia_runtime::{
     PeerName,
     audit::Auditor,
+    clock,
     config::{Config, Secret},
     telemetry::Metrics,
 };
@@ -64,7 +65,6 @@ use self::{
     timeline::{Observations, timeline},
 };
 use crate::{
-    clock,
     cluster::{peers::Peers, raft::Raft},
     service::Own,
 };

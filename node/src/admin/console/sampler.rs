@@ -9,13 +9,12 @@
 
 use std::time::Duration;
 
-use tertulia_runtime::PeerName;
+use tertulia_runtime::{PeerName, clock};
 use tertulia_wire::cluster::{Check, Severity};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::{Console, look::connected, state::Checked, timeline::View};
-use crate::clock;
 
 pub const STEP: Duration = Duration::from_secs(10);
 /// Every node scrapes every process. The interval grows by one [`STEP`] per this many nodes, so that a process is

@@ -24,14 +24,13 @@ use tokio_util::sync::CancellationToken;
 
 pub use self::heartbeat::{Heartbeat, Heartbeats};
 use crate::{
-    clock,
     cluster::{
         arrival::Arrival,
         peer_versions::PeerVersions,
         raft::{Leadership, ProposeError, Raft},
         store_probe::StoreProbe,
     },
-    metrics as names,
+    errors, metrics as names,
     store::Layout,
 };
 
@@ -270,7 +269,7 @@ async fn raise_level(raft: &Raft, to: Level) {
     match raft.propose(Change::RaiseLevel { to }).await {
         Ok(version) => tracing::info!(level = %to, %version, "raised the cluster level: all processes support it"),
         // The next check retries.
-        Err(error) => tracing::info!(level = %to, error = %clock::chain(&error), "failed to raise the cluster level"),
+        Err(error) => tracing::info!(level = %to, error = %errors::chain(&error), "failed to raise the cluster level"),
     }
 }
 
@@ -290,6 +289,6 @@ async fn propose(raft: &Raft, what: &'static str, plan: impl Fn(&ShardMap) -> Pl
     };
     // No retry is needed: the next check plans again on the current map.
     if let Err(error) = proposed.await {
-        tracing::info!(what, error = %clock::chain(&error), "a controller proposal failed");
+        tracing::info!(what, error = %errors::chain(&error), "a controller proposal failed");
     }
 }

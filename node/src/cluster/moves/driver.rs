@@ -10,9 +10,8 @@ use tokio::{
 
 use super::{comparison::Compared, progress::Progresses, steps::Stage};
 use crate::{
-    clock,
     cluster::{controller::Levels, raft::Raft},
-    metrics as names,
+    errors, metrics as names,
     store::{StoreError, Stores},
 };
 
@@ -81,7 +80,7 @@ impl Driver {
                     if done > failing.done {
                         *failing = Failing::since_now(done);
                     }
-                    let error_text = clock::chain(&error).to_string();
+                    let error_text = errors::chain(&error).to_string();
                     tracing::warn!(id = %self.id, step = %entry.step, error = %error_text, "a move step failed");
                     self.progresses.update(self.id, |progress| progress.error = Some(error_text));
                     match entry.step {
@@ -125,7 +124,7 @@ impl Driver {
             }
             // Another change won, or the outcome is unknown. The next iteration reads the map again.
             Err(error) => {
-                tracing::info!(id = %self.id, error = %clock::chain(&error), ?change, "failed to update a move in the shard map");
+                tracing::info!(id = %self.id, error = %errors::chain(&error), ?change, "failed to update a move in the shard map");
                 sleep(PROPOSE_PAUSE).await;
             }
         }

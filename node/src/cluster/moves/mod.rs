@@ -23,11 +23,11 @@ use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 use self::driver::Driver;
 pub use self::progress::Progresses;
 use crate::{
-    clock,
     cluster::{
         controller::Levels,
         raft::{Leadership, Raft},
     },
+    errors,
     store::{StoreError, Stores},
 };
 
@@ -111,7 +111,7 @@ async fn sweep(raft: Raft, stores: Stores) {
         };
         // The next sweep retries.
         if let Err(error) = swept.await {
-            tracing::debug!(store = %id, error = %clock::chain(&error), "failed to clean up leftovers of earlier moves");
+            tracing::debug!(store = %id, error = %errors::chain(&error), "failed to clean up leftovers of earlier moves");
         }
     }
 }

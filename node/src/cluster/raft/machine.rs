@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError, storage::RaftStateMachine};
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Change, NodeId, ShardMap, apply};
 use tokio::sync::watch;
 
@@ -14,7 +15,7 @@ use super::{
     history::{AppliedChange, History},
     types::{Entry, EntryOutcome, LogId, Membership, Snapshot, SnapshotMeta, State, StorageError, Types},
 };
-use crate::{clock, cluster::map_event::MapEvent};
+use crate::cluster::map_event::MapEvent;
 
 /// What has been applied so far.
 #[derive(Debug, Clone, Default)]

@@ -2,12 +2,12 @@
 
 use std::{mem::discriminant, time::Instant};
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::{Answer, KeysWrite, Refusal};
 
 use super::claims::Claims;
 use crate::{
-    clock,
     jobs::batch_writer::Writer,
     mailbox::MailboxHandle,
     store::{KeyWriteRefused, KeysKept, LaneConnection, LaneId, StoreError},

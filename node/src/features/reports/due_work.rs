@@ -1,11 +1,11 @@
 //! Reports on a store's [scheduler](crate::jobs::scheduler).
 
+use tertulia_runtime::clock;
 use tertulia_wire::cluster::Refusal;
 use tokio::sync::oneshot;
 
 use super::{ReportWrite, processor::ReportProcessor};
 use crate::{
-    clock,
     jobs::scheduler::{Claim, DueWork, Owned},
     store::{Claimed, LaneConnection, LaneId, Settled, Store, StoreError},
 };

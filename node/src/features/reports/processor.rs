@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 use tertulia_queue::JobStage;
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
     WebhookJob,
@@ -11,7 +12,6 @@ use tertulia_wire::{
 
 use super::removal::{self, Step};
 use crate::{
-    clock,
     cluster::peers::Peers,
     features::sanctions,
     jobs::webhooks::RowWebhooks,

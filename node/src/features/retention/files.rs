@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{ShardMap, Slot, StoreId};
 use tertulia_wire::cluster::{RELEASED_FILES_MAX, Refusal, ReleasedFile, RetentionAnswer};
 use tokio::{
@@ -17,7 +18,7 @@ use tokio::{
 
 use super::{RetentionHandle, sweeper::Settlement};
 use crate::{
-    clock,
+    errors,
     store::{EXPIRY_SLOTS_AT_ONCE, StoreError},
 };
 
@@ -33,7 +34,7 @@ impl RetentionHandle {
         let _turn = self.looking.try_acquire().map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
         let map = self.parts.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
         self.look(&map).await.map_err(|error| {
-            tracing::warn!(error = %clock::chain(&error), "failed to check released files");
+            tracing::warn!(error = %errors::chain(&error), "failed to check released files");
             Refusal::StoreUnavailable
         })
     }

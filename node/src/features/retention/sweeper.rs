@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::{Refusal, ReleasedFile, SAFETY};
 use tokio::{
@@ -11,7 +12,7 @@ use tokio::{
 
 use super::RetentionParts;
 use crate::{
-    clock,
+    errors,
     jobs::scheduler::{Owned, TICK, wake_at},
     metrics as names,
     store::{EXPIRY_SLOTS_AT_ONCE, ExpiryStep, LaneConnection, Recovery, RetentionRules, StoreError, Superseded},
@@ -119,7 +120,7 @@ impl Sweeper {
             let times = match self.lane.store().next_expiry(&slots).await {
                 Ok(times) => times,
                 Err(error) => {
-                    return tracing::debug!(error = %clock::chain(&error), "failed to read expiry times; will retry");
+                    return tracing::debug!(error = %errors::chain(&error), "failed to read expiry times; will retry");
                 }
             };
             let now_ms = clock::unix_ms();
@@ -145,7 +146,7 @@ impl Sweeper {
             Recovery::Deposed(_) => Some(Refusal::NotServing),
             Recovery::Unreachable => Some(Refusal::StoreUnavailable),
             Recovery::Refused(error) => {
-                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "a retention step failed; will retry");
+                tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(&error), "a retention step failed; will retry");
                 Some(Refusal::StoreUnavailable)
             }
         })

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::{Refusal, ScheduledAppend};
 
 use super::redirect;
-use crate::{clock, cluster::peers::Peers, features::sanctions, metrics as names, store::Store};
+use crate::{cluster::peers::Peers, errors, features::sanctions, metrics as names, store::Store};
 
 /// The longest postponement for slow mode, which may be turned off in the meantime.
 const POSTPONE_MAX_MS: u64 = 30_000;
@@ -27,7 +28,7 @@ pub(super) async fn send(
     mut claimed: Vec<ScheduledAppend>,
 ) -> Vec<Attempted> {
     if let Err(error) = sanctions::apply(store, owned, claimed.iter_mut().map(|it| &mut it.append).collect()).await {
-        tracing::debug!(error = %clock::chain(&error), "scheduled messages delayed: failed to read sender profiles");
+        tracing::debug!(error = %errors::chain(&error), "scheduled messages delayed: failed to read sender profiles");
         count("delayed");
         return Vec::new();
     }

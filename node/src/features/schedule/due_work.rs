@@ -1,11 +1,10 @@
 //! Scheduled messages on a store's [scheduler](crate::jobs::scheduler).
 
-use tertulia_runtime::rpc::Responder;
+use tertulia_runtime::{clock, rpc::Responder};
 use tertulia_wire::cluster::{Answer, Refusal, ScheduleChange, ScheduledAppend};
 
 use super::dispatch::{self, Attempted};
 use crate::{
-    clock,
     cluster::peers::Peers,
     jobs::scheduler::{Claim, DueWork, Owned},
     store::{LaneConnection, LaneId, Store, StoreError},

@@ -12,6 +12,7 @@ mod due_work;
 mod redirect;
 
 use tertulia_runtime::{
+    clock,
     rpc::Responder,
     tasks::{Supervisor, TaskSpec},
 };
@@ -24,7 +25,6 @@ use tokio::sync::mpsc;
 
 use self::due_work::Schedule;
 use crate::{
-    clock,
     cluster::{
         peers::Peers,
         slots::{Serving, SlotTable},

@@ -12,7 +12,7 @@ use tokio::{
 
 use super::text;
 use crate::{
-    clock,
+    errors,
     store::{Searchable, Store, StoreError},
 };
 
@@ -35,7 +35,7 @@ pub async fn finish(
             Ok(()) if next.behind.is_empty() => {}
             Ok(()) => drop(again.try_send(next)),
             Err(error) => {
-                tracing::warn!(store = %store.id(), error = %clock::chain(&error), "indexing for a search failed")
+                tracing::warn!(store = %store.id(), error = %errors::chain(&error), "indexing for a search failed")
             }
         }
         sleep(began.elapsed()).await;
@@ -60,7 +60,7 @@ pub async fn tidy(
             Ok::<_, StoreError>(())
         };
         if let Err(error) = round.await {
-            tracing::warn!(store = %store.id(), error = %clock::chain(&error), "failed to clean up the search index");
+            tracing::warn!(store = %store.id(), error = %errors::chain(&error), "failed to clean up the search index");
         }
     }
 }

@@ -4,6 +4,7 @@ use std::{collections::HashMap, time::Duration};
 
 use futures_util::TryFutureExt;
 use tertulia_queue::JobStatus;
+use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
 use tertulia_wire::WithdrawalJob;
 use tokio::{
@@ -20,8 +21,8 @@ use super::{
     writer::Write,
 };
 use crate::{
-    clock,
     cluster::{peers::Peers, slots::Serving},
+    errors,
     jobs::{
         batch_writer::BatchWriterHandle,
         enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
@@ -259,7 +260,7 @@ impl Driver {
                 let flushed = flush(&flushes, store.id(), slot);
                 let loaded = flushed.and_then(|()| load(&store, &peers, slot, since_ms, items_max)).await;
                 if let Err(error) = &loaded {
-                    tracing::debug!(%slot, error = %clock::chain(&**error), "failed to load pending notifications; will retry");
+                    tracing::debug!(%slot, error = %errors::chain(&**error), "failed to load pending notifications; will retry");
                 }
                 (slot, epoch, loaded.ok())
             });

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, btree_map::Entry};
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, Slot, UserId, device_id};
 use tertulia_wire::{
     cluster::{Answer, DeviceWork, PushAttempt, PushPreferences, Refusal, SetNotifications},
@@ -11,7 +12,7 @@ use tokio::sync::mpsc;
 
 use super::driver::NotifyInput;
 use crate::{
-    clock,
+    errors,
     jobs::batch_writer::Writer,
     store::{DeviceState, LaneConnection, LaneId, NoticeBatch, Store, StoreError, StoredDevice, WrittenNotice},
 };
@@ -88,7 +89,7 @@ impl NoticeWriter {
                 }
                 Err(StoreError::NotOwner) => return Err(Refusal::NotServing),
                 Err(error) => {
-                    tracing::warn!(error = %clock::chain(&error), "failed to read devices");
+                    tracing::warn!(error = %errors::chain(&error), "failed to read devices");
                     return Err(Refusal::StoreUnavailable);
                 }
             },

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tertulia_queue::JobStatus;
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, EventId, ShardMap, Slot, StoreId};
 use tertulia_wire::{Topic, cluster::APP_RULES};
 use tokio::{
@@ -17,7 +18,7 @@ use super::{
     ledger::{CommittedBatch, Cursor, Due, Ledger, LedgerSettings, Reading},
 };
 use crate::{
-    clock,
+    errors,
     jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     log::lanes::Lanes,
     metrics as names,
@@ -134,7 +135,7 @@ impl Driver {
         match page {
             Ok(page) => self.ledger.page(slot, epoch, page, clock::unix_ms()),
             Err(error) => {
-                tracing::debug!(%slot, %store, error = %clock::chain(&error), "failed to read pending webhook events; will retry");
+                tracing::debug!(%slot, %store, error = %errors::chain(&error), "failed to read pending webhook events; will retry");
                 self.ledger.not_read(slot, epoch, clock::unix_ms() + PAUSE_MS);
             }
         }

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use tertulia_queue::{JobStage, WebhookQueues};
+use tertulia_runtime::clock;
 use tertulia_wire::{WebhookEvent, WebhookJob};
 
-use crate::{clock, metrics as names};
+use crate::{errors, metrics as names};
 
 /// The least time between two offers.
 const PAUSE_MS: i64 = 1_000;
@@ -38,7 +39,7 @@ impl RowWebhooks {
             }
             Err(error) => {
                 metrics::counter!(names::WEBHOOK_OFFER_FAILURES_TOTAL).increment(1);
-                tracing::debug!(error = %clock::chain(&error), "failed to enqueue a webhook; will retry");
+                tracing::debug!(error = %errors::chain(&error), "failed to enqueue a webhook; will retry");
                 JobStage::ToDo
             }
         }

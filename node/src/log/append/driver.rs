@@ -10,6 +10,7 @@ use std::{
 };
 
 use rand::Rng;
+use tertulia_runtime::clock;
 use tertulia_shard_map::{EventId, Slot};
 use tertulia_wire::cluster::{Answer, DeliverTyping, Refusal, WRITE_BEHIND};
 use tokio::{
@@ -31,7 +32,6 @@ use super::{
     waiting_marks::WaitingMarks,
 };
 use crate::{
-    clock,
     cluster::peers::Peers,
     known_faults::KnownFault,
     store::{AppendBatch, LaneConnection, StoreError},

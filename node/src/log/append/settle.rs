@@ -16,7 +16,7 @@ use tokio_util::task::TaskTracker;
 
 use super::{backlog::Command, log::answer_duplicate};
 use crate::{
-    clock,
+    errors,
     store::{DuplicateKey, Store, StoreError},
 };
 
@@ -123,7 +123,7 @@ fn unavailable(
     commands: Vec<(Command, Refusal)>,
     respond: impl Fn(Command, Result<Answer, Refusal>),
 ) {
-    tracing::warn!(store = %store.id(), error = %clock::chain(error), "failed to confirm slot ownership before refusing commands");
+    tracing::warn!(store = %store.id(), error = %errors::chain(error), "failed to confirm slot ownership before refusing commands");
     for (command, _) in commands {
         respond(command, Err(Refusal::StoreUnavailable));
     }

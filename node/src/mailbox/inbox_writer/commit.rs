@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{InboxWriter, InboxWriterInputs};
 use crate::{
-    clock,
+    errors,
     store::{FoldBatch, Recovery},
 };
 
@@ -95,7 +95,7 @@ impl InboxWriter {
                 }
                 Recovery::Deposed(slots) => return Ok(Committed::Fenced(slots)),
                 Recovery::Refused(error) => {
-                    tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), rows = batch.rows.len(), "the store rejected an inbox update");
+                    tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(&error), rows = batch.rows.len(), "the store rejected an inbox update");
                     return Ok(Committed::Refused);
                 }
             }

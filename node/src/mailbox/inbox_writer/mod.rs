@@ -22,6 +22,7 @@ use std::{
     time::Duration,
 };
 
+use tertulia_runtime::clock;
 use tertulia_shard_map::{Epoch, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{BlockChange, Refusal, SAFETY};
 use tokio::{
@@ -38,8 +39,8 @@ use self::{
 };
 use super::{presence::PresenceHandle, updates::SessionUpdate};
 use crate::{
-    clock,
     cluster::{losses::Losses, peers::Peers},
+    errors,
     jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
     store::{LaneConnection, WatchPair, cache::Cache},
 };
@@ -169,7 +170,7 @@ impl InboxWriter {
         self.drop_stale(&mut round);
         let syncs: Vec<(Slot, UserId)> = round.flushes.iter().filter_map(|flush| self.syncing(flush)).collect();
         if let Err(error) = self.memory.load(self.lane.store(), &round, &syncs).await {
-            tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "failed to load mailboxes");
+            tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(&error), "failed to load mailboxes");
             self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
             self.unwritten.write_by(Instant::now());
             round.refuse(&Refusal::StoreUnavailable);

@@ -7,7 +7,10 @@ use std::{
 };
 
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
-use tertulia_runtime::rpc::{Connection, ConnectionId, Responder};
+use tertulia_runtime::{
+    clock,
+    rpc::{Connection, ConnectionId, Responder},
+};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::cluster::{Answer, PushItem, Refusal};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
@@ -20,7 +23,7 @@ use super::{
     loads::Loads,
 };
 use crate::{
-    clock,
+    errors,
     store::{Store, StoreError, Stores},
 };
 
@@ -119,7 +122,7 @@ async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
         Ok(Ok(found)) => Ok(found),
         Ok(Err(StoreError::NotOwner)) => Err(Refusal::NotServing),
         Ok(Err(error)) => {
-            tracing::warn!(store = %store.id(), error = %clock::chain(&error), "failed to look up presence permissions");
+            tracing::warn!(store = %store.id(), error = %errors::chain(&error), "failed to look up presence permissions");
             Err(Refusal::StoreUnavailable)
         }
         Err(_) => Err(Refusal::StoreUnavailable),

@@ -15,7 +15,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{clock, metrics as names};
+use crate::{errors, metrics as names};
 
 /// How long a key outlives its session if the node dies before deleting it.
 const TTL: Duration = Duration::from_secs(60);
@@ -92,7 +92,7 @@ pub async fn run(client: RedisClient, inputs: RedisInputs, stop: CancellationTok
         for commands in commands.chunks(COMMANDS_PER_PIPELINE) {
             if let Err(error) = link.pipeline::<()>(&pipeline(commands), TIMEOUT).await {
                 metrics::counter!(names::PRESENCE_FAILURES_TOTAL).increment(1);
-                tracing::debug!(error = %clock::chain(&error), "failed to publish presence: Redis is unavailable");
+                tracing::debug!(error = %errors::chain(&error), "failed to publish presence: Redis is unavailable");
                 break;
             }
         }

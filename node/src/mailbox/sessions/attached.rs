@@ -2,7 +2,10 @@
 
 use std::{collections::HashMap, sync::atomic::Ordering};
 
-use tertulia_runtime::rpc::{Connection, ConnectionId, Responder};
+use tertulia_runtime::{
+    clock,
+    rpc::{Connection, ConnectionId, Responder},
+};
 use tertulia_shard_map::{ConversationId, Epoch, Seq, SessionId, Slot, StoreId, UserId};
 use tertulia_wire::{
     cluster::{Attach, Refusal},
@@ -16,7 +19,7 @@ use super::{
     },
     AttachedSession, MailboxSlot, Sessions,
 };
-use crate::{clock, metrics as names};
+use crate::metrics as names;
 
 /// The most sessions per user. Further ones are refused.
 const SESSIONS_PER_USER_MAX: usize = 64;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tertulia_runtime::telemetry::traces::Step;
+use tertulia_runtime::{clock, telemetry::traces::Step};
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     EventKind,
@@ -21,7 +21,6 @@ use super::{
     },
     Sessions,
 };
-use crate::clock;
 
 impl Sessions {
     pub(super) fn deliver(&mut self, deliver: Deliver, reply: DeliverReply, bytes: usize, pushes: &mut Pushes) {

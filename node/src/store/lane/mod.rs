@@ -24,6 +24,7 @@ use tertulia_shard_map::{Epoch, Slot, StoreId};
 use tokio_postgres::{Row, Statement, ToStatement, types::ToSql};
 
 use super::{PLANNING, REPLY_TIMEOUT, Store, StoreError, column, idle::LaneClient, slot_column};
+use crate::errors;
 pub use append::{
     AppendBatch, DIRECT, GROUP, NewEvent, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     WrittenStanding,
@@ -37,8 +38,6 @@ pub use recovery::{Recovery, Superseded};
 pub use reports::{Claimed, Filed, Filing, Milestones, NewReport, Settled, WorkEnd};
 pub use retention::{ExpiryStep, RetentionRules, WrittenExpiry};
 pub use webhooks::{EndingJob, JobWebhooks};
-
-use crate::clock;
 
 /// Creates the lane's row in its own transaction, so that a node that takes over sees every lane that could have a
 /// batch in flight.
@@ -150,7 +149,7 @@ impl LaneConnection {
             Err(error) => {
                 self.store.meter.could_not_reach();
                 if let Some(Trouble { failures, .. }) = self.unreached.failed(Instant::now()) {
-                    tracing::warn!(%store, error = %clock::chain(error), failures, "the store cannot be reached");
+                    tracing::warn!(%store, error = %errors::chain(error), failures, "the store cannot be reached");
                 }
             }
         }

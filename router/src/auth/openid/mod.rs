@@ -13,12 +13,11 @@ use reqwest::{RequestBuilder, StatusCode, header};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
-use tertulia_runtime::config::DeskConfig;
+use tertulia_runtime::{clock::unix_ms, config::DeskConfig};
 
 use self::discovery::Endpoints;
 pub use self::{claims::Person, discovery::Provider};
 use super::{TokenError, http, signer, token::Token};
-use crate::clock::unix_ms;
 
 const NONCE_DOMAIN: &str = "tertulia/desk-nonce/v1";
 

@@ -4,6 +4,7 @@ use std::{collections::HashMap, time::Duration};
 
 use anyhow::ensure;
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, DirectPair, SanctionId, Seq, UserId};
 use tertulia_wire::{
     Open,
@@ -17,10 +18,7 @@ use tertulia_wire::{
 use tokio::time::{Instant, sleep};
 
 use super::{Merge, rules::inherited};
-use crate::{
-    clock::unix_ms,
-    personal::erase::{APP, as_app},
-};
+use crate::personal::erase::{APP, as_app};
 
 /// How long to wait for an inbox row, which is written after its conversation's event.
 const ROW_TIMEOUT: Duration = Duration::from_secs(10);

@@ -12,6 +12,7 @@ mod schedule;
 
 use anyhow::{Context as _, bail, ensure};
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Open,
@@ -27,7 +28,6 @@ use tokio::time::sleep;
 
 use self::rules::{Account, refusal_reason};
 use super::{Attempt, LEASE_MS, PermanentFailure};
-use crate::clock::unix_ms;
 
 /// A committed merge of one account into another, which is being carried out.
 struct Merge<'a> {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::ErrorCode,
@@ -17,7 +18,6 @@ use utoipa::ToSchema;
 
 use crate::{
     attachments::Attachments,
-    clock::unix_ms,
     rest::{
         Json, Problem,
         caller::AsApp,

@@ -4,6 +4,7 @@ mod shapes;
 
 use axum::http::StatusCode;
 use tertulia_cluster_client::{HoldReason, Key};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{
@@ -19,7 +20,6 @@ use self::shapes::{
 };
 use crate::{
     attachments::Link,
-    clock::unix_ms,
     commands::{Failure, error_of},
     rest::{
         Json, Problem,

@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use tertulia_cluster_client::Key;
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, SanctionId, UserId};
 use tertulia_wire::{
     WebhookJob,
@@ -13,7 +14,6 @@ use tertulia_wire::{
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    clock::unix_ms,
     metrics::SANCTIONS,
     rest::{
         Json, Problem,

@@ -10,7 +10,7 @@ use axum::{
     routing::{get, post},
 };
 use serde::{Deserialize, Serialize};
-use tertulia_runtime::audit::Auditor;
+use tertulia_runtime::{audit::Auditor, clock::unix_ms};
 use tertulia_shard_map::DevName;
 use tertulia_wire::{
     audit::{Act, Actor, Outcome},
@@ -24,7 +24,6 @@ use crate::{
         openid::{AuthorizationRequest, SignInError},
         staff::{Roster, Staff, StaffAuth, StaffRefusal, StaffRole},
     },
-    clock::unix_ms,
     rest::{Json, Problem, extract::Body},
 };
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{AttachmentId, Seq, UserId};
 use tertulia_wire::client::{ClientEventKind, Command, ErrorCode, FileAttachment, HistoryPage, HistoryQuery};
 use utoipa::ToSchema;
 
 use crate::{
     attachments::{Attachments, Link, Upload, UploadRequest},
-    clock::unix_ms,
     limits::{Action, LimitKey},
     rest::{
         Json, Problem,

@@ -8,7 +8,7 @@ use tertulia_wire::cluster::Refusal;
 
 use super::Committer;
 use crate::{
-    clock,
+    errors,
     log::append::{Details, Log, Lookups, Request, backlog::Command, import::Past},
     store::{ConversationKey, StoreError, StoredConversation, StoredMember, StoredTarget},
 };
@@ -55,7 +55,7 @@ impl Committer {
     }
 
     pub(super) fn failed_to_load(&self, commands: Vec<Command>, error: &StoreError) {
-        tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(error), "failed to load conversations");
+        tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(error), "failed to load conversations");
         for command in commands {
             self.answer(command, Err(Refusal::StoreUnavailable));
         }

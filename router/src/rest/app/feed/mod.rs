@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use axum::{Extension, extract::State};
 use serde::{Deserialize, Serialize};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_wire::{
     client::{ErrorCode, UnixMs},
     cluster::FEED_PAGE_MAX,
@@ -22,7 +23,6 @@ use self::{
     record::{FeedRecord, RecordType},
 };
 use crate::{
-    clock::unix_ms,
     metrics::{FEED_RECORDS, FEED_RESETS},
     rest::{Api, Json, Problem, audit::PendingAudit, caller::AsApp, extract::Query, params::page_limit},
 };
