@@ -1,10 +1,8 @@
 //! Remembers this worker's recent work, so that it is not repeated if Redis loses its record.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tertulia_shard_map::Generations;
 
 /// Longer than the node that offers a job takes to learn that the job is final.
@@ -23,11 +21,11 @@ impl Default for Recent {
 
 impl Recent {
     pub fn add(&self, job: &str, part: &str, now: Instant) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(key(job, part), now + TTL);
+        self.0.lock().insert(key(job, part), now + TTL);
     }
 
     pub fn has(&self, job: &str, part: &str, now: Instant) -> bool {
-        let parts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let parts = self.0.lock();
         parts.peek(&key(job, part)).is_some_and(|expires_at| now < *expires_at)
     }
 }

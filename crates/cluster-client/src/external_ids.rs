@@ -3,12 +3,10 @@
 //!
 //! Invariant: a user's text is committed before any other data of that user, and stays until the user is erased.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
+use parking_lot::Mutex;
 use tertulia_shard_map::{Generations, Slot, UserId, with_missing_texts};
 use tertulia_wire::{
     Trace,
@@ -43,7 +41,7 @@ impl StoredExternalIds {
     /// Returns the users whose external ids still have to be stored before a call names them.
     pub fn lacking(&self, mut users: Vec<UserId>) -> Vec<UserId> {
         if !users.is_empty() {
-            let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut since = self.since.lock();
             users.retain(|user| since.get_mut(user).is_none_or(|at| at.elapsed() >= STORED_TTL));
         }
         users
@@ -51,11 +49,11 @@ impl StoredExternalIds {
 
     /// Makes the next call that names this user store their external id again.
     pub fn forget(&self, user: UserId) {
-        self.since.lock().unwrap_or_else(PoisonError::into_inner).remove(&user);
+        self.since.lock().remove(&user);
     }
 
     fn note(&self, users: &[UserId]) {
-        let (mut since, now) = (self.since.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
+        let (mut since, now) = (self.since.lock(), Instant::now());
         users.iter().for_each(|user| since.insert(*user, now));
     }
 }

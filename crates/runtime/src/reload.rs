@@ -5,10 +5,11 @@
 //! Not here: which settings can change. Each [`follow`] decides that for its own section; all others need a restart.
 
 use std::{
-    sync::{Arc, PoisonError, RwLock},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::RwLock;
 use tokio::{task::spawn_blocking, time::timeout};
 
 use crate::{
@@ -38,11 +39,11 @@ impl<T> Live<T> {
     }
 
     pub fn get(&self) -> Arc<T> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.read().clone()
     }
 
     pub fn set(&self, value: T) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(value);
+        *self.0.write() = Arc::new(value);
     }
 }
 

@@ -3,10 +3,11 @@
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     mem,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use tertulia_runtime::{
     PeerName, clock,
     rpc::{Connection, ConnectionId},
@@ -76,7 +77,7 @@ pub struct Listing {
 impl Directory {
     pub fn reported(&self, connection: &Connection, report: ProcessReport) {
         let listing = Listing { clock_ahead_ms: report.clock_ms.saturating_sub(clock::unix_ms()), report };
-        let mut entries = self.entries();
+        let mut entries = self.entries.lock();
         if !entries.contains_key(&connection.id()) {
             // Remove this process from the lost ones, or else the oldest lost one of its role, which it replaces.
             let (name, mut lost) = (connection.peer(), self.lost_mut());
@@ -88,19 +89,19 @@ impl Directory {
     }
 
     pub fn found(&self, connection: &Connection, checks: Vec<Check>) {
-        if let Some(entry) = self.entries().get_mut(&connection.id()) {
+        if let Some(entry) = self.entries.lock().get_mut(&connection.id()) {
             entry.findings = Some((Instant::now(), checks));
         }
     }
 
     pub fn described(&self, connection: &Connection, facts: ProcessFacts) {
-        if let Some(entry) = self.entries().get_mut(&connection.id()) {
+        if let Some(entry) = self.entries.lock().get_mut(&connection.id()) {
             entry.facts = Some((Instant::now(), facts));
         }
     }
 
     pub fn went(&self, connection: &Connection) {
-        let (name, mut entries) = (connection.peer(), self.entries());
+        let (name, mut entries) = (connection.peer(), self.entries.lock());
         if let Some(entry) = entries.remove(&connection.id())
             && connection.is_lost()
             && !matches!(name, PeerName::Node(_))
@@ -112,7 +113,7 @@ impl Directory {
                 lost.push(gone);
             }
         }
-        let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut left = self.left.lock();
         if connection.has_left() && left.len() < LEFT_MAX {
             left.insert(connection.peer());
         }
@@ -124,19 +125,19 @@ impl Directory {
     }
 
     fn lost_mut(&self) -> MutexGuard<'_, Vec<Lost>> {
-        let mut lost = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lost = self.lost.lock();
         lost.retain(|it| it.since.elapsed() < LOST_FOR);
         lost
     }
 
     /// The processes that have disconnected gracefully since the last call.
     pub fn take_left(&self) -> BTreeSet<PeerName> {
-        mem::take(&mut self.left.lock().unwrap_or_else(PoisonError::into_inner))
+        mem::take(&mut self.left.lock())
     }
 
     /// Each process's report. If it has restarted, the newer connection wins.
     pub fn listings(&self) -> BTreeMap<PeerName, Listing> {
-        let entries = self.entries();
+        let entries = self.entries.lock();
         let in_order: BTreeMap<_, _> = entries.iter().collect();
         in_order.into_values().map(|entry| (entry.connection.peer(), entry.listing.clone())).collect()
     }
@@ -161,9 +162,10 @@ impl Directory {
             !matches!(entry.connection.peer(), PeerName::Node(_)) && entry.connection.notify(notice.clone()).is_ok()
         };
         let began = Instant::now();
-        let asked: Vec<ConnectionId> = self.entries().values().filter(is_asked).map(|it| it.connection.id()).collect();
+        let asked: Vec<ConnectionId> =
+            self.entries.lock().values().filter(is_asked).map(|it| it.connection.id()).collect();
         let answers = || {
-            let entries = self.entries();
+            let entries = self.entries.lock();
             let answer =
                 |entry: &Entry| answer_in(entry).clone().filter(|(at, _)| *at >= began).map(|(_, answer)| answer);
             asked.iter().filter_map(|id| entries.get(id)).map(|it| (it.connection.peer(), answer(it))).collect()
@@ -175,9 +177,5 @@ impl Directory {
             }
             sleep(ANSWER_POLL).await;
         }
-    }
-
-    fn entries(&self) -> MutexGuard<'_, HashMap<ConnectionId, Entry>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

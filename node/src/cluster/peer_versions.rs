@@ -5,10 +5,11 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tertulia_runtime::{
     PeerName,
     rpc::{Connection, ConnectionId},
@@ -52,11 +53,11 @@ impl PeerVersions {
             return;
         }
         let inbound = InboundPeer { connection: connection.clone(), introduction: introduction.cloned() };
-        self.seen().here.insert(connection.id(), inbound);
+        self.inner.lock().here.insert(connection.id(), inbound);
     }
 
     pub fn went(&self, connection: &Connection, now: Instant) {
-        let mut seen = self.seen();
+        let mut seen = self.inner.lock();
         if let Some(inbound) = seen.here.remove(&connection.id()) {
             seen.away.insert(connection.peer(), (inbound.level(), now));
         }
@@ -64,13 +65,17 @@ impl PeerVersions {
 
     /// Forgets a rejected process, so that it does not count for the level.
     pub fn forget(&self, connection: &Connection) {
-        self.seen().here.remove(&connection.id());
+        self.inner.lock().here.remove(&connection.id());
     }
 
     /// Disconnects processes that are too old, revoked or removed. They get the reason when they reconnect.
     pub fn dismiss(&self, map: &ShardMap) {
-        for inbound in
-            self.seen().here.values().filter(|inbound| dismissal(map, &inbound.connection, inbound.level()).is_some())
+        for inbound in self
+            .inner
+            .lock()
+            .here
+            .values()
+            .filter(|inbound| dismissal(map, &inbound.connection, inbound.level()).is_some())
         {
             inbound.connection.close("the process is too old, revoked or removed");
         }
@@ -78,12 +83,12 @@ impl PeerVersions {
 
     /// Whether this process has a connection by a certificate of this token.
     pub fn is_connected(&self, name: PeerName, token: JoinTokenId) -> bool {
-        self.seen().here.values().any(|it| (it.connection.peer(), it.connection.token()) == (name, Some(token)))
+        self.inner.lock().here.values().any(|it| (it.connection.peer(), it.connection.token()) == (name, Some(token)))
     }
 
     /// The connected processes, ordered by name.
     pub fn processes(&self) -> Vec<ProcessLevel> {
-        let seen = self.seen();
+        let seen = self.inner.lock();
         let mut by_name = BTreeMap::new();
         for inbound in seen.here.values() {
             let version = inbound.introduction.as_ref().map(|it| it.version.clone());
@@ -95,7 +100,7 @@ impl PeerVersions {
 
     /// The highest level that all processes support. `None` if a node's level is unknown.
     pub fn supported_by_all(&self, map: &ShardMap, own: NodeId, now: Instant) -> Option<Level> {
-        let mut seen = self.seen();
+        let mut seen = self.inner.lock();
         seen.away.retain(|_, (_, since)| now.saturating_duration_since(*since) < DISCONNECT_GRACE);
         let mut levels: BTreeMap<PeerName, Level> = BTreeMap::new();
         for inbound in seen.here.values() {
@@ -108,10 +113,6 @@ impl PeerVersions {
         drop(seen);
         levels.insert(PeerName::Node(own), LEVEL);
         lowest(map, &levels)
-    }
-
-    fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

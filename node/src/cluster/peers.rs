@@ -2,12 +2,13 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
 use anyhow::Context;
 use futures_util::future::join_all;
+use parking_lot::Mutex;
 use tertulia_runtime::{
     PeerName,
     rpc::{CallError, CallOptions, Class, Client, Endpoint, NoInbox, PeerAddress},
@@ -59,7 +60,7 @@ impl Peers {
     pub fn data(&self, node: NodeId) -> Option<Client> {
         let map = self.inner.map.borrow().clone()?;
         let address = map.node(node)?.address.clone();
-        let mut clients = self.inner.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.inner.clients.lock();
         // Drop the clients of nodes that have left the map.
         clients.retain(|known, _| map.node(*known).is_some());
         if let Some(client) = clients.get(&node) {

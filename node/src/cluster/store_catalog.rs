@@ -1,12 +1,9 @@
 //! Opens, moves and closes stores as the shard map and the configuration say. A location in the map overrides the
 //! store's section in the configuration.
 
-use std::{
-    collections::BTreeMap,
-    path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
+use parking_lot::Mutex;
 use tertulia_connect::locate_store;
 use tertulia_runtime::{
     config::{Config, StoreConfig, Unusable},
@@ -49,7 +46,7 @@ impl StoreCatalog {
     pub fn new(stores: Stores, config: &Config, writer: Writer) -> Result<Self, Unusable> {
         let (pool_size, secrets_dir) = (config.node.pool_size, Arc::new(config.cluster.secrets_dir.clone()));
         let catalog = Self { stores, writer, pool_size, secrets_dir, state: Arc::default() };
-        let mut state = catalog.state();
+        let mut state = catalog.state.lock();
         state.configured = config.stores.clone();
         config.stores.keys().try_for_each(|id| catalog.open(&mut state, *id, None))?;
         drop(state);
@@ -68,7 +65,7 @@ impl StoreCatalog {
         });
         let (catalog, runtime) = (self.clone(), tokio::runtime::Handle::current());
         reload::follow(config, "stores", supervisor, move |config| {
-            let mut state = catalog.state();
+            let mut state = catalog.state.lock();
             state.configured.clone_from(&config.stores);
             catalog.open_all(&mut state);
             drop(state);
@@ -78,7 +75,7 @@ impl StoreCatalog {
 
     /// Opens and moves the stores as in this map, unless a newer one was already applied.
     pub fn follow(&self, map: &Arc<ShardMap>) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if state.map.as_ref().is_none_or(|known| known.version() < map.version()) {
             state.map = Some(map.clone());
             self.open_all(&mut state);
@@ -87,12 +84,12 @@ impl StoreCatalog {
 
     /// Opens a store before the cluster's first map exists.
     pub fn open_for_founding(&self, id: StoreId, location: Option<&StoreLocation>) -> Result<(), Unusable> {
-        self.open(&mut self.state(), id, location)
+        self.open(&mut self.state.lock(), id, location)
     }
 
     /// Why stores of the map are not in use.
     pub fn failures(&self) -> BTreeMap<StoreId, String> {
-        self.state().failures.clone()
+        self.state.lock().failures.clone()
     }
 
     /// A temporary handle for checking a proposed location. It is not added to the open stores.
@@ -159,7 +156,7 @@ impl StoreCatalog {
         let mut outcome = Ok(false);
         for (id, store) in self.stores.all().iter() {
             let changed = {
-                let state = self.state();
+                let state = self.state.lock();
                 let Some((location, in_use)) = state.in_use.get(id) else { continue };
                 self.wanted(&state, *id, location.as_ref())
                     .ok()
@@ -169,7 +166,7 @@ impl StoreCatalog {
             let Some((location, wanted)) = changed else { continue };
             match store.renew_logins(&wanted).await {
                 Ok(is_new) => {
-                    if let Some(in_use) = self.state().in_use.get_mut(id).filter(|(now, _)| *now == location) {
+                    if let Some(in_use) = self.state.lock().in_use.get_mut(id).filter(|(now, _)| *now == location) {
                         in_use.1 = wanted;
                     }
                     outcome = outcome.map(|others| others || is_new);
@@ -178,9 +175,5 @@ impl StoreCatalog {
             }
         }
         outcome
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -8,13 +8,14 @@
 use std::{
     collections::{HashSet, VecDeque},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use futures_util::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use tertulia_runtime::{clock, rpc::Responder};
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::{Answer, ErasedRows, ListedErasure, PersonalCall};
@@ -118,7 +119,7 @@ impl PersonalHandle {
 impl Written {
     /// Locks the list of recent erasures, after dropping expired and surplus entries.
     fn erased(&self) -> MutexGuard<'_, VecDeque<ListedErasure>> {
-        let mut erased = self.erased.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut erased = self.erased.lock();
         let oldest_ms = clock::unix_ms() - ERASED_KEPT_MS;
         while erased.len() > ERASED_MAX || erased.front().is_some_and(|it| it.started_at_ms < oldest_ms) {
             erased.pop_front();

@@ -6,13 +6,14 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicU32, Ordering},
     },
     time::Duration,
 };
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tertulia_shard_map::{Slot, SlotCount, StoreId};
 use tertulia_wire::cluster::StoreLoad;
 use tokio::time::{Instant, sleep};
@@ -65,7 +66,7 @@ impl Meter {
                 events.fetch_add(1, Ordering::Relaxed);
             }
         }
-        let mut commits = self.counters.commits();
+        let mut commits = self.counters.commits.lock();
         let (count, micros) = commits.entry(store).or_default();
         (*count, *micros) = (count.wrapping_add(1), micros.wrapping_add(took.as_micros() as u64));
     }
@@ -103,7 +104,7 @@ impl Meter {
     pub fn store(&self, store: StoreId, queued_bytes: u64, now: Instant) -> StoreLoad {
         let since = self.since.load();
         let seconds = since.seconds_until(now);
-        let (count, micros) = self.counters.commits().get(&store).copied().unwrap_or_default();
+        let (count, micros) = self.counters.commits.lock().get(&store).copied().unwrap_or_default();
         let (count_then, micros_then) = since.commits.get(&store).copied().unwrap_or_default();
         let commits = count.wrapping_sub(count_then);
         let micros = micros.wrapping_sub(micros_then) as f64;
@@ -121,12 +122,8 @@ impl Counters {
         Mark {
             at,
             events: self.events.iter().map(|events| events.load(Ordering::Relaxed)).collect(),
-            commits: self.commits().clone(),
+            commits: self.commits.lock().clone(),
         }
-    }
-
-    fn commits(&self) -> MutexGuard<'_, Commits> {
-        self.commits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -2,10 +2,11 @@
 //! budget until then. Budgets are per store, so a store that is down does not block the others.
 
 use std::sync::{
-    Arc, Mutex, PoisonError,
+    Arc,
     atomic::{AtomicBool, Ordering},
 };
 
+use parking_lot::Mutex;
 use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
 use tertulia_wire::cluster::{Announcement, Answer, Deliver, DeliverEntry, DeliverEvent, StreamResult};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
@@ -107,7 +108,7 @@ impl Ticket {
 
 impl Drop for Ticket {
     fn drop(&mut self) {
-        if let Some(reply) = self.reply.get_mut().unwrap_or_else(PoisonError::into_inner).take() {
+        if let Some(reply) = self.reply.get_mut().take() {
             let result = |done: &AtomicBool| {
                 if done.load(Ordering::Acquire) { StreamResult::Committed } else { StreamResult::Retry }
             };

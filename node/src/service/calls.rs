@@ -1,7 +1,5 @@
 //! Passes each call to its handler. The table in [`call`] says who may make it, and what it is answered with.
 
-use std::sync::PoisonError;
-
 use futures_util::TryFutureExt;
 use tertulia_runtime::{
     PeerName,
@@ -46,7 +44,7 @@ impl NodeService {
             Call::Ping => reply.send(Answer::Ping),
             Call::Introduce(_) => reply.send(Answer::Introduce),
             Call::WatchMap { have } => {
-                self.watchers.lock().unwrap_or_else(PoisonError::into_inner).insert(from.id(), from.clone());
+                self.watchers.lock().insert(from.id(), from.clone());
                 let newer = shared.map.borrow().clone().filter(|map| map.version() > have);
                 reply.send(Answer::WatchMap(newer.map(|map| Box::new((*map).clone()))));
             }

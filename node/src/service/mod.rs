@@ -33,11 +33,12 @@ mod unread;
 use std::{
     collections::HashMap,
     ops::Deref,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{self},
 };
 
 use futures_util::{FutureExt, future::BoxFuture};
+use parking_lot::Mutex;
 use tertulia_connect::RedisClient;
 use tertulia_queue::QueueName;
 use tertulia_runtime::{
@@ -185,8 +186,7 @@ impl NodeService {
             while map.changed().await.is_ok() {
                 let Some(current) = map.borrow_and_update().clone() else { continue };
                 peer_versions.dismiss(&current);
-                let watchers: Vec<Connection> =
-                    watchers.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect();
+                let watchers: Vec<Connection> = watchers.lock().values().cloned().collect();
                 for watcher in watchers {
                     // A watcher that cannot take a map is cut off: it connects again and gets the newest.
                     if watcher.notify(Notice::Map(Box::new((*current).clone()))).is_err() {
@@ -253,7 +253,7 @@ impl Service for NodeService {
     fn closed(&self, from: &Connection) {
         self.shared.directory.went(from);
         self.shared.peer_versions.went(from, Instant::now());
-        self.watchers.lock().unwrap_or_else(PoisonError::into_inner).remove(&from.id());
+        self.watchers.lock().remove(&from.id());
         if let PeerName::Router(_) = from.peer() {
             let (mailboxes, id) = (self.shared.mailboxes.clone(), from.id());
             self.tasks.spawn(async move { mailboxes.connection_closed(id).await });

@@ -1,9 +1,6 @@
 //! Finds out whether a store that answers also takes writes.
 
-use std::{
-    sync::PoisonError,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use tertulia_shard_map::ClusterId;
 use tokio::time::timeout;
@@ -71,7 +68,7 @@ impl Store {
     /// The resource whose shortage has failed a write in the last seconds, if any. A probe cannot detect a full disk,
     /// because it needs no new page.
     pub fn shortage(&self) -> Option<String> {
-        let last = self.last_shortage.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = self.last_shortage.lock();
         last.as_ref().filter(|(at, _)| at.elapsed() < SHORTAGE_COUNTS).map(|(_, cause)| (*cause).to_owned())
     }
 
@@ -82,6 +79,6 @@ impl Store {
             Some(&SqlState::IO_ERROR) => "its disk fails",
             _ => return,
         };
-        *self.last_shortage.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), cause));
+        *self.last_shortage.lock() = Some((Instant::now(), cause));
     }
 }

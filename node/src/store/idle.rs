@@ -1,12 +1,13 @@
 //! Bounds the connections of a node that serves no slot in a store, so that they do not add up in a large cluster.
 
 use std::{
-    sync::{Arc, Mutex, PoisonError, Weak, atomic::Ordering},
+    sync::{Arc, Weak, atomic::Ordering},
     time::Duration,
 };
 
 use arc_swap::ArcSwapOption;
 use deadpool_postgres::Pool;
+use parking_lot::Mutex;
 use tokio_postgres::Client;
 
 use super::{Store, StoreError, Turns};
@@ -30,7 +31,7 @@ pub(super) struct LaneClients(Mutex<Vec<Weak<ArcSwapOption<Client>>>>);
 impl LaneClients {
     pub fn add(&self, client: Client) -> LaneClient {
         let client = Arc::new(ArcSwapOption::from_pointee(client));
-        let mut open = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.0.lock();
         open.retain(|other| other.strong_count() > 0);
         open.push(Arc::downgrade(&client));
         LaneClient(client)
@@ -50,7 +51,7 @@ impl Store {
 
     /// For a node that serves no slot here. A lane that is needed again reopens, as after any lost connection.
     pub fn close_idle_connections(&self) {
-        let lanes = std::mem::take(&mut *self.lane_clients.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let lanes = std::mem::take(&mut *self.lane_clients.0.lock());
         lanes.iter().filter_map(Weak::upgrade).for_each(|client| client.store(None));
         [&self.pool, &self.loads].into_iter().for_each(close_idle);
     }

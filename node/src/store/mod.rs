@@ -186,7 +186,7 @@ pub struct Store {
     lane_clients: Arc<idle::LaneClients>,
     has_shared_tables: Arc<AtomicBool>,
     copies_wanted: Live<u32>,
-    last_shortage: Arc<std::sync::Mutex<Option<(std::time::Instant, &'static str)>>>,
+    last_shortage: Arc<parking_lot::Mutex<Option<(std::time::Instant, &'static str)>>>,
 }
 
 impl Store {

@@ -1,11 +1,9 @@
 //! The stores that a node has open. They come and go while it runs, and each part of the node starts its tasks for each.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tertulia_shard_map::StoreId;
 use tokio_util::sync::CancellationToken;
@@ -79,7 +77,7 @@ impl Stores {
         // Drop the callbacks at shutdown: they hold channel senders, and some tasks end only when their channel closes.
         supervisor.spawn(TaskSpec::fatal("open stores"), async move {
             stop.cancelled().await;
-            stopping.registry().parts.clear();
+            stopping.registry.lock().parts.clear();
             Ok(())
         });
         stores
@@ -99,7 +97,7 @@ impl Stores {
         &self,
         start: impl Fn(&Store, &Supervisor) -> T + Send + 'static,
     ) -> PerStore<T> {
-        let (mut registry, values) = (self.registry(), PerStore::default());
+        let (mut registry, values) = (self.registry.lock(), PerStore::default());
         let shared = values.clone();
         let part: Part = Box::new(move |id, opened| shared.set(id, opened.map(|(store, tasks)| start(store, tasks))));
         for (id, store) in self.all().iter() {
@@ -110,7 +108,7 @@ impl Stores {
     }
 
     pub fn open(&self, store: Store) {
-        let (mut registry, id) = (self.registry(), store.id());
+        let (mut registry, id) = (self.registry.lock(), store.id());
         let tasks = self.supervisor.until(registry.ends.entry(id).or_default().clone());
         registry.parts.iter().for_each(|part| part(id, Some((&store, &tasks))));
         self.open.set(id, Some(store));
@@ -118,15 +116,11 @@ impl Stores {
 
     /// Closes a store and stops its tasks. The node must serve no slot in it.
     pub fn close(&self, store: StoreId) {
-        let mut registry = self.registry();
+        let mut registry = self.registry.lock();
         self.open.set(store, None);
         if let Some(end) = registry.ends.remove(&store) {
             end.cancel();
         }
         registry.parts.iter().for_each(|part| part(store, None));
-    }
-
-    fn registry(&self) -> MutexGuard<'_, Registry> {
-        self.registry.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -2,9 +2,10 @@
 
 use std::{
     collections::{HashMap, VecDeque},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use tertulia_shard_map::UserId;
 use tokio::sync::oneshot;
 
@@ -47,7 +48,7 @@ impl Turns {
     /// Waits for a turn. `None` if the user already has too many queued reads.
     pub async fn take(&self, user: Option<UserId>) -> Option<Turn> {
         let turn = {
-            let mut queue = lock(&self.queue);
+            let mut queue = self.queue.lock();
             if queue.free > 0 {
                 queue.free -= 1;
                 return Some(Turn { queue: self.queue.clone() });
@@ -58,7 +59,7 @@ impl Turns {
     }
 
     pub fn waiting(&self) -> usize {
-        lock(&self.queue).waiting.values().flatten().filter(|it| !it.is_closed()).count()
+        self.queue.lock().waiting.values().flatten().filter(|it| !it.is_closed()).count()
     }
 }
 
@@ -100,16 +101,12 @@ impl Queue {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        let next = lock(&self.queue).next();
+        let next = self.queue.lock().next();
         if let Some(next) = next {
             // If that waiter was cancelled, dropping the turn passes it to the next.
             drop(next.send(Self { queue: self.queue.clone() }));
         }
     }
-}
-
-fn lock(queue: &Mutex<Queue>) -> MutexGuard<'_, Queue> {
-    queue.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

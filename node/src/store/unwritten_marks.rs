@@ -5,9 +5,10 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use tertulia_shard_map::{ConversationId, EventId, Slot, UserId};
 use tertulia_wire::cluster::Standing;
 
@@ -56,24 +57,20 @@ impl<'a> FromIterator<&'a Unwritten> for MarksAhead {
 /// Methods for readers of the `member` table.
 impl UnwrittenMarks {
     pub fn of_conversations(&self, keys: impl IntoIterator<Item = (Slot, ConversationId)>) -> MarksAhead {
-        let slots = self.lock();
+        let slots = self.0.lock();
         let (first, last) = (UserId::from_u128(0), UserId::from_u128(u128::MAX));
         let ranges = keys.into_iter().filter_map(|(slot, id)| Some(slots.get(&slot)?.range((id, first)..=(id, last))));
         ranges.flatten().map(|(_, it)| it).collect()
     }
 
     pub fn of_members(&self, keys: &[MemberKey]) -> MarksAhead {
-        let slots = self.lock();
+        let slots = self.0.lock();
         keys.iter().filter_map(|key| slots.get(&key.slot)?.get(&(key.conversation, key.user))).collect()
     }
 
     /// The oldest entry of the slot's log that `member` lacks.
     pub fn oldest(&self, slot: Slot) -> Option<EventId> {
-        self.lock().get(&slot)?.values().map(|it| it.since).min()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, HashMap<Slot, OfSlot>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().get(&slot)?.values().map(|it| it.since).min()
     }
 }
 
@@ -81,12 +78,12 @@ impl UnwrittenMarks {
 impl UnwrittenMarks {
     /// The id of a member's first unwritten mark, and the standing that has all of them.
     pub fn get(&self, key: MemberKey) -> Option<(EventId, WrittenStanding)> {
-        self.lock().get(&key.slot)?.get(&(key.conversation, key.user)).map(|it| (it.since, it.newest))
+        self.0.lock().get(&key.slot)?.get(&(key.conversation, key.user)).map(|it| (it.since, it.newest))
     }
 
     /// Records a watermark. Returns whether it is the member's first unwritten one.
     pub fn add(&self, mark: WrittenStanding) -> bool {
-        let mut slots = self.lock();
+        let mut slots = self.0.lock();
         let member = slots.entry(mark.slot).or_default().entry((mark.conversation, mark.standing.user));
         let unwritten = member.or_insert(Unwritten { since: mark.id, newest: mark });
         unwritten.newest = mark.at_least(unwritten.newest);
@@ -94,13 +91,13 @@ impl UnwrittenMarks {
     }
 
     pub fn remove(&self, key: MemberKey) {
-        if let Some(slot) = self.lock().get_mut(&key.slot) {
+        if let Some(slot) = self.0.lock().get_mut(&key.slot) {
             slot.remove(&(key.conversation, key.user));
         }
     }
 
     /// Drops a slot's watermarks. Returns whether there were any.
     pub fn remove_slot(&self, slot: Slot) -> bool {
-        self.lock().remove(&slot).is_some_and(|marks| !marks.is_empty())
+        self.0.lock().remove(&slot).is_some_and(|marks| !marks.is_empty())
     }
 }

@@ -11,7 +11,7 @@ mod pace;
 
 use std::{
     net::{IpAddr, Ipv4Addr},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -19,6 +19,7 @@ use axum::{
     http::{HeaderMap, StatusCode, header},
     response::{IntoResponse, Response},
 };
+use parking_lot::{Mutex, MutexGuard};
 use tertulia_runtime::config::Network;
 
 use self::{
@@ -345,8 +346,7 @@ impl Admission {
 
 impl Inner {
     fn state(&self) -> MutexGuard<'_, State> {
-        // No code panics while it holds the lock, and every field is valid at any moment.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

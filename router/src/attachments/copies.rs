@@ -1,11 +1,9 @@
 //! Copies that outlast the request that began them. A large file takes minutes, and the client's retries wait for the
 //! same copy.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::HashMap, sync::Arc};
 
+use parking_lot::Mutex;
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tokio::sync::watch;
 
@@ -39,7 +37,7 @@ impl Copies {
         key: String,
         copy: impl Future<Output = Option<Copied>> + Send + 'static,
     ) -> Option<watch::Receiver<Option<Copied>>> {
-        let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = self.running.lock();
         if running.contains_key(&key) || running.len() >= RUNNING_MAX {
             return running.get(&key).cloned();
         }
@@ -47,7 +45,7 @@ impl Copies {
         running.insert(key.clone(), outcome.clone());
         self.supervisor.spawn(TaskSpec::log_and_end("copy of an upload").abort_last(), async move {
             let copied = copy.await;
-            all.lock().unwrap_or_else(PoisonError::into_inner).remove(&key);
+            all.lock().remove(&key);
             ended.send_replace(copied);
             Ok(())
         });

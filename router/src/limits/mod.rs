@@ -16,10 +16,11 @@ mod unreported;
 mod windows;
 
 use std::{
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use tertulia_connect::RedisClient;
 use tertulia_runtime::config::LimitsConfig;
 pub use tertulia_wire::cluster::call::rate::Action;
@@ -171,7 +172,7 @@ impl Limits {
                 Ok(left) => first = first.or(Some(left)),
                 Err(limited) => {
                     for &counted in limit_keys[..place].iter().filter(|limit_key| self.counts(**limit_key)) {
-                        inner.own().refund(&counted, now);
+                        inner.own.lock().refund(&counted, now);
                         inner.shared.refund(counted).await;
                     }
                     return Err(limited);
@@ -212,7 +213,7 @@ impl Inner {
             Action::UploadOfDay => {
                 Counted::Admitted { remaining: limit.count.saturating_sub(1), resets_in: limit.window }
             }
-            _ => self.own().count(limit_key, limit, now),
+            _ => self.own.lock().count(limit_key, limit, now),
         };
         let decided = match own {
             Counted::Refused { .. } => own,
@@ -221,7 +222,7 @@ impl Inner {
             Counted::Admitted { .. } => match self.count_in_redis(limit_key, limit, now).await {
                 Some(shared) => {
                     if let Counted::Refused { .. } = shared {
-                        self.own().refund(&limit_key, now);
+                        self.own.lock().refund(&limit_key, now);
                     }
                     shared
                 }
@@ -242,7 +243,7 @@ impl Inner {
     }
 
     fn defer(&self, limit_key: LimitKey, limit: Limit, now: Instant) -> bool {
-        let is_admitted = self.shared.is_connected() && self.unreported().admit(limit_key, limit, now);
+        let is_admitted = self.shared.is_connected() && self.unreported.lock().admit(limit_key, limit, now);
         if is_admitted {
             self.has_unreported.notify_one();
         }
@@ -250,11 +251,11 @@ impl Inner {
     }
 
     async fn count_in_redis(&self, limit_key: LimitKey, limit: Limit, now: Instant) -> Option<Counted> {
-        let earlier = self.unreported().of(limit_key);
+        let earlier = self.unreported.lock().of(limit_key);
         let counted = self.shared.count(limit_key, limit, &earlier).await?;
         if limit_key.action == Action::Send {
             let remaining = if let Counted::Admitted { remaining, .. } = counted { remaining } else { 0 };
-            self.unreported().counted(limit_key, limit, limit.count - remaining, now);
+            self.unreported.lock().counted(limit_key, limit, limit.count - remaining, now);
         }
         Some(counted)
     }
@@ -266,7 +267,7 @@ impl Inner {
             self.has_unreported.notified().await;
             sleep(REPORT_AFTER).await;
             let clock = self.shared.clock().await;
-            let sends = self.unreported().take();
+            let sends = self.unreported.lock().take();
             let counts = match clock {
                 Some(clock) if !sends.is_empty() => self.shared.add(&sends, limit, clock).await,
                 _ => None,
@@ -274,19 +275,11 @@ impl Inner {
             if counts.is_none() {
                 metrics::counter!(LIMITS_ALONE).increment(sends.iter().map(|(_, times)| times.len() as u64).sum());
             }
-            let (mut unreported, now) = (self.unreported(), Instant::now());
+            let (mut unreported, now) = (self.unreported.lock(), Instant::now());
             for ((limit_key, _), used) in sends.iter().zip(counts.into_iter().flatten()) {
                 unreported.counted(*limit_key, limit, used, now);
             }
             unreported.reported();
         }
-    }
-
-    fn unreported(&self) -> std::sync::MutexGuard<'_, Unreported> {
-        self.unreported.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn own(&self) -> std::sync::MutexGuard<'_, Windows> {
-        self.own.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,12 +1,9 @@
 //! This router's polling sessions by id. Each has a task that holds its admission permit and removes it at its end.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::{
     sync::{Mutex as Turn, watch},
     time::{Instant, sleep, sleep_until},
@@ -86,7 +83,7 @@ impl Table {
         self.entries.send_modify(|entries| drop(entries.remove(&sid)));
         metrics::gauge!(POLLING_SESSIONS).decrement(1.0);
         let pipe = entry.pipe.clone();
-        let socket_permit = entry.socket_permit.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let socket_permit = entry.socket_permit.lock().take();
         drop(entry);
         // An upgraded session is counted by its socket's permit. A socket from another router does not count against
         // the client's address, so keep that part of the polling permit.
@@ -123,15 +120,15 @@ impl Table {
 impl Entry {
     /// Records that a poll has arrived.
     pub(super) fn polled(&self) {
-        *self.polled_at.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        *self.polled_at.lock() = Instant::now();
     }
 
     /// Keeps the admission permit of the socket that the session is about to move to.
     pub(super) fn count_socket(&self, permit: Option<ConnectionPermit>) {
-        *self.socket_permit.lock().unwrap_or_else(PoisonError::into_inner) = permit;
+        *self.socket_permit.lock() = permit;
     }
 
     fn polled_at(&self) -> Instant {
-        *self.polled_at.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.polled_at.lock()
     }
 }

@@ -3,15 +3,13 @@
 //! A request counts against its caller until the response is written, which bounds the memory of a caller that does not
 //! read. The request's [`RequestPermit`] therefore travels with the response's bytes.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::HashMap, sync::Arc};
 
 use axum::{
     body::{Body, Bytes, to_bytes},
     response::{IntoResponse, Response},
 };
+use parking_lot::Mutex;
 use tertulia_runtime::config::Sha256Hash;
 use tertulia_shard_map::UserId;
 use tertulia_wire::client::{ErrorCode, ErrorReply};
@@ -105,7 +103,7 @@ impl Admission {
     }
 
     pub fn request_permit(&self, admitted: Admitted, account: Account) -> Result<RequestPermit, Problem> {
-        let mut in_flight = self.in_flight();
+        let mut in_flight = self.in_flight.lock();
         let of_caller = in_flight.entry(account).or_default();
         if of_caller.requests >= account.requests_max() {
             return Err(full(&format!(
@@ -116,20 +114,16 @@ impl Admission {
         of_caller.requests += 1;
         Ok(RequestPermit { account, admission: self.clone(), admitted: Some(admitted), unread: None })
     }
-
-    fn in_flight(&self) -> MutexGuard<'_, HashMap<Account, InFlight>> {
-        self.in_flight.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl PermitCell {
     pub fn put(&self, request_permit: RequestPermit) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(request_permit);
+        *self.0.lock() = Some(request_permit);
     }
 
     /// Wraps the response so that it holds the request's permit until it is written.
     pub async fn answer(&self, kind: RequestKind, response: Response) -> Response {
-        let request_permit = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let request_permit = self.0.lock().take();
         match request_permit {
             Some(request_permit) => request_permit.answer(kind, response).await,
             None => response,
@@ -155,7 +149,7 @@ impl RequestPermit {
     fn hold(&mut self, bytes: usize) -> Result<(), Problem> {
         let permit = self.admission.answers.try_hold(bytes);
         let permit = permit.ok_or_else(|| full("this router's response buffer is full; retry later"))?;
-        let mut in_flight = self.admission.in_flight();
+        let mut in_flight = self.admission.in_flight.lock();
         let of_caller = in_flight.entry(self.account).or_default();
         if of_caller.answer_bytes + bytes > ANSWER_BYTES_PER_CALLER_MAX {
             return Err(full(&format!(
@@ -183,7 +177,7 @@ impl AsRef<[u8]> for BytesWithPermit {
 
 impl Drop for RequestPermit {
     fn drop(&mut self) {
-        let mut in_flight = self.admission.in_flight();
+        let mut in_flight = self.admission.in_flight.lock();
         if let Some(of_caller) = in_flight.get_mut(&self.account) {
             of_caller.requests -= 1;
             of_caller.answer_bytes -= self.unread.as_ref().map_or(0, HeldPermit::bytes);
@@ -217,7 +211,7 @@ mod tests {
         held.pop();
         assert!(request_permit(ana).is_ok());
         held.clear();
-        assert!(admission.in_flight().is_empty(), "nothing is kept of who has none under way");
+        assert!(admission.in_flight.lock().is_empty(), "nothing is kept of who has none under way");
     }
 
     #[test]

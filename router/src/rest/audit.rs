@@ -6,7 +6,7 @@
 use std::{
     net::IpAddr,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
 };
@@ -15,6 +15,7 @@ use axum::{
     extract::{FromRequestParts, RawPathParams},
     http::{HeaderName, Method, StatusCode, request::Parts},
 };
+use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::percent_decode;
 use tertulia_runtime::audit::{Auditor, NotStored};
 use tertulia_shard_map::UserId;
@@ -58,7 +59,7 @@ impl PendingAudit {
     }
 
     pub fn act(&self) -> MutexGuard<'_, Option<Act>> {
-        self.0.act.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.act.lock()
     }
 }
 

@@ -5,10 +5,11 @@
 
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
@@ -76,17 +77,17 @@ impl SignIns {
 
     /// Drops the cached result for a user whom this router has just changed.
     pub fn forget(&self, user: UserId) {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).remove(&user);
+        self.known.lock().remove(&user);
     }
 
     fn recall(&self, user: UserId, now: Instant) -> Option<Access> {
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.known.lock();
         let (access, at) = known.get(&user)?;
         (now.saturating_duration_since(*at) < CACHE_TTL).then(|| access.clone())
     }
 
     fn keep(&self, user: UserId, access: Access, now: Instant) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         if known.len() >= CACHE_ENTRIES_MAX {
             known.retain(|_, (_, at)| now.saturating_duration_since(*at) < CACHE_TTL);
         }
@@ -115,6 +116,6 @@ mod tests {
         for number in 0..=CACHE_ENTRIES_MAX as u128 {
             sign_ins.keep(UserId::from_u128(number), Access::default(), now);
         }
-        assert!(sign_ins.known.lock().unwrap().len() <= CACHE_ENTRIES_MAX);
+        assert!(sign_ins.known.lock().len() <= CACHE_ENTRIES_MAX);
     }
 }

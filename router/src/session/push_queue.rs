@@ -7,15 +7,13 @@
 use std::{
     collections::VecDeque,
     num::NonZeroI64,
-    sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicU32, Ordering},
-    },
+    sync::atomic::{AtomicU32, Ordering},
     task::Waker,
 };
 
 use bytes::Bytes;
 use futures_util::task::AtomicWaker;
+use parking_lot::Mutex;
 use tertulia_cluster_client::Attachment;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{Level, SessionId, UserId};
@@ -140,7 +138,7 @@ impl PushQueue {
         let push = push.into();
         let cost = push.envelope.len() + PUSH_OVERHEAD_BYTES;
         let outcome = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             // After a drop, queue nothing until the `resync` is sent: the client has a gap to fill anyway.
             if state.resync == Some(ResyncReason::Overflow) || state.queued_bytes + cost > self.queue_bytes_max {
                 state.resync = Some(ResyncReason::Overflow);
@@ -166,7 +164,7 @@ impl PushQueue {
 
     /// Wakes the session's task, unless it has taken its pushes already. Returns the queued bytes.
     pub fn wake(&self) -> usize {
-        let bytes = self.state().queued_bytes;
+        let bytes = self.state.lock().queued_bytes;
         if bytes > 0 {
             self.waker.wake();
         }
@@ -174,11 +172,11 @@ impl PushQueue {
     }
 
     pub fn set_receipts(&self, setting: &SetReceipts) {
-        self.state().omits_receipts = !setting.enabled;
+        self.state.lock().omits_receipts = !setting.enabled;
     }
 
     pub fn wants_receipts_of(&self, user: UserId) -> bool {
-        let state = self.state();
+        let state = self.state.lock();
         !state.omits_receipts || state.user.is_some_and(|it| it.user == user)
     }
 
@@ -198,7 +196,7 @@ impl PushQueue {
 
     /// Queues a push such as typing, which is dropped without a `resync` if the client is behind.
     pub fn push_ephemeral(&self, envelope: Bytes) -> Pushed {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let outcome = self.queue_ephemeral(&mut state, envelope);
         drop(state);
         self.wake_after(outcome)
@@ -206,7 +204,7 @@ impl PushQueue {
 
     /// Queues a presence push as ephemeral, and records the state as sent if it fits.
     pub fn push_presence(&self, presence: &Presence, envelope: Bytes) -> Pushed {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let outcome = self.queue_ephemeral(&mut state, envelope);
         if let (Pushed::Queued, Some(watches)) = (outcome, &mut state.watches) {
             watches.record_sent(presence);
@@ -235,11 +233,11 @@ impl PushQueue {
 
     /// Adds all of these users to the watched ones, or none. Returns those that were not watched before.
     pub fn watch(&self, users: &[UserId]) -> Result<Vec<UserId>, TooManyWatched> {
-        self.state().watches.get_or_insert_default().add(users)
+        self.state.lock().watches.get_or_insert_default().add(users)
     }
 
     pub fn unwatch(&self, users: &[UserId]) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if let Some(watches) = &mut state.watches {
             watches.remove(users);
             if watches.is_empty() {
@@ -250,56 +248,56 @@ impl PushQueue {
 
     /// Records an owner's answer to a subscription. Returns the states that are new to the client.
     pub fn watched(&self, users: &[UserId], states: &[Presence], at: Attachment) -> Vec<Presence> {
-        self.state().watches.as_mut().map_or_else(Vec::new, |it| it.answered(users, states, at))
+        self.state.lock().watches.as_mut().map_or_else(Vec::new, |it| it.answered(users, states, at))
     }
 
     /// Whether the session watches the user, and its client does not know this yet.
     pub fn is_change(&self, presence: &Presence) -> bool {
-        self.state().watches.as_ref().is_some_and(|it| it.is_change(presence))
+        self.state.lock().watches.as_ref().is_some_and(|it| it.is_change(presence))
     }
 
     /// Records presence that the caller is sending to the client.
     pub fn record_sent(&self, presence: &Presence) {
-        if let Some(watches) = &mut self.state().watches {
+        if let Some(watches) = &mut self.state.lock().watches {
             watches.record_sent(presence);
         }
     }
 
     /// The presence last sent to the client for these users.
     pub fn last_sent(&self, users: &[UserId]) -> Vec<Presence> {
-        self.state().watches.as_ref().map_or_else(Vec::new, |it| it.last_sent(users))
+        self.state.lock().watches.as_ref().map_or_else(Vec::new, |it| it.last_sent(users))
     }
 
     /// Those of the users that the session does not watch.
     pub fn not_watched(&self, users: &[UserId]) -> Vec<UserId> {
-        let state = self.state();
+        let state = self.state.lock();
         users.iter().copied().filter(|user| !state.watches.as_ref().is_some_and(|it| it.has(*user))).collect()
     }
 
     pub fn watches_anybody(&self) -> bool {
-        self.state().watches.is_some()
+        self.state.lock().watches.is_some()
     }
 
     /// The users whose subscription is not at the owner that `target` returns; see [`Watches::misplaced`].
     pub fn misplaced_watches(&self, target: impl Fn(UserId) -> Option<Attachment>) -> Vec<UserId> {
-        self.state().watches.as_ref().map_or_else(Vec::new, |it| it.misplaced(target))
+        self.state.lock().watches.as_ref().map_or_else(Vec::new, |it| it.misplaced(target))
     }
 
     /// Call before subscribing to these users, so that a push during the call takes precedence over its answer.
     pub fn ask_watches(&self, users: &[UserId]) {
-        if let Some(watches) = &mut self.state().watches {
+        if let Some(watches) = &mut self.state.lock().watches {
             watches.asked(users);
         }
     }
 
     /// Removes and returns all watched users.
     pub fn take_watches(&self) -> Vec<UserId> {
-        self.state().watches.take().map_or_else(Vec::new, |it| it.users().collect())
+        self.state.lock().watches.take().map_or_else(Vec::new, |it| it.users().collect())
     }
 
     /// What the user's profile means for this session.
     pub fn flags_of(&self, profile: &ProfileRecord) -> ProfileFlags {
-        let signed_out = self.state().details.as_ref().is_some_and(|it| {
+        let signed_out = self.state.lock().details.as_ref().is_some_and(|it| {
             profile.has_signed_out(&it.current.sign_in)
                 || it.next.as_deref().is_some_and(|it| profile.has_signed_out(it))
         });
@@ -310,7 +308,7 @@ impl PushQueue {
     /// The profile of the session's user changed elsewhere.
     pub fn set_flags(&self, flags: ProfileFlags) {
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             // A late update from a former owner must not undo a sign-out.
             if !state.flags.as_ref().is_some_and(|it| it.signed_out) {
                 state.flags = Some(Box::new(flags));
@@ -322,26 +320,26 @@ impl PushQueue {
 
     /// Call before an attach, so that flags pushed during the call take precedence over its answer.
     pub fn ask_flags(&self) {
-        self.state().flags_pushed = false;
+        self.state.lock().flags_pushed = false;
     }
 
     /// Stores the flags from the owner's answer, unless it has pushed newer ones since.
     pub fn answer_flags(&self, flags: ProfileFlags) {
-        if flags.signed_out || !self.state().flags_pushed {
+        if flags.signed_out || !self.state.lock().flags_pushed {
             self.set_flags(flags);
         }
     }
 
     /// Queues a `resync` for the client.
     pub fn resync(&self, reason: ResyncReason) {
-        self.state().resync.get_or_insert(reason);
+        self.state.lock().resync.get_or_insert(reason);
         self.waker.wake();
     }
 
     /// Notifies the client that the router is stopping, and schedules the close. Only the first call counts.
     pub fn go_away(&self, leave: LeaveSchedule) {
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if !std::mem::replace(&mut state.is_leaving, true) {
                 state.leave = Some(Box::new(leave));
             }
@@ -351,24 +349,24 @@ impl PushQueue {
 
     /// Whether [`go_away`](Self::go_away) was called.
     pub fn is_leaving(&self) -> bool {
-        self.state().is_leaving
+        self.state.lock().is_leaving
     }
 
     pub fn signed_in(&self) -> Option<SignedIn> {
-        self.state().user
+        self.state.lock().user
     }
 
     pub fn sign_in(&self, user: UserId) {
-        self.state().user = Some(SignedIn { user, attached: None, is_listed: false });
+        self.state.lock().user = Some(SignedIn { user, attached: None, is_listed: false });
     }
 
     pub fn describe(&self, current: SessionDetails) {
-        self.state().details = Some(Box::new(Details { current, next: None }));
+        self.state.lock().details = Some(Box::new(Details { current, next: None }));
     }
 
     /// Starts a token renewal. Attaches use the new sign-in from now on, and signing it out also ends the session.
     pub fn begin_renewal(&self, sign_in: Box<SignIn>) {
-        if let Some(details) = &mut self.state().details {
+        if let Some(details) = &mut self.state.lock().details {
             details.next = Some(sign_in);
         }
     }
@@ -376,7 +374,7 @@ impl PushQueue {
     /// Ends a token renewal. If it was not accepted, the owner may have the old or the new sign-in, so the session must
     /// attach again.
     pub fn end_renewal(&self, accepted: Option<SignIn>) {
-        if let State { details: Some(details), user: Some(user), .. } = &mut *self.state() {
+        if let State { details: Some(details), user: Some(user), .. } = &mut *self.state.lock() {
             details.next = None;
             details.current.sign_in = accepted.unwrap_or(details.current.sign_in);
             user.is_listed &= accepted.is_some();
@@ -385,20 +383,20 @@ impl PushQueue {
 
     /// The details for an attach, unless the cluster's level is too low for them.
     pub fn details_at(&self, level: Level) -> Option<Box<SessionDetails>> {
-        let state = self.state();
+        let state = self.state.lock();
         let Details { current, next } = state.details.as_deref().filter(|_| level >= APP_USERS)?;
         Some(Box::new(SessionDetails { sign_in: *next.as_deref().unwrap_or(&current.sign_in), ..current.clone() }))
     }
 
     /// Records that the mailbox's owner has the session's details.
     pub fn set_listed(&self) {
-        if let Some(user) = &mut self.state().user {
+        if let Some(user) = &mut self.state.lock().user {
             user.is_listed = true;
         }
     }
 
     pub fn set_attached(&self, attachment: Attachment) {
-        if let Some(user) = &mut self.state().user {
+        if let Some(user) = &mut self.state.lock().user {
             user.attached = Some(attachment);
         }
     }
@@ -410,13 +408,13 @@ impl PushQueue {
 
     /// Stops receipts from waking the session's task until the next [`take`](Self::take), because its delay timer will.
     pub fn sleep_through_receipts(&self) {
-        self.state().sleeps_through_receipts = true;
+        self.state.lock().sleeps_through_receipts = true;
     }
 
     /// Moves up to `bytes_max` of pushes into `into`, and at least one unless `bytes_max` is 0. A `resync` is returned
     /// only after all earlier pushes, and if there is room. Other signals are always returned.
     pub fn take(&self, bytes_max: usize, into: &mut VecDeque<Queued>) -> Taken {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let mut taken_bytes = 0;
         while taken_bytes < bytes_max {
             let Some(push) = state.pushes.pop_front() else { break };
@@ -434,11 +432,6 @@ impl PushQueue {
             None
         };
         Taken { urgency, resync, leave: state.leave.take(), flags: state.flags.take().map(|it| *it) }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        // No code panics while it holds the lock, and every field is valid at any moment.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -4,11 +4,12 @@ use std::{
     collections::HashMap,
     hash::{BuildHasherDefault, Hasher},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicUsize, Ordering},
     },
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use tertulia_shard_map::SessionId;
 
 use super::push_queue::PushQueue;
@@ -61,12 +62,12 @@ impl Registry {
     /// Visits every session, one shard locked at a time: `visit` must be short and must not call back.
     pub fn for_each(&self, mut visit: impl FnMut(&Arc<PushQueue>)) {
         for shard in &self.inner.shards {
-            lock(shard).values().for_each(&mut visit);
+            shard.lock().values().for_each(&mut visit);
         }
     }
 
     fn shard(&self, id: SessionId) -> MutexGuard<'_, Shard> {
-        lock(&self.inner.shards[id.to_u128() as usize % SHARDS])
+        self.inner.shards[id.to_u128() as usize % SHARDS].lock()
     }
 }
 
@@ -89,10 +90,6 @@ impl Drop for Registration {
             self.registry.inner.sessions.fetch_sub(1, Ordering::Relaxed);
         }
     }
-}
-
-fn lock(shard: &Mutex<Shard>) -> MutexGuard<'_, Shard> {
-    shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Session ids are made here and end in 80 random bits: some of those are as good as any hash of them.

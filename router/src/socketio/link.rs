@@ -5,12 +5,12 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Mutex, MutexGuard, PoisonError},
     task::{Context, Waker},
     time::Instant,
 };
 
 use futures_util::task::AtomicWaker;
+use parking_lot::Mutex;
 use tertulia_wire::{Trace, limits};
 
 use super::{
@@ -90,25 +90,25 @@ impl Link {
 
     /// Claims the connection for a session. Returns `false` if it is already claimed.
     pub(super) fn claim(&self) -> bool {
-        !std::mem::replace(&mut self.state().had_session, true)
+        !std::mem::replace(&mut self.state.lock().had_session, true)
     }
 
     /// Undoes [`Link::claim`] where the client was refused: it may try again.
     pub(super) fn release(&self) {
-        self.state().had_session = false;
+        self.state.lock().had_session = false;
     }
 
     pub(super) fn admit(&self, admitted: Admitted) {
-        self.state().admitted = Some(Box::new(admitted));
+        self.state.lock().admitted = Some(Box::new(admitted));
     }
 
     pub(super) fn take_admitted(&self) -> Option<Box<Admitted>> {
-        self.state().admitted.take()
+        self.state.lock().admitted.take()
     }
 
     pub(super) fn receive(&self, event: Incoming) {
         {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if state.status.has_left || state.status.is_gone || !matches!(state.ending, Ending::Open) {
                 return;
             }
@@ -119,14 +119,14 @@ impl Link {
     }
 
     pub(super) fn left(&self) {
-        self.state().status.has_left = true;
+        self.state.lock().status.has_left = true;
         self.driver.wake();
     }
 
     // --- for the stream ---
 
     pub(super) fn reading(&self, cx: &Context<'_>) -> Reading {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         remember(&mut state.reader, cx);
         match state.ending {
             Ending::Open if state.inbox_bytes >= INBOX_BYTES => Reading::Pause,
@@ -143,20 +143,20 @@ impl Link {
     }
 
     pub(super) fn note_received(&self) {
-        self.state().status.last_received = Some(Instant::now());
+        self.state.lock().status.last_received = Some(Instant::now());
     }
 
     pub(super) fn is_aborted(&self) -> bool {
-        matches!(self.state().ending, Ending::Aborted)
+        matches!(self.state.lock().ending, Ending::Aborted)
     }
 
     pub(super) fn is_between_frames(&self) -> bool {
-        self.state().written.is_between_frames()
+        self.state.lock().written.is_between_frames()
     }
 
     pub(super) fn wrote(&self, bytes: &[u8]) {
         let (wake, reader) = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let packets = state.written.written(bytes);
             state.status.packets_written += packets;
             let was_blocked = state.status.blocked.take().is_some();
@@ -173,7 +173,7 @@ impl Link {
 
     pub(super) fn blocked(&self, cx: &Context<'_>) {
         let wake = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             remember(&mut state.writer, cx);
             let was_blocked = state.status.blocked.is_some();
             state.status.blocked.get_or_insert_with(Instant::now);
@@ -185,7 +185,7 @@ impl Link {
     }
 
     pub(super) fn gone(&self) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.status.is_gone = true;
         // These refer back to this link. Drop them to break the cycle, and do so outside the lock.
         let events = std::mem::take(&mut state.inbox);
@@ -203,14 +203,14 @@ impl Link {
     }
 
     pub(super) fn status(&self) -> LinkStatus {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let status = state.status;
         state.status.packets_written = 0;
         status
     }
 
     pub(super) fn next(&self) -> Option<Incoming> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let event = state.inbox.pop_front()?;
         let was_full = state.inbox_bytes >= INBOX_BYTES;
         state.inbox_bytes -= event.cost_bytes();
@@ -236,7 +236,7 @@ impl Link {
     }
 
     fn end(&self, ending: Ending) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.ending = ending;
         let events = std::mem::take(&mut state.inbox);
         state.inbox_bytes = 0;
@@ -244,11 +244,6 @@ impl Link {
         drop(state);
         drop(events);
         wakers.into_iter().flatten().for_each(Waker::wake);
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        // No code panics while it holds the lock, and every field is valid at any moment.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

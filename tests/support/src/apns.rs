@@ -4,7 +4,7 @@
 
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{SystemTime, UNIX_EPOCH},
 };
 
@@ -23,6 +23,7 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo},
     service::TowerToHyperService,
 };
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 use tokio::{net::TcpListener, task::JoinSet};
@@ -115,16 +116,16 @@ impl FakeApns {
     /// Revokes the key, and writes a new one to its file.
     pub fn replace_key(&self) {
         let key = rcgen::KeyPair::generate().expect("a key");
-        lock(&self.book).public_key = key.public_key_raw().to_vec();
+        self.book.lock().public_key = key.public_key_raw().to_vec();
         std::fs::write(self.key.path(), key.serialize_pem()).expect("the file can be written");
     }
 
     pub fn accepted(&self) -> Vec<ApnsPush> {
-        lock(&self.book).accepted.clone()
+        self.book.lock().accepted.clone()
     }
 
     pub fn connections(&self) -> usize {
-        lock(&self.book).connections.len()
+        self.book.lock().connections.len()
     }
 
     /// The pushes to this device, once there are `count`.
@@ -138,29 +139,25 @@ impl FakeApns {
 
     pub fn unregister(&self, token: &str) {
         let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-        lock(&self.book).unregistered_at_ms.insert(token.to_owned(), now_ms);
+        self.book.lock().unregistered_at_ms.insert(token.to_owned(), now_ms);
         self.refuse(token, 410, "Unregistered");
     }
 
     /// The number that the last push without an alert has put on the icon.
     pub fn badge(&self, token: &str) -> Option<u64> {
-        lock(&self.book).badges.iter().rfind(|it| it.token == token)?.payload["aps"]["badge"].as_u64()
+        self.book.lock().badges.iter().rfind(|it| it.token == token)?.payload["aps"]["badge"].as_u64()
     }
 
     pub fn refuse(&self, token: &str, status: u16, reason: &'static str) {
-        lock(&self.book).faults.insert(token.to_owned(), (status, reason));
+        self.book.lock().faults.insert(token.to_owned(), (status, reason));
     }
-}
-
-fn lock(book: &Mutex<Book>) -> MutexGuard<'_, Book> {
-    book.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 async fn serve(listener: TcpListener, book: Arc<Mutex<Book>>, sandbox: bool) {
     let mut connections = JoinSet::new();
     while let Ok((stream, _)) = listener.accept().await {
         let number = {
-            let mut book = lock(&book);
+            let mut book = book.lock();
             book.connections.push(None);
             book.connections.len() - 1
         };
@@ -175,7 +172,7 @@ async fn receive(State(on): State<Connection>, Path(token): Path<String>, sent: 
     let headers = sent.iter().map(|(name, value)| (name.to_string(), value.to_str().unwrap_or_default().to_owned()));
     let payload = serde_json::from_slice(&body).unwrap_or_default();
     let push = ApnsPush { token, sandbox: on.sandbox, headers: headers.collect(), payload };
-    let mut book = lock(&on.book);
+    let mut book = on.book.lock();
     let checked = require(sent.len() == sent.keys_len(), (400, "DuplicateHeaders"))
         .and_then(|()| authenticate(&mut book, on.number, &push))
         .and_then(|()| require(body.len() <= 4096, (413, "PayloadTooLarge")))

@@ -3,7 +3,7 @@
 
 use std::{
     collections::{HashMap, HashSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 use axum::{
@@ -12,6 +12,7 @@ use axum::{
     http::{HeaderMap, StatusCode},
     routing::{get, post},
 };
+use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use tokio::{net::TcpListener, task::JoinSet};
 
@@ -77,7 +78,7 @@ impl FakeExpo {
 
     /// The messages that got a ticket.
     pub fn accepted(&self) -> Vec<Value> {
-        lock(&self.book).accepted.clone()
+        self.book.lock().accepted.clone()
     }
 
     /// The messages to this device, once there are `count`.
@@ -94,40 +95,36 @@ impl FakeExpo {
     }
 
     pub fn fail_receipts(&self, token: &str, error: &'static str) {
-        lock(&self.book).receipt_errors.insert(token.to_owned(), error);
+        self.book.lock().receipt_errors.insert(token.to_owned(), error);
     }
 
     pub fn fail_tickets(&self, token: &str, error: &'static str) {
-        lock(&self.book).ticket_errors.insert(token.to_owned(), error);
+        self.book.lock().ticket_errors.insert(token.to_owned(), error);
     }
 
     pub fn fail_requests(&self, status: u16, code: &'static str) {
-        lock(&self.book).outage = Some((status, code));
+        self.book.lock().outage = Some((status, code));
     }
 
     /// No receipt is ready until [`Self::recover`].
     pub fn hold_receipts(&self) {
-        lock(&self.book).holds_receipts = true;
+        self.book.lock().holds_receipts = true;
     }
 
     pub fn recover(&self) {
-        let mut book = lock(&self.book);
+        let mut book = self.book.lock();
         book.outage = None;
         book.holds_receipts = false;
     }
 
     /// How many different receipts were asked for.
     pub fn receipts_asked(&self) -> usize {
-        lock(&self.book).receipts_asked.len()
+        self.book.lock().receipts_asked.len()
     }
 }
 
-fn lock(book: &Mutex<Book>) -> MutexGuard<'_, Book> {
-    book.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 async fn accepted(State(book): State<Shared>) -> Json<Vec<Value>> {
-    Json(lock(&book).accepted.clone())
+    Json(book.lock().accepted.clone())
 }
 
 async fn send(
@@ -135,7 +132,7 @@ async fn send(
     headers: HeaderMap,
     Json(messages): Json<Vec<Value>>,
 ) -> Result<Json<Value>, Failure> {
-    let mut book = lock(&book);
+    let mut book = book.lock();
     admit(&book, &headers)?;
     require(messages.len() <= 100, 400, "PUSH_TOO_MANY_NOTIFICATIONS")?;
     require(messages.iter().all(is_valid), 400, "VALIDATION_ERROR")?;
@@ -148,7 +145,7 @@ async fn receipts(
     headers: HeaderMap,
     Json(mut body): Json<HashMap<String, Vec<String>>>,
 ) -> Result<Json<Value>, Failure> {
-    let mut book = lock(&book);
+    let mut book = book.lock();
     admit(&book, &headers)?;
     let ids = body.remove("ids").unwrap_or_default();
     require(!ids.is_empty() && body.is_empty(), 400, "VALIDATION_ERROR")?;

@@ -15,10 +15,11 @@ use std::{
     fs,
     net::SocketAddr,
     path::Path,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 use tokio::{net::TcpListener, sync::watch, task::AbortHandle};
@@ -98,13 +99,9 @@ struct Shared {
 }
 
 impl Shared {
-    fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn accept(&self, sent: Sent) -> usize {
         let count = {
-            let mut book = self.book();
+            let mut book = self.book.lock();
             book.sent.push(sent);
             book.sent.len()
         };
@@ -155,18 +152,18 @@ impl FakeFcm {
 
     /// Every message that was accepted, in that order.
     pub fn sent(&self) -> Vec<Sent> {
-        self.shared.book().sent.clone()
+        self.shared.book.lock().sent.clone()
     }
 
     /// How often somebody tried to send to this token, whatever came of it.
     pub fn attempts(&self, token: &str) -> usize {
-        self.shared.book().attempts.get(token).copied().unwrap_or_default()
+        self.shared.book.lock().attempts.get(token).copied().unwrap_or_default()
     }
 
     /// What was wrong with requests, for messages and for access tokens, that Google would call invalid. A client that is
     /// right makes none.
     pub fn refusals(&self) -> Vec<String> {
-        self.shared.book().refusals.clone()
+        self.shared.book.lock().refusals.clone()
     }
 
     /// How many access tokens were handed out.
@@ -176,7 +173,7 @@ impl FakeFcm {
 
     /// How often somebody asked for one, whatever came of it.
     pub fn access_attempts(&self) -> usize {
-        self.shared.book().access_attempts
+        self.shared.book.lock().access_attempts
     }
 
     /// What becomes of messages from now on. What hangs already keeps hanging.
@@ -205,7 +202,7 @@ impl FakeFcm {
     }
 
     fn fault(&self, token: &str, fault: TokenFault) {
-        self.shared.book().faults.insert(token.to_owned(), fault);
+        self.shared.book.lock().faults.insert(token.to_owned(), fault);
     }
 
     /// No access token that was handed out so far is good any more.

@@ -9,10 +9,10 @@ use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
     process::{Command, ExitStatus, Output},
-    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tertulia_wire::client::Format;
 use tokio_postgres::NoTls;
@@ -327,16 +327,12 @@ impl Fleet {
     }
 
     fn spawn(&self, name: &str, command: Command, folder: &Path) {
-        let before = self.running().insert(name.to_owned(), Process::spawn(command, folder, &self.log_path(name)));
+        let before = self.running.lock().insert(name.to_owned(), Process::spawn(command, folder, &self.log_path(name)));
         assert!(before.is_none_or(|mut process| process.exit_status().is_some()), "{name} runs already");
     }
 
     fn with<T>(&self, name: &str, act: impl FnOnce(&mut Process) -> T) -> T {
-        act(self.running().get_mut(name).unwrap_or_else(|| panic!("{name} was never started")))
-    }
-
-    fn running(&self) -> MutexGuard<'_, BTreeMap<String, Process>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        act(self.running.lock().get_mut(name).unwrap_or_else(|| panic!("{name} was never started")))
     }
 
     fn log_path(&self, name: &str) -> PathBuf {
@@ -347,10 +343,10 @@ impl Fleet {
 impl Drop for Fleet {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            keep_logs(self.running().keys().map(|name| self.log_path(name)));
+            keep_logs(self.running.lock().keys().map(|name| self.log_path(name)));
         }
         drop(self.watchdog.take());
-        self.running().values_mut().for_each(|process| _ = process.kill());
+        self.running.lock().values_mut().for_each(|process| _ = process.kill());
     }
 }
 

@@ -6,7 +6,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::{IpAddr, Ipv4Addr, SocketAddr},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
@@ -20,6 +20,7 @@ use axum::{
     routing::post,
 };
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
+use parking_lot::Mutex;
 use serde_json::Value;
 use tertulia_wire::WebhookEvent;
 use tokio::{net::TcpListener, sync::watch, task::AbortHandle};
@@ -115,24 +116,24 @@ impl Receiver {
 
     /// Makes it a moderation hook: what it takes is answered so.
     pub fn decide(&self, decide: Decide) {
-        self.shared.book().decide = Some(decide);
+        self.shared.book.lock().decide = Some(decide);
     }
 
     /// The bodies that were taken, each once, by their ids, of this type.
     pub fn taken(&self, event: &str) -> BTreeMap<String, Value> {
-        let book = self.shared.book();
+        let book = self.shared.book.lock();
         let first = book.taken.iter().filter_map(|(id, bodies)| Some((id.clone(), bodies.first()?.clone())));
         first.filter(|(_, body)| body["type"] == event).collect()
     }
 
     /// The bodies that were taken since the last call, in order.
     pub fn collect_new(&self) -> Vec<Value> {
-        std::mem::take(&mut self.shared.book().new)
+        std::mem::take(&mut self.shared.book.lock().new)
     }
 
     /// The header `traceparent` of the last request with this id.
     pub fn traceparent(&self, id: &str) -> Option<String> {
-        self.shared.book().traces.get(id).cloned()
+        self.shared.book.lock().traces.get(id).cloned()
     }
 
     /// How many requests were taken, those that repeat one among them.
@@ -141,12 +142,12 @@ impl Receiver {
     }
 
     pub fn attempts(&self, id: &str) -> usize {
-        self.shared.book().attempts.get(id).copied().unwrap_or_default()
+        self.shared.book.lock().attempts.get(id).copied().unwrap_or_default()
     }
 
     /// What was wrong with requests.
     pub fn violations(&self) -> Vec<String> {
-        self.shared.book().violations.clone()
+        self.shared.book.lock().violations.clone()
     }
 
     /// Panics where one of these was not taken within `limit`.
@@ -167,30 +168,24 @@ impl Drop for Receiver {
     }
 }
 
-impl Shared {
-    fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 async fn receive(State(shared): State<Arc<Shared>>, headers: HeaderMap, body: Bytes) -> Response {
     let (id, body) = match verify(&shared.key, &headers, &body) {
         Ok(verified) => verified,
         Err(violation) => {
-            shared.book().violations.push(violation.clone());
+            shared.book.lock().violations.push(violation.clone());
             return (StatusCode::UNAUTHORIZED, violation).into_response();
         }
     };
-    *shared.book().attempts.entry(id.clone()).or_default() += 1;
+    *shared.book.lock().attempts.entry(id.clone()).or_default() += 1;
     if let Some(trace) = headers.get("traceparent").and_then(|value| value.to_str().ok()) {
-        shared.book().traces.insert(id.clone(), trace.to_owned());
+        shared.book.lock().traces.insert(id.clone(), trace.to_owned());
     }
     let answer = *shared.answer.borrow();
     match answer {
         Answer::Take => {
-            let verdict = shared.book().decide.map(|decide| decide(&body));
+            let verdict = shared.book.lock().decide.map(|decide| decide(&body));
             {
-                let mut book = shared.book();
+                let mut book = shared.book.lock();
                 book.new.push(body.clone());
                 book.taken.entry(id).or_default().push(body);
             }

@@ -5,11 +5,12 @@ use std::{
     future::Future,
     io,
     pin::Pin,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     task::{Context, Poll},
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use tertulia_backoff::Backoff;
 use tertulia_wire::{
     Trace,
@@ -359,16 +360,11 @@ impl Link {
         self.generation
     }
 
-    fn pending(&self) -> MutexGuard<'_, Pending> {
-        // No code that can panic runs under this lock.
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Queues the call at once; the future waits for the answer.
     pub fn send(self: &Arc<Self>, call: Call, trace: Option<Trace>) -> Result<Sent, CallError> {
         let (sender, answer) = oneshot::channel();
         let id = {
-            let mut pending = self.pending();
+            let mut pending = self.pending.lock();
             if pending.closed {
                 return Err(CallError::Unreachable);
             }
@@ -403,7 +399,7 @@ impl Link {
 
     fn answered(&self, id: u64, answer: Answer) {
         // A call that has timed out was already removed.
-        let waiting = self.pending().calls.remove(&id);
+        let waiting = self.pending.lock().calls.remove(&id);
         if let Some(waiting) = waiting {
             let _gave_up = waiting.send(answer);
         }
@@ -411,12 +407,12 @@ impl Link {
 
     /// Drops a pending call. If its caller still waits, it gets an unknown outcome.
     fn forget(&self, id: u64) {
-        let _sender = self.pending().calls.remove(&id);
+        let _sender = self.pending.lock().calls.remove(&id);
     }
 
     fn fail_all(&self) {
         let calls = {
-            let mut pending = self.pending();
+            let mut pending = self.pending.lock();
             pending.closed = true;
             std::mem::take(&mut pending.calls)
         };

@@ -4,11 +4,11 @@ use std::{
     collections::BTreeMap,
     convert::Infallible,
     future::pending,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
 use metrics::{counter, histogram};
+use parking_lot::Mutex;
 use tertulia_wire::cluster::Check;
 use tokio::time::sleep;
 
@@ -81,7 +81,7 @@ impl Network {
     }
 
     fn add(&self, peer: PeerName, sample: Counts, now: Instant) {
-        let mut peers = self.peers();
+        let mut peers = self.peers.lock();
         if !peers.contains_key(&peer) {
             peers.retain(|_, (at, _)| now.saturating_duration_since(*at) < 10 * HALF_LIFE);
         }
@@ -90,7 +90,7 @@ impl Network {
     }
 
     pub fn checks(&self, now: Instant) -> Vec<Check> {
-        let peers = self.peers();
+        let peers = self.peers.lock();
         let check = |is_poor: fn(&Counts) -> bool, what: String| {
             let current = |(at, counts): &(Instant, Counts)| {
                 Counts::default().add_decayed(*counts, now.saturating_duration_since(*at))
@@ -103,10 +103,6 @@ impl Network {
         let lossy = check(Counts::is_lossy, format!("loses over {} % of the packets", 100.0 * LOSS_MAX));
         let slow = check(Counts::is_slow, format!("has round trips of over {} ms", ROUND_TRIP_MAX.as_millis()));
         lossy.into_iter().chain(slow).collect()
-    }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<PeerName, (Instant, Counts)>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

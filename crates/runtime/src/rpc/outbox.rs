@@ -4,13 +4,10 @@
 //! wire bytes. Frames that are queued while the writer waits go out in one write. On a busy connection, marks and
 //! typing wait a moment for a write that happens anyway.
 
-use std::{
-    mem,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{mem, time::Duration};
 
 use bytes::{Bytes, BytesMut};
+use parking_lot::Mutex;
 use tertulia_wire::cluster::{Answer, Call, CodecError, Frame, Version, encode_frame};
 use tokio::{
     sync::Notify,
@@ -65,11 +62,6 @@ impl Outbox {
         Self { state: Mutex::new(state), readable: Notify::new(), drained: Notify::new(), limit_bytes, version }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        // The state is always consistent, so a poisoned lock is safe to use.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn push(&self, frame: &Frame, bound: Bound) -> Result<(), PushError> {
         if self.version < Version::NEWEST {
             return self.push_as_it_is(&frame.for_version(self.version), bound);
@@ -78,7 +70,7 @@ impl Outbox {
     }
 
     fn push_as_it_is(&self, frame: &Frame, bound: Bound) -> Result<(), PushError> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if state.closed {
             return Err(PushError::Closed);
         }
@@ -103,13 +95,13 @@ impl Outbox {
 
     /// Refuses further frames. Those already queued are still delivered.
     pub fn close(&self) {
-        self.state().closed = true;
+        self.state.lock().closed = true;
         self.readable.notify_one();
         self.drained.notify_one();
     }
 
     pub fn is_closed(&self) -> bool {
-        self.state().closed
+        self.state.lock().closed
     }
 
     /// Everything that was pushed, for the one writer; `None` once closed and empty.
@@ -121,7 +113,7 @@ impl Outbox {
             }
             // Lets every task that is ready to send add to this batch.
             tokio::task::yield_now().await;
-            let mut state = self.state();
+            let mut state = self.state.lock();
             if state.closed {
                 // The outbox is closed, so no push will wake the writer's next call. Wake it now.
                 self.readable.notify_one();
@@ -141,7 +133,7 @@ impl Outbox {
     }
 
     fn lingers_until(&self) -> Option<Instant> {
-        let state = self.state();
+        let state = self.state.lock();
         state.lingers_until.filter(|until| !state.closed && !state.buffer.is_empty() && *until > Instant::now())
     }
 
@@ -149,7 +141,7 @@ impl Outbox {
     pub async fn below_limit(&self) {
         loop {
             {
-                let state = self.state();
+                let state = self.state.lock();
                 if state.closed || state.buffer.len() < self.limit_bytes {
                     return;
                 }
@@ -199,7 +191,7 @@ mod tests {
             outbox.next_batch().await.unwrap();
         }
         assert!(start.elapsed() >= LINGER);
-        outbox.state().lingers_until = Some(start + Duration::from_secs(3600));
+        outbox.state.lock().lingers_until = Some(start + Duration::from_secs(3600));
         outbox.push(&deferrable, Bound::Limited).unwrap();
         let (batch, ()) = tokio::join!(outbox.next_batch(), async {
             tokio::time::sleep(LINGER).await;

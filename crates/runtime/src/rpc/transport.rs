@@ -5,10 +5,11 @@
 use std::{
     collections::HashMap,
     fmt, io,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 
 use bytes::{Bytes, BytesMut};
+use parking_lot::Mutex;
 use quinn::{
     ApplicationClose, ConnectionError, RecvStream, SendStream, VarInt, WriteError, crypto::rustls::HandshakeData,
 };
@@ -175,7 +176,7 @@ impl Neighbours {
     pub(super) fn backlog(&self, name: PeerName) -> mpsc::Receiver<PeerConnection> {
         let waiting = self.listeners.get(&name).and_then(|listener| {
             // No code that can panic runs under this lock.
-            listener.backlog.lock().unwrap_or_else(PoisonError::into_inner).take()
+            listener.backlog.lock().take()
         });
         waiting.unwrap_or_else(|| mpsc::channel(1).1)
     }

@@ -1,12 +1,11 @@
 //! Logs a recurring failure sparingly: once when it starts, once a minute while it lasts, and once when it ends.
 
 use std::{
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
 };
+
+use parking_lot::Mutex;
 
 /// The interval between log lines while failures continue.
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
@@ -40,7 +39,7 @@ impl Recurring {
     /// Records a failure, and returns a report if one is due.
     pub fn failed(&self, now: Instant) -> Option<Trouble> {
         self.fails.store(true, Ordering::Relaxed);
-        let mut streak = self.streak.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut streak = self.streak.lock();
         let is_first = streak.is_none();
         let streak = streak.get_or_insert(FailureStreak { began: now, last: now, reported: now, failures: 0 });
         (streak.last, streak.failures) = (now, streak.failures + 1);
@@ -56,7 +55,7 @@ impl Recurring {
         if !self.fails.load(Ordering::Relaxed) {
             return None;
         }
-        let mut streak = self.streak.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut streak = self.streak.lock();
         let over = streak.take_if(|streak| now.duration_since(streak.last) >= SETTLED)?;
         self.fails.store(false, Ordering::Relaxed);
         Some(over.trouble())

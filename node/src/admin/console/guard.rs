@@ -5,13 +5,11 @@
 //!
 //! Refusals are logged at a limited rate, so that guessing tokens cannot flood the log.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use axum::http::{HeaderMap, StatusCode, header};
+use parking_lot::Mutex;
 use tertulia_runtime::{config::Secret, reload::Live};
 
 /// At most one log line about refusals in this time.
@@ -60,7 +58,7 @@ impl Guard {
 
     pub fn admit(&self, request: &HeaderMap) -> Result<(), Denied> {
         self.verify(request).inspect_err(|denied| {
-            let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner).add(Instant::now());
+            let refusals = self.refusals.lock().add(Instant::now());
             if let Some(refusals) = refusals {
                 tracing::warn!(%denied, refusals, "refused an unauthorized console request to change the cluster");
             }

@@ -23,11 +23,7 @@ mod state;
 mod timeline;
 mod words;
 
-use std::{
-    net::SocketAddr,
-    sync::{self, Arc, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::{
     Extension, Json, Router,
@@ -106,7 +102,7 @@ struct Inner {
     /// Both tell the sampler that a page is open.
     watched: Notify,
     checks_wanted: Notify,
-    recorded: sync::Mutex<Recorded>,
+    recorded: parking_lot::Mutex<Recorded>,
 }
 
 /// What the sampler writes and requests read.
@@ -153,7 +149,7 @@ impl Console {
             configured: Targets::of(&config),
             watched: Notify::new(),
             checks_wanted: Notify::new(),
-            recorded: sync::Mutex::new(recorded),
+            recorded: parking_lot::Mutex::new(recorded),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
@@ -183,17 +179,13 @@ impl Console {
         routes.layer(DefaultBodyLimit::max(BODY_BYTES)).with_state(self)
     }
 
-    fn recorded(&self) -> MutexGuard<'_, Recorded> {
-        self.inner.recorded.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn targets(&self) -> Targets {
         let listings = self.inner.sources.own.directory().listings().into_iter();
         self.inner.configured.with_reported(listings.filter_map(|(name, it)| Some((name, it.report.metrics_address?))))
     }
 
     fn history(&self, range: fn(&Past) -> &Columns) -> Response {
-        answer(StatusCode::OK, range(&self.recorded().past))
+        answer(StatusCode::OK, range(&self.inner.recorded.lock().past))
     }
 
     /// The cluster's state as JSON, cached for [`STATE_KEPT`].
@@ -224,7 +216,7 @@ impl Console {
         let (nodes, moves, queues) = tokio::join!(nodes, sources.moves(status.leader), sources.queues());
         let changes = raft.history().newest_first();
         let (measured, timeline, doctor) = {
-            let recorded = self.recorded();
+            let recorded = self.inner.recorded.lock();
             (recorded.windows.measured(), timeline(&changes, recorded.observations.entries()), recorded.checked.clone())
         };
         State::new(Seen {

@@ -48,7 +48,7 @@ impl Console {
             // Read the status first, so that a process that is missing from it after a graceful stop is also in
             // `take_left`.
             let view = View::of(&own.status(), &map, own.directory().take_left());
-            self.recorded().observations.add(clock::unix_ms(), view);
+            self.inner.recorded.lock().observations.add(clock::unix_ms(), view);
         }
     }
 
@@ -57,7 +57,7 @@ impl Console {
             self.inner.checks_wanted.notified().await;
             let checks = Check::tidy(self.inner.sources.own.findings().await);
             let has_problem = checks.iter().any(|check| check.severity == Severity::Problem);
-            self.recorded().checked = Some(Checked { at_ms: clock::unix_ms(), checks });
+            self.inner.recorded.lock().checked = Some(Checked { at_ms: clock::unix_ms(), checks });
             sleep(if has_problem { RECHECK_AFTER } else { CHECK_EVERY }).await;
         }
     }
@@ -71,7 +71,7 @@ impl Console {
             if began >= next_point {
                 let state = self.look().await;
                 let step = STEP * state.node_count().div_ceil(NODES_PER_STEP).max(1) as u32;
-                self.recorded().past.add(clock::unix_ms(), step, &state.point());
+                self.inner.recorded.lock().past.add(clock::unix_ms(), step, &state.point());
                 next_point = began + step;
             }
             sleep_until(next_point.min(began + WATCHED_EVERY)).await;
@@ -83,6 +83,6 @@ impl Console {
     async fn scrape(&self) {
         let names: Vec<PeerName> = connected(&self.inner.sources.own.status()).map(|(name, _)| name).collect();
         let round = self.inner.scraper.all(names, &self.targets()).await;
-        self.recorded().windows.add(round);
+        self.inner.recorded.lock().windows.add(round);
     }
 }

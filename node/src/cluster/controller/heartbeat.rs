@@ -2,10 +2,11 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use tertulia_shard_map::{NodeId, Outages, ShardMap, StoreId};
 use tokio::time::Instant;
 
@@ -45,7 +46,7 @@ pub(super) fn started(map: &ShardMap) -> impl Iterator<Item = NodeId> {
 impl Heartbeats {
     /// Records a heartbeat of a node, which may be this one.
     pub fn received(&self, node: NodeId, heartbeat: &Heartbeat, now: Instant) {
-        let mut received = self.lock();
+        let mut received = self.inner.lock();
         received.at.insert(node, now);
         received.reach.received(node, heartbeat.stores_away.as_deref(), now);
         if heartbeat.is_stopping {
@@ -59,7 +60,7 @@ impl Heartbeats {
     /// that is new in the map gets `timeout` from now, and one that never started is not expected. This node is always
     /// present.
     pub fn outages(&self, map: &ShardMap, own: NodeId, timeout: Duration, now: Instant) -> Outages {
-        let mut received = self.lock();
+        let mut received = self.inner.lock();
         let Received { at, stopping, reach, looked } = &mut *received;
         let paused = looked.replace(now).map_or(Duration::ZERO, |last| now.saturating_duration_since(last));
         if paused > timeout / STALL_DIVISOR {
@@ -78,11 +79,7 @@ impl Heartbeats {
 
     /// Clears all records while this node receives no heartbeats, so that every node later starts with a full timeout.
     pub fn forget(&self) {
-        *self.lock() = Received::default();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Received> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.inner.lock() = Received::default();
     }
 }
 

@@ -1,11 +1,8 @@
 //! The progress of the moves that this node drives, for operators.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use tertulia_shard_map::MoveId;
 use tertulia_wire::cluster::{MoveProgress, MoveStage};
 use tokio::time::Instant;
@@ -27,17 +24,17 @@ struct Known {
 impl Progresses {
     pub fn all(&self) -> Vec<MoveProgress> {
         let now = Instant::now();
-        self.lock().values().map(|known| known.at(now)).collect()
+        self.inner.lock().values().map(|known| known.at(now)).collect()
     }
 
     pub fn retain(&self, is_under_way: impl Fn(&MoveId) -> bool) {
-        self.lock().retain(|id, _| is_under_way(id));
+        self.inner.lock().retain(|id, _| is_under_way(id));
     }
 
     /// Updates a move's progress and clears its error. The stage stays unless `change` sets it.
     pub fn update(&self, id: MoveId, change: impl FnOnce(&mut MoveProgress)) {
         let now = Instant::now();
-        let mut all = self.lock();
+        let mut all = self.inner.lock();
         let known =
             all.entry(id).or_insert_with(|| Known { began: now, copying: None, progress: MoveProgress::new(id) });
         known.progress.error = None;
@@ -49,11 +46,7 @@ impl Progresses {
 
     /// A progress counter: the slots copied plus the slots compared.
     pub fn slots_done(&self, id: MoveId) -> u32 {
-        self.lock().get(&id).map_or(0, |known| known.progress.slots_copied + known.progress.slots_compared)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<MoveId, Known>> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock().get(&id).map_or(0, |known| known.progress.slots_copied + known.progress.slots_compared)
     }
 }
 

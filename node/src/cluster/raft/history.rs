@@ -4,11 +4,9 @@
 //! the last snapshot, then what it missed; those changes have no timestamp, because the log stores none. Changes that
 //! arrived within another node's snapshot are not listed.
 
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::VecDeque, sync::Arc};
 
+use parking_lot::Mutex;
 use tertulia_shard_map::{ChangeDescription, MapVersion};
 
 use crate::cluster::map_event::MapEvent;
@@ -34,7 +32,7 @@ pub struct History {
 
 impl History {
     pub(super) fn add(&self, change: AppliedChange) {
-        let mut changes = self.lock();
+        let mut changes = self.changes.lock();
         if changes.len() == CHANGES_KEPT {
             changes.pop_front();
         }
@@ -43,11 +41,7 @@ impl History {
 
     /// The newest first.
     pub fn newest_first(&self) -> Vec<AppliedChange> {
-        self.lock().iter().rev().cloned().collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, VecDeque<AppliedChange>> {
-        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.changes.lock().iter().rev().cloned().collect()
     }
 }
 

@@ -1,10 +1,8 @@
 //! The other members' clients, one per node for the life of the process.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::HashMap, sync::Arc};
 
+use parking_lot::Mutex;
 use tertulia_runtime::rpc::Client;
 use tertulia_shard_map::{NodeId, ShardMap};
 use tokio::sync::watch;
@@ -33,7 +31,7 @@ impl Peers {
     }
 
     pub(super) fn client(&self, node: NodeId, joined_at: &str) -> Client {
-        let mut known = self.known();
+        let mut known = self.known.lock();
         let Known { client, moved_to } = known.entry(node).or_default();
         let address = moved_to.as_deref().unwrap_or(joined_at);
         let client = client.get_or_insert_with(|| (self.make)(node, address));
@@ -42,23 +40,19 @@ impl Peers {
     }
 
     pub(super) fn moved(&self, node: NodeId, address: &str) {
-        let mut known = self.known();
+        let mut known = self.known.lock();
         let Known { client, moved_to } = known.entry(node).or_default();
         client.iter().for_each(|client| client.set_address(address.to_owned()));
         *moved_to = Some(address.to_owned());
     }
 
     pub(super) fn moved_to(&self, node: NodeId) -> Option<String> {
-        self.known().get(&node)?.moved_to.clone()
+        self.known.lock().get(&node)?.moved_to.clone()
     }
 
     /// Stops connecting to nodes that are gone for good.
     pub(super) fn retain(&self, is_there: impl Fn(NodeId) -> bool) {
-        self.known().retain(|node, _| is_there(*node));
-    }
-
-    fn known(&self) -> MutexGuard<'_, HashMap<NodeId, Known>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock().retain(|node, _| is_there(*node));
     }
 }
 

@@ -3,13 +3,9 @@
 //! If the load fails or its caller goes away, the waiting callers are woken and continue on their own. None of them
 //! receives another's error.
 
-use std::{
-    collections::HashMap,
-    hash::Hash,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::HashMap, hash::Hash, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use tokio::{sync::watch, time::timeout};
 
 /// The loads in progress. Bounded, because each caller holds one of the node's read permits.
@@ -39,7 +35,7 @@ impl<K: Eq + Hash, V> Default for Flights<K, V> {
 
 impl<K: Eq + Hash + Clone, V> Flights<K, V> {
     pub fn join(&self, key: &K) -> Turn<'_, K, V> {
-        let mut in_flight = self.in_flight.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut in_flight = self.in_flight.lock();
         if let Some(flight) = in_flight.get(key) {
             return Turn::Follow(Follow(flight.clone()));
         }
@@ -57,7 +53,7 @@ impl<K: Eq + Hash, V> Lead<'_, K, V> {
 
 impl<K: Eq + Hash, V> Drop for Lead<'_, K, V> {
     fn drop(&mut self) {
-        self.flights.in_flight.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.key);
+        self.flights.in_flight.lock().remove(&self.key);
     }
 }
 
@@ -97,7 +93,7 @@ mod tests {
             });
             assert_eq!(join_all(askers).await, [round; 100]);
         }
-        assert!(flights.in_flight.lock().unwrap().is_empty());
+        assert!(flights.in_flight.lock().is_empty());
     }
 
     #[tokio::test]

@@ -3,13 +3,10 @@
 //! A cached profile is used if the store confirms that this node owns the slot, and its hash matches the committed one
 //! ([`Versions`]). If no hash is known, Redis is not asked.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use futures_util::future::join_all;
+use parking_lot::Mutex;
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::ProfileRecord;
 
@@ -36,10 +33,6 @@ impl Profiles {
         Self { remote, versions: Mutex::new(Versions::new()), flights: Flights::default() }
     }
 
-    fn versions(&self) -> MutexGuard<'_, Versions> {
-        self.versions.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// A cached [`Store::profiles`](crate::store::Store::profiles).
     pub async fn read(&self, at: At<'_>, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
         let mut users = users.to_vec();
@@ -63,7 +56,7 @@ impl Profiles {
     /// Fetches from Redis the profiles whose committed hash is known.
     async fn look_up(&self, at: At<'_>, users: &[UserId]) -> HashMap<UserId, ProfileRecord> {
         let asked: Vec<UserId> = {
-            let mut versions = self.versions();
+            let mut versions = self.versions.lock();
             let is_known = |user: &UserId| versions.known(at.slot, at.epoch, *user).is_some();
             users.iter().copied().filter(is_known).collect()
         };
@@ -106,7 +99,7 @@ impl Profiles {
             self.load(at, &missing).await?
         };
         let changed: Vec<UserId> = {
-            let mut versions = self.versions();
+            let mut versions = self.versions.lock();
             let mut is_committed =
                 |record: &ProfileRecord| versions.known(at.slot, at.epoch, record.user) == Some(Version::of(record));
             let stale: Vec<UserId> = kept.extract_if(|_, record| !is_committed(record)).map(|(user, _)| user).collect();
@@ -122,10 +115,10 @@ impl Profiles {
     }
 
     async fn load(&self, at: At<'_>, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
-        let ticket: Ticket = self.versions().begin();
+        let ticket: Ticket = self.versions.lock().begin();
         let loaded = at.store.profiles(at.slot, at.epoch, users).await?;
         {
-            let mut versions = self.versions();
+            let mut versions = self.versions.lock();
             loaded.iter().for_each(|record| versions.learn(ticket, at.slot, at.epoch, record));
         }
         loaded.iter().for_each(|record| self.keep(record));
@@ -157,7 +150,7 @@ impl Profiles {
             return;
         }
         let epochs: HashMap<Slot, Epoch> = batch.slots.iter().copied().collect();
-        let mut versions = self.versions();
+        let mut versions = self.versions.lock();
         for (slot, profile) in &batch.profiles {
             if let Some(epoch) = epochs.get(slot) {
                 each(&mut versions, *slot, *epoch, &profile.record);

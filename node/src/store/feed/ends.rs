@@ -2,12 +2,10 @@
 
 use std::{
     collections::HashMap,
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicU32, Ordering},
-    },
+    sync::atomic::{AtomicU32, Ordering},
 };
 
+use parking_lot::Mutex;
 use tertulia_shard_map::{Epoch, Slot, SlotCount};
 use tertulia_wire::cluster::FeedPosition;
 
@@ -39,7 +37,7 @@ impl FeedEnds {
     /// Whether nothing follows the position. False if that is not known.
     pub fn is_end(&self, slot: Slot, epoch: Epoch, position: FeedPosition) -> bool {
         let end = (self.version(slot, epoch), position);
-        self.ends.lock().unwrap_or_else(PoisonError::into_inner).get(&slot) == Some(&end)
+        self.ends.lock().get(&slot) == Some(&end)
     }
 
     pub(super) fn version(&self, slot: Slot, epoch: Epoch) -> SlotVersion {
@@ -48,7 +46,7 @@ impl FeedEnds {
 
     /// Caches the feed's end. `version` must have been read before the query that found it.
     pub(super) fn found(&self, slot: Slot, version: SlotVersion, end: FeedPosition) {
-        self.ends.lock().unwrap_or_else(PoisonError::into_inner).insert(slot, (version, end));
+        self.ends.lock().insert(slot, (version, end));
     }
 }
 

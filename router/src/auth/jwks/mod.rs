@@ -6,12 +6,10 @@
 
 mod fetch;
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::HashMap, sync::Arc};
 
 use jsonwebtoken::Algorithm;
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tertulia_wire::cluster::Check;
@@ -79,18 +77,18 @@ impl Jwks {
 
     /// Asks for another fetch, and returns its number.
     pub fn refresh(&self) -> u64 {
-        let next = self.cache.copy().begun + 1;
+        let next = self.cache.copy.lock().begun + 1;
         self.cache.wanted.notify_one();
         next
     }
 
     pub fn has_ended(&self, fetch: u64) -> bool {
-        let copy = self.cache.copy();
+        let copy = self.cache.copy.lock();
         copy.fetched.max(copy.failed.0) >= fetch
     }
 
     pub fn status(&self) -> Check {
-        let (copy, name) = (self.cache.copy(), &self.name);
+        let (copy, name) = (self.cache.copy.lock(), &self.name);
         let (subject, fix) =
             (format!("keys of {name}"), format!("check auth.issuers.{name}.jwks_url, and that routers reach it"));
         let failure = (copy.failed.0 > copy.fetched).then_some(&copy.failed.1);
@@ -115,7 +113,7 @@ impl Cache {
         }
         // Read both under one lock, so that the fetch number belongs to the keys that are tried.
         let (keys, fetched) = {
-            let copy = self.copy();
+            let copy = self.copy.lock();
             (copy.keys.clone(), copy.fetched)
         };
         if keys.iter().any(|key| key.signed(token)) {
@@ -128,7 +126,7 @@ impl Cache {
         }
         // Without a `kid` the token's key cannot be identified, so track the token by its signature.
         let name = Sha256::digest(token.kid.as_deref().unwrap_or(token.signature)).into();
-        let mut copy = self.copy();
+        let mut copy = self.copy.lock();
         if copy.unknown.len() >= UNKNOWN_KIDS_MAX {
             copy.unknown.clear();
         }
@@ -141,23 +139,19 @@ impl Cache {
     }
 
     fn begin_fetch(&self) {
-        self.copy().begun += 1;
+        self.copy.lock().begun += 1;
     }
 
     fn replace(&self, keys: Vec<TokenKey>) {
-        let mut copy = self.copy();
+        let mut copy = self.copy.lock();
         (copy.keys, copy.fetched) = (Arc::new(keys), copy.begun);
     }
 
     /// Returns how many keys remain in use.
     fn fail(&self, cause: String) -> usize {
-        let mut copy = self.copy();
+        let mut copy = self.copy.lock();
         copy.failed = (copy.begun, cause);
         copy.keys.len()
-    }
-
-    fn copy(&self) -> MutexGuard<'_, KeySet> {
-        self.copy.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -188,6 +182,6 @@ mod tests {
     fn unknown_kids_take_bounded_memory() {
         let cache = Cache::default();
         assert!((0..2 * UNKNOWN_KIDS_MAX + 1).all(|kid| cache.check(&token(kid)) == SignatureCheck::Pending));
-        assert!(cache.copy().unknown.len() <= UNKNOWN_KIDS_MAX);
+        assert!(cache.copy.lock().unknown.len() <= UNKNOWN_KIDS_MAX);
     }
 }

@@ -1,11 +1,9 @@
 //! Mutual TLS with the other routers. Renewed certificates apply to new connections.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use axum::http::Method;
+use parking_lot::Mutex;
 use reqwest::{
     RequestBuilder,
     dns::{Addrs, Name, Resolve, Resolving},
@@ -68,7 +66,7 @@ impl Peers {
 
     fn tls(&self) -> Option<Arc<Tls>> {
         let identity = self.endpoint.identity();
-        let mut tls = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tls = self.tls.lock();
         if !tls.as_ref().is_some_and(|tls| Arc::ptr_eq(&tls.identity, &identity)) {
             match Tls::new(identity, self.addresses.clone()) {
                 Ok(new) => *tls = Some(Arc::new(new)),

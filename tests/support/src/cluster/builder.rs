@@ -4,9 +4,10 @@ use std::{
     collections::BTreeMap,
     fs,
     net::{IpAddr, Ipv4Addr, SocketAddr},
-    sync::Mutex,
     time::Duration,
 };
+
+use parking_lot::Mutex;
 
 use super::{Cluster, bucket::Bucket, clock::Clock, releases::Earlier};
 use crate::{

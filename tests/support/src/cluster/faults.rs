@@ -41,7 +41,7 @@ impl Cluster {
 
     /// SIGKILL: as a crash.
     pub fn kill(&self, member: Member) {
-        if let Some(mut process) = self.running().remove(&member) {
+        if let Some(mut process) = self.running.lock().remove(&member) {
             process.kill();
         }
     }
@@ -159,7 +159,7 @@ impl Cluster {
             command.arg("--set").arg(format!("{key}={value}"));
         }
         let process = Process::spawn(command, &self.folder, &self.log_path(member));
-        let previous = self.running().insert(member, process);
+        let previous = self.running.lock().insert(member, process);
         assert!(previous.is_none_or(|mut process| process.exit_status().is_some()), "{member} runs already");
     }
 
@@ -175,17 +175,17 @@ impl Cluster {
     }
 
     pub fn is_running(&self, member: Member) -> bool {
-        self.running().get_mut(&member).is_some_and(|process| process.exit_status().is_none())
+        self.running.lock().get_mut(&member).is_some_and(|process| process.exit_status().is_none())
     }
 
     pub fn pid(&self, member: Member) -> u32 {
-        self.running().get(&member).unwrap_or_else(|| panic!("{member} does not run")).pid()
+        self.running.lock().get(&member).unwrap_or_else(|| panic!("{member} does not run")).pid()
     }
 
     /// Waits until the process serves; panics where it ends instead.
     pub async fn wait_ready(&self, member: Member) {
         eventually(&format!("{member} to be ready"), async || {
-            let ended = self.running().get_mut(&member).map(Process::exit_status);
+            let ended = self.running.lock().get_mut(&member).map(Process::exit_status);
             match ended {
                 None => panic!("{member} was never started"),
                 Some(Some(status)) => panic!("{member} has ended ({status}) instead of being ready"),
@@ -240,7 +240,7 @@ impl Cluster {
 
     /// `None` where the signal did not end it in time: then it was killed.
     async fn stop(&self, member: Member, signal: Signal) -> Option<ExitStatus> {
-        let process = self.running().remove(&member);
+        let process = self.running.lock().remove(&member);
         let mut process = process.unwrap_or_else(|| panic!("{member} does not run"));
         process.signal(signal);
         let status = process.end_within(STOP_LIMIT).await;
@@ -251,7 +251,7 @@ impl Cluster {
     }
 
     fn signal(&self, member: Member, signal: Signal) {
-        self.running().get(&member).unwrap_or_else(|| panic!("{member} does not run")).signal(signal);
+        self.running.lock().get(&member).unwrap_or_else(|| panic!("{member} does not run")).signal(signal);
     }
 }
 

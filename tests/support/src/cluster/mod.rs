@@ -18,9 +18,9 @@ use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
     process::Command,
-    sync::{Mutex, MutexGuard, PoisonError},
 };
 
+use parking_lot::Mutex;
 use serde_json::json;
 use tertulia_shard_map::UserId;
 use tertulia_wire::client::Format;
@@ -249,11 +249,6 @@ impl Cluster {
 
     // --- inside ---
 
-    fn running(&self) -> MutexGuard<'_, BTreeMap<Member, Process>> {
-        // A test that panicked elsewhere must still be able to clean up.
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn log_path(&self, member: Member) -> PathBuf {
         self.folder.join("log").join(format!("{member}.log"))
     }
@@ -346,7 +341,7 @@ impl Drop for Cluster {
         }
         // Kills everything, then removes the folder.
         drop(self.watchdog.take());
-        for process in self.running().values_mut() {
+        for process in self.running.lock().values_mut() {
             process.kill();
         }
     }

@@ -1,12 +1,8 @@
 //! Which release each process of a cluster is of, where it began with an earlier one.
 
-use std::{
-    collections::BTreeSet,
-    path::PathBuf,
-    process::Command,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeSet, path::PathBuf, process::Command};
 
+use parking_lot::Mutex;
 use tertulia_shard_map::ConversationId;
 
 use super::Cluster;
@@ -25,26 +21,22 @@ impl Earlier {
     pub fn new(release: Release, members: impl IntoIterator<Item = Member>) -> Self {
         Self { release, members: Mutex::new(members.into_iter().collect()) }
     }
-
-    fn members(&self) -> MutexGuard<'_, BTreeSet<Member>> {
-        self.members.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl Cluster {
     /// From its next start on the process is of today's release.
     pub fn upgrade(&self, member: Member) {
-        self.earlier().members().remove(&member);
+        self.earlier().members.lock().remove(&member);
     }
 
     /// From its next start on the process is of the release that the cluster began with.
     pub fn downgrade(&self, member: Member) {
-        self.earlier().members().insert(member);
+        self.earlier().members.lock().insert(member);
     }
 
     /// Whether the process is started as one of an earlier release.
     pub fn is_earlier(&self, member: Member) -> bool {
-        self.earlier.as_ref().is_some_and(|earlier| earlier.members().contains(&member))
+        self.earlier.as_ref().is_some_and(|earlier| earlier.members.lock().contains(&member))
     }
 
     /// As [`binary`](Self::binary), of the release that the cluster began with.

@@ -2,11 +2,11 @@
 
 use std::{
     collections::HashMap,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
+use parking_lot::Mutex;
 use serde::Deserialize;
 
 pub const EMAIL: &str = "pusher@tertulia-test.iam.gserviceaccount.com";
@@ -66,19 +66,19 @@ impl Grants {
     }
 
     pub fn handed_out(&self) -> usize {
-        self.handed().count
+        self.handed.lock().count
     }
 
     pub fn expire(&self) {
-        self.handed().good.clear();
+        self.handed.lock().good.clear();
     }
 
     pub fn set_life(&self, life: Duration) {
-        self.handed().life = life;
+        self.handed.lock().life = life;
     }
 
     pub fn is_good(&self, access_token: &str) -> bool {
-        self.handed().good.get(access_token).is_some_and(|&until| Instant::now() < until)
+        self.handed.lock().good.get(access_token).is_some_and(|&until| Instant::now() < until)
     }
 
     /// For the form of a request; `Err` says what is wrong with it.
@@ -125,15 +125,11 @@ impl Grants {
     }
 
     fn hand_out(&self) -> Grant {
-        let mut handed = self.handed();
+        let mut handed = self.handed.lock();
         handed.count += 1;
         let access_token = format!("ya29.{:032x}", rand::random::<u128>());
         let life = handed.life;
         handed.good.insert(access_token.clone(), Instant::now() + life);
         Grant { access_token, expires_in_s: life.as_secs() }
-    }
-
-    fn handed(&self) -> MutexGuard<'_, Handed> {
-        self.handed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

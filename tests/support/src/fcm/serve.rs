@@ -99,7 +99,7 @@ async fn misbehave(behaviour: Behaviour, socket: &std::net::TcpStream) -> Option
 }
 
 async fn grant(State(shared): State<Arc<Shared>>, Extension(socket): Extension<Socket>, form: String) -> Response {
-    shared.book().access_attempts += 1;
+    shared.book.lock().access_attempts += 1;
     let behaviour = *shared.granting.borrow();
     if let Some(response) = misbehave(behaviour, &socket).await {
         return response;
@@ -111,7 +111,7 @@ async fn grant(State(shared): State<Arc<Shared>>, Extension(socket): Extension<S
         }
         Err(why) => {
             let answer = json!({"error": "invalid_grant", "error_description": why});
-            shared.book().refusals.push(why);
+            shared.book.lock().refusals.push(why);
             (StatusCode::BAD_REQUEST, Json(answer)).into_response()
         }
     }
@@ -140,11 +140,11 @@ async fn send(
     let (message, whole) = match schema::parse(&body) {
         Ok(parsed) => parsed,
         Err(violation) => {
-            shared.book().refusals.push(format!("{}: {}", violation.field, violation.description));
+            shared.book.lock().refusals.push(format!("{}: {}", violation.field, violation.description));
             return invalid_argument(&violation.field, &violation.description);
         }
     };
-    let fault = shared.book().faults.get(&message.token).copied();
+    let fault = shared.book.lock().faults.get(&message.token).copied();
     match fault {
         None => {}
         Some(TokenFault::Unregistered) => return refusal(StatusCode::NOT_FOUND, "NOT_FOUND", fcm("UNREGISTERED")),
@@ -167,7 +167,7 @@ async fn send(
 fn count_attempt(shared: &Shared, body: &[u8]) {
     let request: Value = serde_json::from_slice(body).unwrap_or_default();
     if let Some(token) = request["message"]["token"].as_str() {
-        *shared.book().attempts.entry(token.to_owned()).or_default() += 1;
+        *shared.book.lock().attempts.entry(token.to_owned()).or_default() += 1;
     }
 }
 

@@ -2,11 +2,10 @@
 //!
 //! Apple rejects a token that is older than an hour, and a new one within 20 minutes of the last.
 
-use std::sync::{Mutex, PoisonError};
-
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair};
 use base64::{Engine, prelude::BASE64_STANDARD};
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use parking_lot::Mutex;
 use serde_json::json;
 
 const RENEW_AFTER_S: u64 = 40 * 60;
@@ -49,7 +48,7 @@ impl SigningKey {
     }
 
     pub(super) fn token(&self, now_s: u64) -> Result<String, jsonwebtoken::errors::Error> {
-        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current.lock();
         if let Some(token) = current.as_ref().filter(|it| now_s.abs_diff(it.issued_s) < RENEW_AFTER_S) {
             return Ok(token.text.clone());
         }
@@ -61,7 +60,7 @@ impl SigningKey {
 
     /// Drops a token that Apple calls expired, unless it is too early for another.
     pub(super) fn expire(&self, now_s: u64) {
-        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current = self.current.lock();
         current.take_if(|it| now_s.abs_diff(it.issued_s) > RENEW_AFTER_S_MIN);
     }
 }

@@ -2,10 +2,10 @@
 
 use std::{
     collections::HashMap,
-    sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use tertulia_wire::audit::Act;
 
 const RECORD_INTERVAL: Duration = Duration::from_secs(60);
@@ -19,7 +19,7 @@ pub struct FeedReaders(Mutex<HashMap<(String, Option<String>), Instant>>);
 impl FeedReaders {
     /// Whether a recent entry stands for this act too. If not, the caller must record it.
     pub fn is_recorded(&self, act: &Act, now: Instant) -> bool {
-        let mut readers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut readers = self.0.lock();
         readers.retain(|_, at| now.duration_since(*at) < RECORD_INTERVAL);
         let reader = (act.actor.to_string(), act.from.clone());
         let is_recorded = readers.contains_key(&reader);
