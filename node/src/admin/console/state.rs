@@ -1,4 +1,4 @@
-//! The cluster at one moment, as the page and programs get it. `docs/reference/console.md` describes the fields.
+//! The cluster at one moment, as the page and programs get it.
 
 mod point;
 mod processes;

@@ -1,4 +1,4 @@
-//! The figures of a state that go into the history. `docs/reference/console.md` lists the names.
+//! The figures of a state that go into the history.
 
 use super::{State, rounded};
 use crate::admin::console::past::Point;
