@@ -8,7 +8,8 @@ export const STOP_REASONS = {
   unauthorized:
     "The router refused `token`. Its key, `iss` and `aud` must match the cluster's `[auth]` settings, and it must not be signed out.",
   token_expired: "`token` has expired. Pass a function that fetches a new token at each call.",
-  wrong_user: "`token` belongs to another user than `userId`. Set `userId` to the claim that the issuer's `user_claim` names.",
+  wrong_user:
+    "`token` belongs to another user than `userId`. Set `userId` to the claim that the issuer's `user_claim` names.",
   forbidden: "The user of `token` is disabled or banned.",
 };
 
