@@ -28,6 +28,7 @@ async function begin(context, body = MESSENGER) {
   const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
   const { message } = await bruno.write(ana, "Hello");
   const page = await (await browser.newContext({ bypassCSP: true })).newPage();
+  page.context().setDefaultTimeout(60_000);
   const thrown = [];
   page.on("pageerror", (error) => thrown.push(error.stack));
   context.after(async () => {

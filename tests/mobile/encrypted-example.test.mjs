@@ -2,8 +2,6 @@
 // tests/cluster/tests/encryption/phones.rs then searches the cluster for TERTULIA_CANARY.
 // With TERTULIA_KEEP_EXPORT, the app in target/mobile/encrypted is used as it is.
 
-/* global document */
-
 import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
