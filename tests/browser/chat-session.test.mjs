@@ -262,3 +262,71 @@ test("an app brings its client, message types, menu entries, link cards and a ca
   await hasStatus(page, "signed-out");
   assert.equal(await client.evaluate((it) => it.state), "online");
 });
+
+for (const encryption of [false, true]) {
+  test(`a logout page removes the last user's data, unless it names another (encryption: ${encryption})`, async (context) => {
+    const { bruno, page, token } = await begin(context);
+    await load(page, { token, encryption });
+    await openConversation(page, "Bruno");
+    await messageWith(page, "Hello").waitFor();
+    await page.evaluate(() => kit.getClient().stop());
+    const logOut = async (options) => {
+      await showApp(page, "");
+      await load(page, options);
+      await page.evaluate(() => kit.signOut());
+      return stored(page);
+    };
+    assert.match(await logOut({ userId: bruno.id }), /Hello/);
+    assert.equal(await logOut({}), "[{},{}]");
+  });
+}
+
+test("a slow token shows as loading, and an expired one is fetched again", async (context) => {
+  const { bruno, page, token } = await begin(context);
+  // The development sign-in has no expired tokens, so the refusal of a wrong signature gets their code.
+  await page.routeWebSocket(/./, (socket) =>
+    socket.connectToServer().onMessage((frame) => socket.send(frame.replace("unauthorized", "token_expired"))),
+  );
+  await showApp(page);
+  await load(page);
+  await hasStatus(page, "signed-out");
+  await page.evaluate(() => kit.configure({ token: () => new Promise(() => {}) }));
+  await hasStatus(page, "loading");
+  let given = token.replace(/[^.]*$/, bruno.account.token.split(".")[2]);
+  await page.exposeFunction("fetchToken", () => given);
+  await page.evaluate(() => kit.configure({ token: globalThis.fetchToken }));
+  await page.getByText("`token` has expired").waitFor();
+  given = token;
+  await rowOf(page, "Bruno").waitFor();
+});
+
+test("a second copy of the module configures the elements of the first", async (context) => {
+  const { page, token } = await begin(context);
+  await load(page);
+  await page.evaluate(async (token) => (await import("/static/0/elements/index.js")).configure({ token }), token);
+  await rowOf(page, "Bruno").waitFor();
+});
+
+test("a message type without its functions is refused", async (context) => {
+  const { page } = await begin(context);
+  await assert.rejects(load(page, { messageTypes: { lesson: {} } }), /`messageTypes.lesson` needs/);
+});
+
+test("the page gets neither the chat's input nor an Escape that the chat has used", async (context) => {
+  const body = '<tertulia-chat id="chat"><input slot="chat-card" aria-label="Price" /></tertulia-chat>';
+  const { page, id, token } = await begin(context, body);
+  await set(page, { token, conversationId: id });
+  await load(page);
+  await page.evaluate(() => {
+    addEventListener("input", ({ data }) => events.push(data));
+    addEventListener("keydown", ({ key }) => key === "Escape" && events.push(key));
+  });
+  await messageWith(page, "Hello").press("Enter");
+  await page.getByTestId("menu").press("Escape");
+  await page.getByTestId("menu").waitFor({ state: "detached" });
+  await choose(page, "Hello", "Reply");
+  for (const key of ["a", "Escape"]) await page.getByTestId("composer").press(key);
+  await page.getByLabel("Price").press("7");
+  await page.getByTestId("composer").press("Escape");
+  assert.deepEqual(await page.evaluate(() => events), ["7", "Escape"]);
+});

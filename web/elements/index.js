@@ -5,7 +5,7 @@ import { TertuliaConversationList } from "./elements/conversation-list.js";
 import { TertuliaLauncher } from "./elements/launcher.js";
 import { TertuliaMessenger } from "./elements/messenger.js";
 import { TertuliaUnread } from "./elements/unread.js";
-import { provider } from "./model/provider.js";
+import { provider as ownProvider } from "./model/provider.js";
 
 export { TertuliaChat, TertuliaConversationList, TertuliaLauncher, TertuliaMessenger, TertuliaUnread };
 
@@ -17,6 +17,11 @@ export { TertuliaChat, TertuliaConversationList, TertuliaLauncher, TertuliaMesse
 /** @typedef {import("./options.js").Options} Options */
 /** @typedef {import("./options.js").Problem} Problem */
 /** @typedef {import("./options.js").Status} Status */
+
+// A page may load two copies, as from npm and from a router. The first defines the elements, so both use its provider.
+const PROVIDER = Symbol.for("tertulia.provider");
+/** @type {typeof ownProvider} */
+const provider = Reflect.get(globalThis, PROVIDER) ?? ownProvider;
 
 /**
  * Sets options for all elements of the page, and keeps those that are left out. Throws a `TypeError` for an invalid one.
@@ -37,6 +42,7 @@ export function getClient() {
 }
 
 if (globalThis.customElements && !customElements.get("tertulia-messenger")) {
+  Reflect.set(globalThis, PROVIDER, provider);
   customElements.define("tertulia-messenger", TertuliaMessenger);
   customElements.define("tertulia-conversation-list", TertuliaConversationList);
   customElements.define("tertulia-chat", TertuliaChat);

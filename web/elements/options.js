@@ -96,5 +96,9 @@ export function invalidOption(/** @type {Options} */ options) {
   if (options.url && !/^(http|ws)s?:\/\/./i.test(options.url))
     return "`url` must be the router's address, such as https://chat.example.org.";
   if (options.client && !options.client.on) return "`client` must be the result of `await Client.open(…)`.";
+  for (const [name, type] of Object.entries(options.messageTypes ?? {})) {
+    if (typeof type?.Body !== "function" || typeof type.preview !== "function")
+      return `\`messageTypes.${name}\` needs the functions \`Body\` and \`preview\`.`;
+  }
   return undefined;
 }

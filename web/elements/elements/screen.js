@@ -1,5 +1,6 @@
 // What the elements with a list or a conversation have in common: a frame, and navigation.
 
+import { hasDialog } from "../ui/dialog.js";
 import { Frame } from "../view/frame.js";
 import { TertuliaElement } from "./base.js";
 
@@ -49,6 +50,15 @@ export class TertuliaScreen extends TertuliaElement {
   constructor() {
     super();
     this.root.append(this.#frame.element);
+    // An Escape that closes something here must not close the page's modal too.
+    this.shadowRoot?.addEventListener("keydown", (event) => {
+      const isEscape = event instanceof KeyboardEvent && event.key === "Escape";
+      if (isEscape && (event.defaultPrevented || hasDialog())) event.stopPropagation();
+    });
+    // A form around the element would count a message as a change. Slotted fields are the page's own.
+    this.root.addEventListener("input", (event) => {
+      if (this.root.contains(/** @type {Node} */ (event.target))) event.stopPropagation();
+    });
   }
 
   /**

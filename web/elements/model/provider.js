@@ -6,6 +6,7 @@ import { SHARED_TYPES, invalidOption } from "../options.js";
 import { toast } from "../ui/announce.js";
 import { contentRules, setLanguage, t, validLocale } from "../words/texts.js";
 import { diagnose } from "./diagnose.js";
+import { lastAccount } from "./last-account.js";
 import { notifyOfMessages } from "./notifications.js";
 import { Session, encryptionFlag } from "./session.js";
 import { browserStorage } from "./storage.js";
@@ -30,7 +31,7 @@ class Provider {
   #credentials = [];
   /** Grows when they change, so that a late token for earlier ones is dropped. */
   #generation = 0;
-  /** @type {Account | undefined} outlasts its session, for a later `signOut` */
+  /** @type {Account | null | undefined} outlasts its session, for a later `signOut`. `undefined` before the first session */
   #account;
   #queue = Promise.resolve();
   #isScheduled = false;
@@ -83,6 +84,11 @@ class Provider {
     this.update();
   }
 
+  #retryLater() {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.retry(), Math.min(RETRY_MAX_MS, 1000 * 2 ** this.#failures++));
+  }
+
   /** Applies all changes of one turn together. */
   update() {
     if (this.#isScheduled) return;
@@ -93,9 +99,10 @@ class Provider {
   /** `isEcho`: another tab has signed out. */
   signOut({ isEcho = false } = {}) {
     return this.#enqueue(async () => {
-      const [open, account] = [this.session, this.#account];
+      const open = this.session;
+      const account = this.#account === undefined ? lastAccount(this.options) : this.#account;
       this.#supersede();
-      [this.session, this.#account] = [null, undefined];
+      [this.session, this.#account] = [null, null];
       this.#show("loading");
       try {
         await (open ?? (account && (await Session.open(account, () => {}))))?.wipe();
@@ -137,6 +144,7 @@ class Provider {
     this.#isScheduled = false;
     const own = [...this.#consumers].map((it) => it.options());
     const shared = own.flatMap(Object.entries).filter(([name]) => name in SHARED_TYPES);
+    const hadToken = Boolean(this.options.token);
     this.options = { ...this.#defaults, ...Object.fromEntries(shared) };
     const users = new Set(own.flatMap((it) => it.client?.userId ?? it.userId ?? []).map(String));
     const invalid =
@@ -151,6 +159,8 @@ class Provider {
       this.#credentials = credentials;
       const later = this.#supersede();
       if (invalid) return this.#close("error", { code: "invalid_option", message: invalid });
+      // Only for the first token: an app may answer each change of the status with a new token function.
+      if (token && !hadToken && this.status === "signed-out") this.status = "loading";
       if (!isUnused) return void later(() => this.#signIn(later));
       this.#timer = setTimeout(() => later(() => this.#close("loading")), LINGER_MS);
       return this.#show("loading");
@@ -191,7 +201,7 @@ class Provider {
       })
       .catch((error) =>
         later(() => {
-          this.#timer = setTimeout(() => this.retry(), Math.min(RETRY_MAX_MS, 1000 * 2 ** this.#failures++));
+          this.#retryLater();
           return this.#close("error", tokenProblem(error));
         }),
       );
@@ -206,7 +216,6 @@ class Provider {
     const url = this.options.url || new URL(import.meta.url).origin;
     const encrypts = Boolean(encryption ?? browserStorage.getItem(encryptionFlag(userId)));
     const { account, client } = this.session ?? {};
-    this.#failures = 0;
     if (account?.userId === userId && account.url === url && account.encrypts === encrypts) {
       account.token = token;
       if (client?.stoppedBy) client.start();
@@ -221,7 +230,7 @@ class Provider {
 
   #adopt(/** @type {Session} */ session) {
     const { client } = session;
-    [this.session, this.#account] = [session, session.account];
+    [this.session, this.#account] = [session, session.account ?? null];
     // While the status is `loading`, it is not known whether the session is still wanted.
     const changed = (/** @type {Problem["ban"]} */ ban = undefined) =>
       this.status !== "loading" && this.#showClient(ban);
@@ -258,7 +267,8 @@ class Provider {
   /** @param {Problem["ban"]} [ban] */
   #showClient(ban) {
     const code = this.session?.client.stoppedBy ?? "";
-    if (!code) this.#lastReport = "";
+    if (!code) [this.#lastReport, this.#failures] = ["", 0];
+    if (code === "token_expired" && typeof this.session?.account?.token === "function") this.#retryLater();
     if (code in STOP_REASONS) this.#show("error", { code, message: STOP_REASONS[code], ban });
     else this.#show(code === "signed_out" ? "signed-out" : "ready");
   }

@@ -7,6 +7,7 @@ import { toast } from "../ui/announce.js";
 import { VERSION } from "../version.js";
 import { t } from "../words/texts.js";
 import { Drafts } from "./drafts.js";
+import { forgetAccount, rememberAccount } from "./last-account.js";
 import { browserStorage, isPersistent, tabStorage } from "./storage.js";
 import { fetchToken, tokenProblem } from "./tokens.js";
 
@@ -97,6 +98,7 @@ export class Session {
     const [{ client }, { signal }] = [this, this.#end];
     addEventListener("beforeunload", (event) => this.trays.size > 0 && event.preventDefault(), { signal });
     if (!this.account) return;
+    rememberAccount(this.account);
     addEventListener("online", () => client.online(), { signal });
     addEventListener("offline", () => client.offline(), { signal });
     addEventListener("pagehide", () => client.background({ timeoutMs: 0 }), { signal });
@@ -120,5 +122,6 @@ export class Session {
     // The server must forget a device with keys, or others would go on encrypting for it.
     await (this.encryption ? client.signOutAndWipe() : client.wipe()).finally(() => this.close());
     browserStorage.removeItem(encryptionFlag(client.userId));
+    forgetAccount(client.userId);
   }
 }
