@@ -130,7 +130,7 @@ export type ConversationRow = {
     joined_seq: number;
     /** The event that ended the user's membership. Absent while the user is a member. */
     left_seq?: number;
-    /** The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the pair meets again. */
+    /** The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the two users start the conversation again. */
     deleted_seq?: number;
     /** The `seq` of the newest event. */
     last_seq: number;
@@ -164,7 +164,7 @@ export type ConversationSettings = {
     pinned: Pin[];
     /** The group's invitations, without their codes. */
     invitations: Invitation[];
-    /** Whether timers here have ever been counted from reading. */
+    /** Whether `disappear_from` has ever been `reading` in this conversation. */
     had_read_timers?: boolean;
     /** Set if a merge of accounts has closed this direct conversation: the one that continues it. */
     continued_in?: Continuation;
@@ -224,11 +224,11 @@ export type ConversationSummary = {
     name?: string;
     /** The two users of a direct conversation. */
     user_ids?: string[];
-    /** From its settings. */
+    /** The conversation's `type` setting: the app's category for it, such as `match` or `order`. */
     type?: string;
-    /** From its settings. */
+    /** The app's key that distinguishes this direct conversation from others between the same two users. */
     key?: string;
-    /** From its settings. */
+    /** Whether the conversation is closed (its `closed` setting). */
     closed: boolean;
     /** The number of members. */
     members: number;
@@ -545,7 +545,7 @@ export type ListedSession = {
 export type Media = {
     /** Base64 of up to 64 levels from 0 to 255. It makes the file a voice message. */
     waveform?: string;
-    /** The index of the video that this picture stands for. */
+    /** The index of the video whose thumbnail this picture is. */
     thumbnail_of?: number;
 };
 
@@ -702,9 +702,9 @@ export type ReportDetails = {
     resolution: Resolution | null;
     /** The reporter's words. They are dropped with the evidence. */
     comment: string | null;
-    /** The words of whoever resolved the report. */
+    /** The note that was given when the report was resolved. */
     note: string | null;
-    /** `null` once it is dropped. */
+    /** `null` once the evidence has been deleted. */
     evidence: ReportEvidence | null;
 };
 
@@ -911,7 +911,7 @@ export type ThreadMark = {
 export type Timer = {
     /** The seconds until the message disappears. */
     after_s: number;
-    /** What starts that time. */
+    /** What starts the timer. */
     from: TimerStart;
 };
 

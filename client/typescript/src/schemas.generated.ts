@@ -63,7 +63,7 @@ export type ConversationRow = {
     joined_seq: number;
     /** The event that ended the user's membership. Absent while the user is a member. */
     left_seq?: number;
-    /** The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the pair meets again. */
+    /** The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the two users start the conversation again. */
     deleted_seq?: number;
     /** The `seq` of the newest event. */
     last_seq: number;
@@ -97,7 +97,7 @@ export type ConversationSettings = {
     pinned: Pin[];
     /** The group's invitations, without their codes. */
     invitations: Invitation[];
-    /** Whether timers here have ever been counted from reading. */
+    /** Whether `disappear_from` has ever been `reading` in this conversation. */
     had_read_timers?: boolean;
     /** Set if a merge of accounts has closed this direct conversation: the one that continues it. */
     continued_in?: Continuation;
@@ -388,7 +388,7 @@ export type ListedSession = {
 export type Media = {
     /** Base64 of up to 64 levels from 0 to 255. It makes the file a voice message. */
     waveform?: string;
-    /** The index of the video that this picture stands for. */
+    /** The index of the video whose thumbnail this picture is. */
     thumbnail_of?: number;
 };
 
@@ -550,7 +550,7 @@ export type ScheduledMessage = {
     message: SendMessage;
     /** The message's `media`, which clients of 0.3.0 would refuse inside it. Put it back to schedule the message again. */
     media?: (Media | null)[];
-    /** The message's `link`, likewise. */
+    /** The message's `link`. Put it back into `message` to schedule the message again. */
     link?: Link;
 };
 
@@ -699,7 +699,7 @@ export type ThreadMark = {
 export type Timer = {
     /** The seconds until the message disappears. */
     after_s: number;
-    /** What starts that time. */
+    /** What starts the timer. */
     from: TimerStart;
 };
 

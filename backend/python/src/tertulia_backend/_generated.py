@@ -117,7 +117,7 @@ class _ConversationSummary(TypedDict):
     conversation_id: str
     kind: ConversationKind
     closed: bool
-    """From its settings."""
+    """Whether the conversation is closed (its `closed` setting)."""
     members: int
     """The number of members."""
     created_by: str
@@ -136,9 +136,9 @@ class ConversationSummary(_ConversationSummary, total=False):
     user_ids: list[str]
     """The two users of a direct conversation."""
     type: str
-    """From its settings."""
+    """The conversation's `type` setting: the app's category for it, such as `match` or `order`."""
     key: str
-    """From its settings."""
+    """The app's key that distinguishes this direct conversation from others between the same two users."""
 
 
 DevicePlatform: TypeAlias = Literal["ios", "android", "web"]
@@ -267,7 +267,7 @@ class Media(_Media, total=False):
     waveform: str
     """Base64 of up to 64 levels from 0 to 255. It makes the file a voice message."""
     thumbnail_of: int
-    """The index of the video that this picture stands for."""
+    """The index of the video whose thumbnail this picture is."""
 
 
 Merged = TypedDict(
@@ -513,7 +513,7 @@ class ConversationSettings(_ConversationSettings, total=False):
     """A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `picture_url`, and those that only the back end sets."""
 
     had_read_timers: bool
-    """Whether timers here have ever been counted from reading."""
+    """Whether `disappear_from` has ever been `reading` in this conversation."""
     continued_in: Continuation
     """Set if a merge of accounts has closed this direct conversation: the one that continues it."""
     key: str
@@ -849,7 +849,7 @@ class ConversationRow(_ConversationRow, total=False):
     left_seq: int
     """The event that ended the user's membership. Absent while the user is a member."""
     deleted_seq: int
-    """The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the pair meets again."""
+    """The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the two users start the conversation again."""
     settings_seq: int
     """The `seq` of the conversation's settings, if it has any. If the client's copy is older, call `conversation:get`."""
     kept: Kept
@@ -882,6 +882,6 @@ class ReportDetails(TypedDict):
     comment: str | None
     """The reporter's words. They are dropped with the evidence."""
     note: str | None
-    """The words of whoever resolved the report."""
+    """The note that was given when the report was resolved."""
     evidence: ReportEvidence | None
-    """`null` once it is dropped."""
+    """`null` once the evidence has been deleted."""
