@@ -330,3 +330,20 @@ test("the page gets neither the chat's input nor an Escape that the chat has use
   await page.getByTestId("composer").press("Escape");
   assert.deepEqual(await page.evaluate(() => events), ["7", "Escape"]);
 });
+
+test("a chat stays at its end when its box narrows just after a message", async (context) => {
+  const { page, id, token } = await begin(context, '<tertulia-chat id="chat"></tertulia-chat>');
+  await set(page, { token, conversationId: id });
+  await load(page);
+  await messageWith(page, "Hello").waitFor();
+  await write(page, "Many words. ".repeat(200));
+  await isSent(page, "Many words.");
+  const below = await page.getByTestId("scroller").evaluate(async (scroller) => {
+    chat.style.width = "320px";
+    // The event of the scroll to a new message arrives in the next frame, before any resize is observed.
+    scroller.dispatchEvent(new Event("scroll"));
+    await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+    return scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight;
+  });
+  assert.ok(below < 2, `${below} px are below the box`);
+});

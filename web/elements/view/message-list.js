@@ -29,7 +29,7 @@ export const eventOfRow = (/** @type {Row} */ row) =>
 
 export class MessageList {
   /** The first row in view, and how far below the top it was, when the list had this width. */
-  #place = { anchor: /** @type {HTMLElement | undefined} */ (undefined), offset: 0, width: 0 };
+  #place = { anchor: /** @type {HTMLElement | undefined} */ (undefined), offset: 0, width: 0, isAtEnd: false };
   #surroundings;
   #list;
   #views;
@@ -79,6 +79,7 @@ export class MessageList {
     this.rows = rows;
     this.#views.show(rows);
     this.#restorePlace();
+    this.#place.isAtEnd &&= this.isAtEnd;
     const stops = this.#stops();
     const bottom = this.element.scrollTop + this.element.clientHeight;
     this.#makeStop(
@@ -118,10 +119,14 @@ export class MessageList {
   /** Notes where the list is. If its width has changed, and with it the height of its rows, it first goes back there. */
   #keepPlace() {
     const { element } = this;
-    if (element.clientWidth === 0) return void (this.#place.width = 0);
-    if (element.clientWidth !== this.#place.width) this.#restorePlace();
+    if (element.clientWidth === 0) return void Object.assign(this.#place, { width: 0, isAtEnd: false });
+    if (element.clientWidth !== this.#place.width) {
+      if (this.#place.isAtEnd) element.scrollTop = element.scrollHeight;
+      else this.#restorePlace();
+    }
     const anchor = this.#stops().find((it) => it.offsetTop >= element.scrollTop);
-    this.#place = { anchor, offset: (anchor?.offsetTop ?? 0) - element.scrollTop, width: element.clientWidth };
+    const offset = (anchor?.offsetTop ?? 0) - element.scrollTop;
+    this.#place = { anchor, offset, width: element.clientWidth, isAtEnd: this.isAtEnd };
   }
 
   #restorePlace() {
