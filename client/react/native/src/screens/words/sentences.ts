@@ -106,7 +106,7 @@ export function eventText(client: Client, t: Words, event: Event) {
   const person = (id: string) =>
     id === client.userId ? null : id === APP_ID ? t.theApp : isolated(nameOf(client, t, id));
   const who = person(sender);
-  // An owner among those who left is the one who inherits the group.
+  // A `left` event also lists the member who inherits the group, with the role of owner. That member stays.
   const heirs = event.kind === "left" ? members.filter(({ role }) => role === "owner") : [];
   const ids = members.filter((it) => !heirs.includes(it)).map((it) => it.user_id);
   const isOnly = (id: string) => ids.length === 1 && ids[0] === id;
