@@ -284,11 +284,10 @@ async fn placement(
     findings: &mut Findings,
 ) -> anyhow::Result<()> {
     let slot = snapshot.slot;
-    let wrong =
-        |what: String| Violation { check: Check::SearchPaths, store, slot, conversation: None, user: None, what };
+    let wrong = |what: String| Violation { check: Check::Places, store, slot, conversation: None, user: None, what };
     let mut rows = pin!(snapshot.rows(CONVERSATIONS).await?);
     while let Some(row) = rows.try_next().await? {
-        findings.checked(Check::SearchPaths, 1);
+        findings.checked(Check::Places, 1);
         let id = conversation(&row, 0)?;
         let belongs = slots.of_conversation(id);
         if belongs != slot {
@@ -310,7 +309,7 @@ async fn placement(
     }
     let mut rows = pin!(snapshot.rows(USERS).await?);
     while let Some(row) = rows.try_next().await? {
-        findings.checked(Check::SearchPaths, 1);
+        findings.checked(Check::Places, 1);
         let id = user(&row, 0)?;
         let belongs = slots.of_user(id);
         if belongs != slot {

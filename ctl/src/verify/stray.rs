@@ -55,7 +55,7 @@ pub async fn check(
                 Err(error) => Err(error),
             };
             match looked {
-                Ok(tables) if look == 0 => findings.checked(Check::SearchPaths, tables),
+                Ok(tables) if look == 0 => findings.checked(Check::Places, tables),
                 Ok(_) => {}
                 Err(error) => drop(failed.insert(id, error)),
             }
@@ -71,7 +71,7 @@ pub async fn check(
         left = Some(found);
     }
     for ((store, slot), what) in left.into_iter().flatten() {
-        findings.add(Violation { check: Check::SearchPaths, store, slot, conversation: None, user: None, what });
+        findings.add(Violation { check: Check::Places, store, slot, conversation: None, user: None, what });
     }
     failed
 }
