@@ -20,7 +20,7 @@ use super::{
     user_column, user_from,
 };
 
-/// Reads one slot, by primary key.
+/// Reads the bans of several conversations in one slot, by primary key.
 const BANNED: &str = "SELECT want.ord, c.banned FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN conversation c ON c.slot = $1 AND c.id = want.id AND c.banned IS NOT NULL";
 

@@ -229,7 +229,7 @@ impl Found {
                     then.collect()
                 } else {
                     let sender = Recipient { user: event.record.sender, membership: Membership::Stays };
-                    // The member list can be long if the group became large in this page, so stop once all mentioned
+                    // All members were loaded if the group became large among these events, so stop once the mentioned
                     // users are found.
                     let mentioned = then.filter(|it| it.user != sender.user && self.mentioned.users.contains(&it.user));
                     let mentioned = mentioned.take(self.mentioned.users.len());

@@ -122,7 +122,7 @@ impl Reattachment {
         misplaced
     }
 
-    /// Makes one attempt for each session and subscription. If any fails, returns only when the retry is due.
+    /// Tries once to attach each session and subscription to the node. After a failure, waits until the retry is due.
     async fn round(&self, node: NodeId, misplaced: Misplaced, wait: Duration) -> (NodeId, RoundEnd) {
         let mut changes = self.routes.changes();
         let (sessions, mut failed) = (misplaced.sessions.len(), 0_usize);

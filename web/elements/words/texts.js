@@ -1,4 +1,4 @@
-// The texts in the page's language: the phone's JSON files, and under `web` what only the elements need.
+// The texts in the page's language: the React Native kit's JSON files, and under `web` what only the elements need.
 
 import phone from "../texts/phone/en.json" with { type: "json" };
 import encryption from "../texts/encryption/en.json" with { type: "json" };

@@ -154,7 +154,7 @@ struct StoreLine {
     queued_bytes: u64,
     commit: Option<Percentiles>,
     size_bytes: Option<u64>,
-    /// Nodes that answer, and get no answer from the store.
+    /// Running nodes that cannot reach the store.
     unreachable_from: Vec<NodeId>,
 }
 

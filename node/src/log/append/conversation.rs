@@ -257,7 +257,7 @@ impl Conversation {
         }
     }
 
-    /// The known present members.
+    /// The cached members who have not left.
     pub fn present(&self) -> impl Iterator<Item = (UserId, &Member)> {
         self.members.iter().filter_map(|(user, member)| Some((*user, member.as_ref()?)))
     }
