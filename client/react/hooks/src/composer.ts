@@ -26,6 +26,8 @@ export class ComposerModel {
   #cursor = Infinity;
   #error: ComposerError | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  /** The draft could not be saved, because the client did not have the conversation yet. */
+  #awaitsConversation = false;
 
   constructor(client: Client, id: string, thread?: string) {
     this.#client = client;
@@ -37,7 +39,7 @@ export class ComposerModel {
       (expireAt) => this.#state(expireAt),
       (isWatched) => {
         this.isWatched = isWatched;
-        if (this.#timer && (!isWatched || client.isInBackground)) this.#save();
+        if (this.#awaitsConversation || (this.#timer && (!isWatched || client.isInBackground))) this.#save();
         if (!isWatched) this.#sendTyping(false);
       },
     );
@@ -181,6 +183,7 @@ export class ComposerModel {
   #save() {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    this.#awaitsConversation = !this.#conversation;
     if (this.#conversation) this.#draft.save(this.#conversation);
   }
 

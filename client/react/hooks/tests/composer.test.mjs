@@ -209,3 +209,16 @@ test("the message that a draft answers follows its edits", async (t) => {
   server.commit(server.conversation(DIRECT), ME, { kind: "edit", message_id: id, message_seq: seq, content: "ready" });
   await until("the new text", () => field.now.replyTo?.text === "ready");
 });
+
+test("text that is typed before the client has the conversation is stored once it arrives", async (t) => {
+  const { server, answers, open, connect } = await stage(t);
+  answers["conversation:keep"] = ({ change }) => ok({ kept: { version: 1, ...change } });
+  server.write(ANA, ME, "question");
+  const client = await open();
+  const early = hook(t, client, () => useComposer(DIRECT));
+  early.now.setText("too early");
+  early.unmount();
+  early.give();
+  await connect(client);
+  await until("the draft is stored", () => client.conversation(DIRECT)?.kept.draft === "too early");
+});

@@ -149,7 +149,11 @@ async function play(world, devices, peer, log) {
   for (const it of [device, ...devices, peer]) {
     it.close();
     it.setOffline(false);
-    await eventually(() => assert.ok(it.isAtRest, `${it.name} comes to rest`));
+    const comesToRest = () => eventually(() => assert.ok(it.isAtRest, `${it.name} comes to rest`));
+    await comesToRest();
+    // Text that was typed while the device lacked a conversation is saved when its composer is next shown.
+    for (const id of world.ids) it.composerOf(id).view.subscribe(() => {})();
+    await comesToRest();
     await sleep(200);
   }
 }
