@@ -225,6 +225,32 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     assert.ok(await isInView(messageWith(otherDevice, "Read before")));
   });
 
+  test("a redraw between scrolling up and the scroll event does not return to the end", async (context) => {
+    const { page } = await ofAnaAndBruno(context, {}, (ana, bruno) =>
+      ana.writeMany(bruno, 40, (number) => `Note ${number}.`),
+    );
+    await messageWith(page, "Note 1.").waitFor();
+    assert.ok(await isInView(messageWith(page, "Note 40.")));
+    await page.getByTestId("scroller").evaluate((it) => {
+      it.scrollTop = 0;
+      // A changed option redraws before the next frame.
+      messenger().host.scheme = "dark";
+    });
+    await page.getByTestId("jump-latest").waitFor();
+    assert.ok(await isInView(messageWith(page, "Note 1.")));
+  });
+
+  test("new messages are followed while a long draft is typed", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context, {}, (ana, bruno) =>
+      ana.writeMany(bruno, 40, (number) => `Note ${number}.`),
+    );
+    await messageWith(page, "Note 1.").waitFor();
+    await page.getByTestId("composer").fill("A line\n".repeat(7));
+    await page.getByTestId("composer").pressSequentially("The last", { delay: 50 });
+    await bruno.write(ana, "Meanwhile");
+    assert.ok(await isInView(messageWith(page, "Meanwhile")));
+  });
+
   test("a click on a result counts although the results are shown anew while the button is down", async (context) => {
     const { page } = await ofAnaAndBruno(context);
     await page.keyboard.press("Control+k");

@@ -48,6 +48,7 @@ export class ConversationLog {
 
   render() {
     const conversation = this.#conversation;
+    if (this.#list.hasLeftEnd) this.#follows = false;
     // What comes while the user looks elsewhere gets a line of its own.
     if (isIdle() && conversation.unread > 0) this.#moveLine();
     this.#showRows();
@@ -58,6 +59,7 @@ export class ConversationLog {
 
   /** The user skips what is unread. */
   toLatest() {
+    this.#list.scrollToEndOr();
     this.#follows = true;
     if (this.#client.shown === this.#conversation) this.#client.markRead();
     this.render();

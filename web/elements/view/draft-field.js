@@ -88,8 +88,11 @@ export class DraftField {
   }
 
   #resize() {
-    const { style } = this.element;
+    const { style, parentElement: line } = this.element;
+    // If the line shrank while the text is measured, the messages above it would scroll away from their end.
+    line?.style.setProperty("min-height", `${line.offsetHeight}px`);
     style.height = "";
     if (this.element.value && this.element.scrollHeight > 0) style.height = `${this.element.scrollHeight}px`;
+    line?.style.removeProperty("min-height");
   }
 }

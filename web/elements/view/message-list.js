@@ -28,8 +28,8 @@ export const eventOfRow = (/** @type {Row} */ row) =>
   row.type === "message" ? row.event : row.type === "replies" ? row.last.event : null;
 
 export class MessageList {
-  /** The first row in view, and how far below the top it was, when the list had this width. */
-  #place = { anchor: /** @type {HTMLElement | undefined} */ (undefined), offset: 0, width: 0, isAtEnd: false };
+  /** The first row in view, and how far below the top it was, when the list had this width and scroll position. */
+  #place = { anchor: /** @type {HTMLElement | undefined} */ (undefined), offset: 0, width: 0, top: 0, isAtEnd: false };
   #surroundings;
   #list;
   #views;
@@ -74,6 +74,12 @@ export class MessageList {
     return scrollHeight - scrollTop - clientHeight < NEAR_END_PX;
   }
 
+  /** Whether it was just scrolled away from the end. The `scroll` event comes only with the next frame. */
+  get hasLeftEnd() {
+    const { clientWidth, scrollTop } = this.element;
+    return clientWidth === this.#place.width && scrollTop < this.#place.top && !this.isAtEnd;
+  }
+
   show(/** @type {Row[]} */ rows) {
     this.#keepPlace();
     this.rows = rows;
@@ -87,8 +93,11 @@ export class MessageList {
     );
   }
 
-  /** Scrolls to the end, but not past `firstUnread`. */
-  scrollToEndOr(/** @type {Row | undefined} */ firstUnread) {
+  /**
+   * Scrolls to the end, but not past `firstUnread`.
+   * @param {Row} [firstUnread]
+   */
+  scrollToEndOr(firstUnread) {
     this.element.scrollTop = firstUnread ? this.#topOf(firstUnread) - ABOVE_UNREAD_PX : this.element.scrollHeight;
     this.#keepPlace();
   }
@@ -126,13 +135,14 @@ export class MessageList {
     }
     const anchor = this.#stops().find((it) => it.offsetTop >= element.scrollTop);
     const offset = (anchor?.offsetTop ?? 0) - element.scrollTop;
-    this.#place = { anchor, offset, width: element.clientWidth, isAtEnd: this.isAtEnd };
+    this.#place = { anchor, offset, width: element.clientWidth, top: element.scrollTop, isAtEnd: this.isAtEnd };
   }
 
   #restorePlace() {
     const { anchor, offset } = this.#place;
     const top = anchor?.isConnected ? anchor.offsetTop - offset : this.element.scrollTop;
     if (Math.abs(top - this.element.scrollTop) >= 1) this.element.scrollTop = top;
+    this.#place.top = this.element.scrollTop;
   }
 
   #stops() {

@@ -54,6 +54,7 @@ export class ThreadPanel {
   }
 
   render() {
+    if (this.#list.hasLeftEnd) this.#follows = false;
     this.#composer.render();
     showExcerpt(this.#list, [this.#excerpt]);
     if (this.#lacksUnread && !this.#excerpt.getSnapshot().error) this.#excerpt.loadOlder();
@@ -109,6 +110,7 @@ export class ThreadPanel {
 
   #toLatest() {
     this.#mark(this.#events.at(-1));
+    this.#list.scrollToEndOr();
     this.#follows = true;
   }
 
