@@ -1,8 +1,10 @@
 // The chat page as people use it, in Chromium, on a real cluster with a bucket. tests/cluster/tests/web/page.rs runs this.
 
 import assert from "node:assert/strict";
+import { openAsBlob } from "node:fs";
 import { after, describe, test } from "node:test";
 
+import { withoutLocation } from "../../web/elements/model/location.js";
 import { launch } from "./support/chromium.mjs";
 import {
   PHONE,
@@ -23,6 +25,8 @@ after(() => browser.close());
 
 /** A picture of one pixel. */
 const PNG = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==";
+
+const LOCATED_PHOTO = `${import.meta.dirname}/../../web/elements/tests/located/photo.jpg`;
 
 /** Ana has her conversation with Bruno open. The test fails on any complaint of her console that it does not remove. */
 async function ofAnaAndBruno(context, options, prepare = (ana, bruno) => bruno.write(ana, "Hello")) {
@@ -249,6 +253,31 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await page.getByTestId("composer").pressSequentially("The last", { delay: 50 });
     await bruno.write(ana, "Meanwhile");
     assert.ok(await isInView(messageWith(page, "Meanwhile")));
+  });
+
+  test("a photo arrives without its coordinates, and before a text that was sent while it was prepared", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context);
+    await page.evaluate(() => {
+      const [decode, released] = [createImageBitmap, new Promise((resolve) => (globalThis.release = resolve))];
+      globalThis.createImageBitmap = (file) => released.then(() => decode(file));
+    });
+    await page.getByTestId("file-input").setInputFiles(LOCATED_PHOTO);
+    await write(page, "The bike");
+    await write(page, "Do you like it?");
+    await page.evaluate(() => globalThis.release());
+
+    const other = await pageOf(context, bruno);
+    const download = other.waitForRequest(/X-Amz-Signature/);
+    await openConversation(other, ana.name);
+    await other.getByTestId("message").nth(2).waitFor();
+    assert.deepEqual(await other.getByTestId("message-text").allTextContents(), [
+      "Hello",
+      "The bike",
+      "Do you like it?",
+    ]);
+    await other.waitForFunction(() => messenger().querySelector("[data-testid=picture]").naturalWidth > 0);
+    const expected = await withoutLocation(await openAsBlob(LOCATED_PHOTO, { type: "image/jpeg" }));
+    assert.deepEqual(await (await fetch((await download).url())).arrayBuffer(), await expected.arrayBuffer());
   });
 
   test("a click on a result counts although the results are shown anew while the button is down", async (context) => {

@@ -1,6 +1,7 @@
 // Measures a picture, a video or a sound before it is sent, so that recipients can lay it out before they download it.
 
 import { rgbaToThumbHash, thumbHashToDataURL } from "../vendor/thumbhash.js";
+import { withoutLocation } from "./location.js";
 
 /** @import { NewFile } from "../tertulia-client/index.js" */
 /** @typedef {{ width: number, height: number }} Size */
@@ -16,7 +17,9 @@ const DECODE_TIMEOUT_MS = 5_000;
  */
 export async function describeFile(file) {
   const details = await detailsOf(file).catch(() => ({}));
-  return { source: file, name: file.name, content_type: file.type || undefined, size: file.size, ...details };
+  // If the file cannot be read, the outbox reports it.
+  const source = await withoutLocation(file).catch(() => file);
+  return { source, name: file.name, content_type: file.type || undefined, size: file.size, ...details };
 }
 
 /** @param {string} [thumbhash] in base64, as a sender chose it */

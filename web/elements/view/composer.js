@@ -43,6 +43,8 @@ export class Composer {
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
   /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
   #mode = null;
+  /** @type {Promise<NewFile[]> | undefined} the files of the last message, until they and all earlier ones are prepared */
+  #preparing;
 
   /** @type {number | undefined} */
   #typingTimer;
@@ -341,7 +343,14 @@ export class Composer {
   async #enqueue(message, attached) {
     const tempId = this.#app.client.newTempId();
     try {
-      if (attached.length > 0) message.files = await Promise.all(attached.map((it) => it.described));
+      // A text waits too, or it would overtake the video before it.
+      if (attached.length > 0 || this.#preparing) {
+        const files = Promise.all([this.#preparing, ...attached.map((it) => it.described)]).then(([, ...own]) => own);
+        this.#preparing = files;
+        const prepared = await files;
+        if (this.#preparing === files) this.#preparing = undefined;
+        if (prepared.length > 0) message.files = prepared;
+      }
       await this.#app.client.send(this.#conversation, message, { tempId });
     } catch (error) {
       if (this.#app.client.unsent.some(({ data }) => data.temp_id === tempId)) return;
