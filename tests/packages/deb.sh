@@ -75,14 +75,20 @@ rm /etc/tertulia/backup.env
 
 step "the backup is restored into an empty database"
 equal 6 "$(chat "$KEY")"
-tertulia-setup --stop
-rm -r /var/lib/tertulia/node-1
-(cd / && runuser -u postgres -- psql -Xq -p 7432 -c "DROP DATABASE tertulia" -c "CREATE DATABASE tertulia OWNER tertulia")
-"$HERE/run-unit" tertulia-server@1 >/var/log/tertulia/restored.log 2>&1 &
-tertuliactl restore "$backup"
+# shellcheck disable=SC2317 # the manual's commands call it
+systemctl() { "$HERE/run-unit" "$2" >/var/log/tertulia/restored.log 2>&1 & }
+BACKUP=$backup eval "$(block docs/operate/backups.md 1)"
+unset -f systemctl
+eventually curl --fail "$ROUTER/health/ready"
 kill $! && wait $!
 tertulia-setup
 equal 6 "$(chat "$KEY")"
+
+step "the CA is replaced"
+mv /etc/tertulia/pki leaked
+tertulia-setup
+if tertuliactl --set "tls.dir=$PWD/leaked" status; then fail "the old operator's certificate is accepted"; fi
+equal 8 "$(chat "$KEY")"
 
 step "removing stops the server, and purging deletes the keys but no data"
 pid=$(server_pid)
@@ -95,5 +101,5 @@ step "a new installation continues with the database, even without the node's fo
 rm -r /var/lib/tertulia
 dpkg --install tertulia.deb
 tertulia-setup --secret-file "$KEY" "${CLAIMS[@]}"
-equal 8 "$(chat "$KEY")"
+equal 10 "$(chat "$KEY")"
 step "done"

@@ -18,6 +18,12 @@ fail() { echo "$*" >&2 && return 1; }
 buildah() { command buildah --root /run/containers-root --runroot /run/containers-run --storage-driver vfs "$@"; }
 package() { "$CHECKOUT/scripts/package" --out "$PWD" "$@" && sha256sum --check --quiet SHA256SUMS; }
 
+# block PAGE N: the page's Nth code block that names the running test.
+block() {
+    awk -v marker="tested: tests/packages/${0##*/}" -v n="$2" \
+        'index($0, marker) { found++; getline; inside = found == n; next } /^```/ { inside = 0 } inside' "$CHECKOUT/$1"
+}
+
 # equal EXPECTED ACTUAL
 equal() { [[ $1 == "$2" ]] || fail "expected '$1', found '$2'"; }
 

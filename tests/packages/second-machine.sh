@@ -5,11 +5,7 @@
 # shellcheck source=tests/packages/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-# block N: the Nth block that names this test.
-block() {
-    awk -v n="$1" '/tested: .*second-machine/ { found++; getline; inside = found == n; next } /^```/ { inside = 0 } inside' \
-        "$CHECKOUT/docs/operate/production.md"
-}
+PAGE=docs/operate/production.md
 serves_slots() { curl --silent "http://$1:7201/metrics" | grep '^tertulia_node_slots_serving.* [1-9]'; }
 
 step "one machine, with messages"
@@ -22,7 +18,7 @@ step "the first machine is opened"
 ip link add lan type bridge
 ip address add 10.0.0.1/24 dev lan
 ip link set lan up
-{ block 1 && block 2; } >first.sh
+{ block "$PAGE" 1 && block "$PAGE" 2; } >first.sh
 bash -euo pipefail first.sh
 equal 4 "$(chat jwt.secret http://10.0.0.1:8001)"
 equal "" "$(tar -tf /root/tertulia.tar | grep -E '(ca|operator|node-1)\.key|jwt\.key' || true)"
@@ -35,7 +31,7 @@ add_machine() {
     cat >"machine-$1.sh" <<END
 for folder in /etc/tertulia /var/lib/tertulia /run/postgresql; do mount -t tmpfs none \$folder; done
 systemctl() { exec "$HERE/run-unit" "\$3"; }
-$(block 3)
+$(block "$PAGE" 3)
 END
     ip netns exec "machine-$1" bash -euo pipefail "machine-$1.sh" >"/var/log/tertulia/machine-$1.log" 2>&1 &
     eventually curl --fail "http://10.0.0.$1:7401/health/ready"
