@@ -473,9 +473,11 @@ def faults():
         for name in unknown_metrics(expressions, declared):
             yield f"{file}: no metrics.rs and no rule has {name}"
     yield from strangers_to_the_cluster()
-    told = set(re.findall(r"(?m)^\| `(Tertulia\w+)` \|", (REPOSITORY / "docs" / "operate" / "recovery.md").read_text()))
-    for name in sorted(told ^ set(re.findall(r"- alert: (\w+)", (PROMETHEUS / "alerts.yml").read_text()))):
-        yield f"{name}: either alerts.yml or the section Alerts of docs/operate/recovery.md does not have it"
+    rows = re.findall(r"(?m)^\| (\**)`(Tertulia\w+)`\** \|", (REPOSITORY / "docs" / "operate" / "recovery.md").read_text())
+    documented = {(name, "critical" if bold else "warning") for bold, name in rows}
+    defined = set(re.findall(r"(?s)- alert: (\w+).*?severity: (\w+)", (PROMETHEUS / "alerts.yml").read_text()))
+    for name, severity in sorted(documented ^ defined):
+        yield f"{name} ({severity}): either alerts.yml or the section Alerts of docs/operate/recovery.md does not have it"
 
 
 def strangers_to_the_cluster():
