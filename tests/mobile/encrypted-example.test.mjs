@@ -108,7 +108,7 @@ test("a group lasts through an offline restart, a removed member and a new phone
 
   await messageWith(page, secret("first")).waitFor();
   await page.waitForFunction(() => globalThis.messenger().querySelector("[data-testid=picture]")?.naturalWidth > 100);
-  await page.getByRole("button", { name: "Play", exact: true }).click();
+  await page.getByRole("button", { name: "Play, Voice message" }).click();
   await page.waitForFunction(() => globalThis.messenger().querySelector("audio")?.currentTime > 0);
   await Promise.all([brunos, carlas].map((it) => reads(it, id, secret("first"))));
   await page.getByTestId("file-input").setInputFiles(photo);
