@@ -103,7 +103,7 @@ impl Window {
         self.last == Seq::ZERO
     }
 
-    /// The last event that is held or cleared.
+    /// The last event that the device has stored, or that the user has cleared.
     pub fn end(&self) -> Seq {
         self.last.max(self.cleared)
     }

@@ -1,4 +1,4 @@
-//! The lines of a slot's users, marks and blocks.
+//! The export's lines for a slot's users, their read marks and their blocks.
 
 use tertulia_wire::{
     Open,

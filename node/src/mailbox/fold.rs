@@ -204,8 +204,8 @@ fn before(row: &InboxRow, event: &EventFacts) -> InboxRow {
     }
 }
 
-/// Folds in the missing events that could be fetched. A row's values are absolute, so it is correct except for the
-/// start and the read marks that still-missing events would imply.
+/// Folds in the missing events that could be fetched. A row holds positions in the log, not sums, so an event that is still
+/// missing can only leave `joined_seq` or the read marks wrong.
 pub fn fill(
     row: Option<&InboxRow>,
     user: UserId,

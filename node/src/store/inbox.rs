@@ -42,7 +42,7 @@ const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.
                           array_agg(x.joined_seq) FILTER (WHERE x.large AND x.left_seq IS NULL) AS joined, \
                           array_agg(x.fields) FILTER (WHERE x.large AND x.left_seq IS NULL) AS fields \
                    FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m";
-/// Uses the primary key's prefix (slot, user_id). [`StoredInboxRow::summary`] has the same rule.
+/// Uses the primary key's prefix (slot, user_id). Counts unread messages as [`StoredInboxRow::summary`] does.
 const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, \
             CASE WHEN x.left_seq IS NULL THEN greatest(x.last_message_no - x.read_message_no, 0) ELSE 0 END \
      FROM inbox x WHERE x.slot = $1 AND x.user_id = $2 AND NOT (x.large AND x.left_seq IS NULL)";

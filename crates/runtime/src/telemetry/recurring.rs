@@ -27,7 +27,7 @@ struct FailureStreak {
     failures: u64,
 }
 
-/// A report to log.
+/// A summary of a repeating failure, for the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Trouble {
     /// The number of failures since they began.

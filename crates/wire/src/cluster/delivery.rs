@@ -96,8 +96,8 @@ pub enum Membership {
 }
 
 impl Membership {
-    /// The value for a recipient who remains a member. Mailboxes remember `joined_seq` for a large group, whose events
-    /// name no recipients.
+    /// The value for a recipient who remains a member. It carries `joined_seq` if the event edits a message from before that,
+    /// and when the group becomes large: its later events name no recipients, so the mailbox must remember it.
     pub fn of_member(joined_seq: Seq, event: &EventRecord, size: GroupSize) -> Self {
         let has_become_large = size == GroupSize::Large && event.kind == EventKind::Joined;
         if has_become_large || event.edits_before(joined_seq) { Self::StaysSince(joined_seq) } else { Self::Stays }

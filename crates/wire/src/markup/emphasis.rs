@@ -14,7 +14,7 @@ const AFTER_CLOSING: &str = ".,;:!?)]\"'-";
 
 pub enum Token {
     Node(Node),
-    /// Adjacent marks, such as `**_`, and what their neighbours allow them to do.
+    /// Adjacent marks, such as `**_`, and whether the characters around them let them open or close emphasis.
     Cluster {
         marks: String,
         opens: bool,
