@@ -85,7 +85,9 @@ tertulia-setup
 equal 6 "$(chat "$KEY")"
 
 step "the CA is replaced"
-mv /etc/tertulia/pki leaked
+cp -a /etc/tertulia/pki leaked
+tertuliactl --set "tls.dir=$PWD/leaked" status
+rm -r /etc/tertulia/pki
 tertulia-setup
 if tertuliactl --set "tls.dir=$PWD/leaked" status; then fail "the old operator's certificate is accepted"; fi
 equal 8 "$(chat "$KEY")"
