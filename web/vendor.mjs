@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-import { buildSync, transformSync } from "esbuild";
+import { buildSync } from "esbuild";
 
 /** Newer ones are empty boxes on many systems. */
 const EMOJI_VERSION_MAX = 14;
@@ -34,13 +34,6 @@ function bundle(name, exports, licence) {
   return `/*! ${name}\n${licence}*/\n// @ts-nocheck\n${text}`;
 }
 
-/** A module of the React Native package that has no imports, as JavaScript. */
-function ofThePhone(path) {
-  const source = readFileSync(new URL(`../client/react/native/src/${path}`, import.meta.url), "utf8");
-  const { code } = transformSync(source, { loader: "ts", minify: true, format: "esm" });
-  return `// Generated from tertulia-react-native's ${path}.\n// @ts-nocheck\n${code}`;
-}
-
 const parserLicences = () => `${read("@messageformat/parser/LICENSE")}\nmoo\n${read("moo/LICENSE")}`;
 /** Its package names the MIT licence, and lacks the text. */
 const thumbHashLicence = () => read("linkify-it/LICENSE").replace(/^Copyright.*/m, "Copyright (c) 2023 Evan Wallace");
@@ -52,7 +45,6 @@ export const vendored = () => ({
   "vendor/emoji.js": emoji(),
   "vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
   "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
-  "vendor/video-metadata.js": ofThePhone("provider/expo/video-metadata.ts"),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.
   [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),

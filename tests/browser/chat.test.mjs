@@ -1,10 +1,10 @@
 // The chat page as people use it, in Chromium, on a real cluster with a bucket. tests/cluster/tests/web/page.rs runs this.
 
 import assert from "node:assert/strict";
-import { openAsBlob } from "node:fs";
+import { openAsBlob, readFileSync } from "node:fs";
 import { after, describe, test } from "node:test";
 
-import { withoutLocation } from "../../web/elements/model/location.js";
+import { withoutLocation } from "../../client/typescript/src/location/index.js";
 import { launch } from "./support/chromium.mjs";
 import {
   PHONE,
@@ -26,7 +26,7 @@ after(() => browser.close());
 /** A picture of one pixel. */
 const PNG = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==";
 
-const LOCATED_PHOTO = `${import.meta.dirname}/../../web/elements/tests/located/photo.jpg`;
+const LOCATED_PHOTO = `${import.meta.dirname}/../../client/typescript/tests/located/photo.jpg`;
 
 /** Ana has her conversation with Bruno open. The test fails on any complaint of her console that it does not remove. */
 async function ofAnaAndBruno(context, options, prepare = (ana, bruno) => bruno.write(ana, "Hello")) {
@@ -278,6 +278,36 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await other.waitForFunction(() => messenger().querySelector("[data-testid=picture]").naturalWidth > 0);
     const expected = await withoutLocation(await openAsBlob(LOCATED_PHOTO, { type: "image/jpeg" }));
     assert.deepEqual(await (await fetch((await download).url())).arrayBuffer(), await expected.arrayBuffer());
+  });
+
+  test("a photo without a type loses its coordinates, and a video that cannot lose them is not sent", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context);
+    const attach = (name, bytes) =>
+      page.getByTestId("file-input").evaluate(
+        (input, [name, bytes]) => {
+          const data = new DataTransfer();
+          data.items.add(new File([Uint8Array.from(bytes)], name));
+          Object.assign(input, { files: data.files }).dispatchEvent(new Event("change"));
+        },
+        [name, [...bytes]],
+      );
+    await attach("IMG_0001.MOV", Buffer.from("\0\0\0\x10ftypqt  \0\0\0\0\0\0\0\x02 +40.41-003.70/"));
+    const upload = page.getByTestId("upload");
+    await upload.getByText("its location could not be removed").waitFor();
+    await write(page, "The bike");
+    await page.getByTestId("composer-error").getByText("its location could not be removed").waitFor();
+    assert.equal(await page.getByTestId("composer").inputValue(), "The bike");
+
+    await upload.getByRole("button").click();
+    await attach("IMG_0002.JPG", readFileSync(LOCATED_PHOTO));
+    await page.getByTestId("composer").press("Enter");
+    const other = await pageOf(context, bruno);
+    const download = other.waitForRequest(/X-Amz-Signature/);
+    await openConversation(other, ana.name);
+    await messageWith(other, "The bike").waitFor();
+    assert.deepEqual(await other.getByTestId("message-text").allTextContents(), ["Hello", "The bike"]);
+    const received = Buffer.from(await (await fetch((await download).url())).arrayBuffer());
+    assert.deepEqual([received.includes("Pinhole"), received.includes("40,25.")], [true, false]);
   });
 
   test("a click on a result counts although the results are shown anew while the button is down", async (context) => {

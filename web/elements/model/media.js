@@ -1,7 +1,7 @@
 // Measures a picture, a video or a sound before it is sent, so that recipients can lay it out before they download it.
 
+import { withoutLocation } from "../tertulia-client/location/index.js";
 import { rgbaToThumbHash, thumbHashToDataURL } from "../vendor/thumbhash.js";
-import { withoutLocation } from "./location.js";
 
 /** @import { NewFile } from "../tertulia-client/index.js" */
 /** @typedef {{ width: number, height: number }} Size */
@@ -11,14 +11,13 @@ const THUMBNAIL_SIDE = 720;
 const DECODE_TIMEOUT_MS = 5_000;
 
 /**
- * A file that the browser cannot decode is sent without details.
+ * A file that the browser cannot decode is sent without details. Rejects if the file's location cannot be erased.
  * @param {File} file
  * @returns {Promise<NewFile>}
  */
 export async function describeFile(file) {
+  const source = await withoutLocation(file);
   const details = await detailsOf(file).catch(() => ({}));
-  // If the file cannot be read, the outbox reports it.
-  const source = await withoutLocation(file).catch(() => file);
   return { source, name: file.name, content_type: file.type || undefined, size: file.size, ...details };
 }
 

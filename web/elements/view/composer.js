@@ -43,7 +43,7 @@ export class Composer {
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
   /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
   #mode = null;
-  /** @type {Promise<NewFile[]> | undefined} the files of the last message, until they and all earlier ones are prepared */
+  /** @type {Promise<unknown> | undefined} the files of the last message, until they and all earlier ones are prepared or refused */
   #preparing;
 
   /** @type {number | undefined} */
@@ -345,11 +345,12 @@ export class Composer {
     try {
       // A text waits too, or it would overtake the video before it.
       if (attached.length > 0 || this.#preparing) {
-        const files = Promise.all([this.#preparing, ...attached.map((it) => it.described)]).then(([, ...own]) => own);
-        this.#preparing = files;
-        const prepared = await files;
-        if (this.#preparing === files) this.#preparing = undefined;
-        if (prepared.length > 0) message.files = prepared;
+        const files = Promise.all(attached.map((it) => it.described));
+        const turn = (this.#preparing = Promise.allSettled([this.#preparing, files]));
+        const [, own] = await turn;
+        if (this.#preparing === turn) this.#preparing = undefined;
+        if (own.status === "rejected") throw own.reason;
+        if (own.value.length > 0) message.files = own.value;
       }
       await this.#app.client.send(this.#conversation, message, { tempId });
     } catch (error) {

@@ -80,11 +80,13 @@ export class TrayView {
     };
     const preview = src ? h("img", { src, alt: "", onload, onerror }) : icons.file();
     const onclick = () => (this.files = this.files.filter((it) => it !== attached));
+    const note = h("small", { role: "status" }, sizeText(size));
+    attached.described.catch((error) => fill(note, refusalText(error)).classList.add("refusal"));
     return h(
       "li",
       { class: "upload", testid: "upload" },
       preview,
-      h("span", { class: "titles" }, h("span", {}, name), h("small", {}, sizeText(size))),
+      h("span", { class: "titles" }, h("span", {}, name), note),
       iconButton(format(t.remove, { name }), icons.close, { onclick }),
     );
   }

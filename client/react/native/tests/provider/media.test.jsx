@@ -5,8 +5,8 @@ import fs from "node:fs";
 import { fileURLToPath } from "node:url";
 import { Platform } from "react-native";
 
+import { expoFiles } from "../../src/provider/expo/files";
 import { installed } from "../../src/provider/expo/installed";
-import { metadataPatches } from "../../src/provider/expo/video-metadata";
 import { mount } from "./mount";
 import { offlineAna } from "./offline";
 
@@ -120,16 +120,34 @@ test("a recording needs the camera, and is sent although it has no first frame",
   expect([file.name, file.thumbnail, String(bytesOf(file))]).toEqual(["video.mov", undefined, "not a video"]);
 });
 
-test("a video that is cut off anywhere is never patched beyond its end", async () => {
-  const long = Buffer.concat([Buffer.from("\0\0\0\x01mdat\0\0\0\0\0\0\0\x14abcd", "latin1"), box("udta", "here")]);
-  const patchesOf = (bytes) => metadataPatches((at, length) => bytes.subarray(at, at + length), bytes.length);
-  expect(await patchesOf(long)).toMatchObject([{ offset: 20 }]);
-  for (const whole of [VIDEO, long]) {
-    for (let size = 0; size < whole.length; size++) {
-      for (const { offset, bytes } of await patchesOf(whole.subarray(0, size)))
-        expect(offset + bytes.length).toBeLessThanOrEqual(size);
-    }
-  }
+test("a video whose location cannot be erased is refused, and no copy stays", async () => {
+  const { native } = await mount(ana);
+  phone.photos = [{ ...video, bytes: Buffer.from(VIDEO).fill(1, VIDEO.indexOf("moov"), VIDEO.indexOf("trak")) }];
+  await expect(native.pickMedia()).rejects.toMatchObject({ code: "location_not_erased" });
+  phone.photos = [video];
+  phone.isDiskFull = true;
+  await expect(native.pickMedia()).rejects.toMatchObject({ code: "location_not_erased" });
+  expect(phone.filesWith("48.85N")).toEqual([]);
+});
+
+test("an animation and a file lose their location, and the user's own file keeps it", async () => {
+  Platform.OS = "android";
+  const { native } = await mount(ana);
+  phone.photos = [{ head: webp("VP8X", "\x12 <exif:GPSLatitude>48,51N<"), width: 512, height: 512, pixels: "a cat" }];
+  phone.document = "holiday";
+  fs.writeFileSync(`${phone.root}/holiday`, VIDEO);
+  const [[animation], [file]] = [await native.pickPhotos(), await native.pickFiles()];
+  expect(String(bytesOf(animation))).toContain("<exif:GPSLatitude>00,00N<");
+  expect([bytesOf(file).length, phone.filesWith("48.85N")]).toEqual([VIDEO.length, ["holiday"]]);
+  fs.rmSync(`${phone.root}/holiday`);
+});
+
+test("a file has its bytes once the store has kept it", async () => {
+  const store = expoFiles(installed.fileSystem, "kept");
+  await store.keep("encrypted", Uint8Array.of(1, 2));
+  expect([...(await store.read("encrypted"))]).toEqual([1, 2]);
+  await store.keepPrivately("decrypted", Uint8Array.of(3));
+  expect([...bytesOf({ uri: await store.uri("decrypted") })]).toEqual([3]);
 });
 
 test("a recording moves to the folder that a sign-out empties", async () => {

@@ -2,8 +2,6 @@
 
 import { rgbaToThumbHash } from "thumbhash";
 
-import { metadataPatches, type ReadBytes } from "./video-metadata";
-
 const DECODE_TIMEOUT_MS = 10_000;
 
 export async function thumbHashInBrowser(uri: string, { width, height }: { width: number; height: number }) {
@@ -26,20 +24,7 @@ export async function saveInBrowser({ uri, name = "" }: { uri: string; name?: st
   }).click();
 }
 
-export const readInBrowser =
-  (blob: Blob): ReadBytes =>
-  async (offset, length) =>
-    new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
-
-export async function withoutMetadataInBrowser(video: Blob) {
-  const parts: BlobPart[] = [];
-  let end = 0;
-  for (const { offset, bytes } of await metadataPatches(readInBrowser(video), video.size)) {
-    parts.push(video.slice(end, offset), bytes);
-    end = offset + bytes.length;
-  }
-  return new Blob([...parts, video.slice(end)], { type: video.type });
-}
+export const blobAt = async (uri: string) => (await fetch(uri)).blob();
 
 export async function firstFrameInBrowser(uri: string) {
   const video = Object.assign(document.createElement("video"), { muted: true, playsInline: true, preload: "auto" });

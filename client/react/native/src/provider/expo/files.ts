@@ -21,11 +21,12 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
   /** A picker's copy is deleted with its message. After a refused `send`, the composer still needs it. */
   const sources = new Map<string, { uri: string; wasQueued: boolean }>();
 
-  function write(to: typeof folder, name: string, bytes: Uint8Array) {
+  async function write(to: typeof folder, name: string, bytes: Uint8Array) {
     to.create({ intermediates: true, idempotent: true });
     const file = new fs.File(to, name);
     file.create({ overwrite: true });
-    file.write(bytes);
+    // Asynchronous from SDK 58.
+    await file.write(bytes);
     return bytes.length;
   }
 
@@ -44,7 +45,7 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
     read: (name) => fileOf(name).bytes(),
 
     async keepPrivately(name, bytes) {
-      write(privateFolder, name, bytes);
+      await write(privateFolder, name, bytes);
       const [backedUp] = placesOf(name);
       if (backedUp.exists) backedUp.delete();
     },

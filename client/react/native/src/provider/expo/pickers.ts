@@ -6,6 +6,7 @@ import { Platform } from "react-native";
 import { NativeError, type Native, type PickedFile } from "../context";
 import type { PhotoOptions } from "../modules";
 import type { Libraries } from "./installed";
+import { sourceWithoutLocation } from "./location";
 import { preparePhoto } from "./photos";
 import type { TemporaryFiles } from "./temporary";
 import { prepareVideo } from "./videos";
@@ -17,7 +18,9 @@ export function pickers(
   temporary?: TemporaryFiles,
   options?: PhotoOptions,
 ): Pick<Native, "pickPhotos" | "takePhoto" | "pickMedia" | "recordVideo" | "pickFiles"> {
-  const pickFiles = documentPicker && (() => pickDocuments(documentPicker, temporary));
+  // Without the file system, a video or a file would be sent with its location.
+  const canErase = temporary !== undefined || Platform.OS === "web";
+  const pickFiles = documentPicker && canErase ? () => pickDocuments(documentPicker, temporary) : undefined;
   // Without the manipulator, a photo would be sent with its location.
   if (!imagePicker || !imageManipulator) return { pickFiles };
   const tools = { ...options, imageManipulator, image, temporary };
@@ -54,8 +57,7 @@ export function pickers(
     pickPhotos: ({ limit = FILES_PER_MESSAGE } = {}) => fromLibrary(limit, { mediaTypes: ["images"] }),
     takePhoto: () => fromCamera({ mediaTypes: ["images"] }),
   };
-  // Without the file system, a video would be sent with its location.
-  if (!video || (!temporary && Platform.OS !== "web")) return photos;
+  if (!video || !canErase) return photos;
 
   // Only iOS applies these. Its own HEVC is large, and does not play everywhere.
   const videoExportPreset = imagePicker.VideoExportPreset.H264_1280x720;
@@ -70,12 +72,13 @@ export function pickers(
 
 async function pickDocuments(picker: Libraries["documentPicker"], temporary?: TemporaryFiles): Promise<PickedFile[]> {
   // On Android the picker would copy on the main thread, and in Expo Go to a folder outside the project's own.
-  const copyToCacheDirectory = Platform.OS !== "android" || !temporary;
+  const copyToCacheDirectory = Platform.OS !== "android";
   const { assets } = await picker.getDocumentAsync({ multiple: true, copyToCacheDirectory, base64: false });
   return Promise.all(
     (assets ?? []).map(async ({ file, name, mimeType, size, ...asset }) => {
-      const uri = (await temporary?.adopt(asset.uri)) ?? asset.uri;
-      return { source: file ?? uri, uri, name, size, content_type: mimeType || "application/octet-stream" };
+      const uri = (await temporary?.own(asset.uri)) ?? asset.uri;
+      const source = await sourceWithoutLocation({ uri, file }, temporary);
+      return { source, uri, name, size, content_type: mimeType || "application/octet-stream" };
     }),
   );
 }

@@ -5,10 +5,11 @@ import type { Libraries } from "./installed";
 /** At four bytes each, these fit the 255 bytes of a file name. */
 const NAME_CHARACTERS_MAX = 60;
 
+/** Await each call before the next: they share one position in the file. */
 interface OpenFile {
   size: number;
-  read: (offset: number, length: number) => Uint8Array;
-  write: (offset: number, bytes: Uint8Array) => void;
+  read: (offset: number, length: number) => Promise<Uint8Array>;
+  write: (offset: number, bytes: Uint8Array) => Promise<void>;
 }
 
 export class TemporaryFiles {
@@ -59,16 +60,19 @@ export class TemporaryFiles {
     if (file?.exists) file.delete();
   }
 
-  /** Opens a copy in the folder. Any other file is the user's own, and is left alone. */
+  /** Opens a copy in the folder. Any other file is the user's own, and is refused. */
   async edit<T>(uri: string, work: (file: OpenFile) => Promise<T>) {
-    if (!this.has(uri)) return undefined;
+    if (!this.has(uri)) throw new Error("only a temporary copy can be edited");
     const handle = new this.#fs.File(uri).open(this.#fs.FileMode.ReadWrite);
     const at = (offset: number) => Object.assign(handle, { offset });
     try {
+      const { size } = handle;
+      if (size === null) throw new Error("the file's size is unknown");
       return await work({
-        size: handle.size ?? 0,
-        read: (offset, length) => at(offset).readBytes(length),
-        write: (offset, bytes) => at(offset).writeBytes(bytes),
+        size,
+        // Both are asynchronous from SDK 58.
+        read: async (offset, length) => at(offset).readBytes(length),
+        write: async (offset, bytes) => at(offset).writeBytes(bytes),
       });
     } finally {
       handle.close();

@@ -4,10 +4,10 @@ import type { ImagePickerAsset } from "expo-image-picker";
 import { Platform } from "react-native";
 
 import type { PickedFile } from "../context";
-import { firstFrameInBrowser, withoutMetadataInBrowser } from "./browser";
+import { firstFrameInBrowser } from "./browser";
 import type { Libraries } from "./installed";
+import { sourceWithoutLocation } from "./location";
 import { encodePhoto, type PhotoTools } from "./photos";
-import { metadataPatches } from "./video-metadata";
 
 const THUMBNAIL_SIDE = 720;
 const FRAME_ATTEMPTS = 20;
@@ -27,20 +27,17 @@ export async function prepareVideo(asset: ImagePickerAsset, tools: VideoTools): 
   const encode = (frame: Parameters<typeof encodePhoto>[0]) =>
     encodePhoto(frame, { format: "jpeg", fileName: name }, { ...tools, maxSide: THUMBNAIL_SIDE });
 
+  const source = await sourceWithoutLocation(asset, tools.temporary);
   if (Platform.OS === "web") {
-    const source = await withoutMetadataInBrowser(asset.file ?? (await (await fetch(uri)).blob()));
     const frame = await firstFrameInBrowser(uri).catch(() => undefined);
     const thumbnail = frame && (await encode(frame.uri).catch(() => undefined));
     return { ...file, source, duration_ms: wholeMs(frame?.durationMs), thumbnail };
   }
 
-  await tools.temporary?.edit(uri, async (bytes) => {
-    for (const patch of await metadataPatches(bytes.read, bytes.size)) bytes.write(patch.offset, patch.bytes);
-  });
   const thumbnail = await firstFrame(uri, tools)
     .then((frame) => encode(frame).finally(() => frame.release()))
     .catch(() => undefined);
-  return { ...file, source: uri, duration_ms: wholeMs(asset.duration), thumbnail };
+  return { ...file, source, duration_ms: wholeMs(asset.duration), thumbnail };
 }
 
 const wholeMs = (ms?: number | null) => (ms && Number.isFinite(ms) ? Math.round(ms) : undefined);

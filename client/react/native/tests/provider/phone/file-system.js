@@ -1,8 +1,11 @@
-// What the provider uses of expo-file-system, on real files and the real network.
+// What the provider uses of expo-file-system, on real files and the real network. Reads and writes are asynchronous, as from SDK 58.
 
 import fs from "node:fs";
 import path from "node:path";
+import { setImmediate } from "node:timers";
 import { fileURLToPath, pathToFileURL } from "node:url";
+
+const later = () => new Promise((resolve) => setImmediate(resolve));
 
 export function fileSystem(root, phone) {
   class Entry {
@@ -40,7 +43,8 @@ export function fileSystem(root, phone) {
     create({ overwrite }) {
       fs.writeFileSync(this.path, "", { flag: overwrite ? "w" : "wx" });
     }
-    write(bytes) {
+    async write(bytes) {
+      await later();
       fs.writeFileSync(this.path, bytes);
     }
     async bytes() {
@@ -51,11 +55,14 @@ export function fileSystem(root, phone) {
       return {
         offset: 0,
         size: this.size,
-        readBytes(length) {
+        async readBytes(length) {
+          await later();
           const bytes = new Uint8Array(length);
           return bytes.slice(0, fs.readSync(descriptor, bytes, 0, length, this.offset));
         },
-        writeBytes(bytes) {
+        async writeBytes(bytes) {
+          await later();
+          if (phone.isDiskFull) throw new Error("No space left on device");
           fs.writeSync(descriptor, bytes, 0, bytes.length, this.offset);
         },
         close: () => fs.closeSync(descriptor),

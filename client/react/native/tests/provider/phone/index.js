@@ -51,7 +51,7 @@ beforeEach(() => {
   Object.assign(phone, { token: randomBytes(32).toString("hex"), tray: [], badge: null, lastResponse: null });
   Object.assign(phone, { scheduled: new Map(), awake: new Set(), tasks: new Set(), viewed: null, hasViewer: true });
   Object.assign(phone, { calendar: { uses24hourClock: false, timeZone: "Europe/Madrid" }, mayUseCamera: false });
-  Object.assign(phone, { imageCache: [], whilePicking: null, beforeUpload: null });
+  Object.assign(phone, { imageCache: [], whilePicking: null, beforeUpload: null, isDiskFull: false });
   AppState.currentState = "active";
   Platform.OS = "ios";
 });

@@ -1,0 +1,101 @@
+// Where videos and sound recordings keep their location.
+
+import { boxesIn, eraseBox } from "./boxes.js";
+
+/** @typedef {import("./boxes.js").Box} Box */
+/** @typedef {import("./edited-file.js").EditedFile} EditedFile */
+
+/** Old QuickTime files have no `ftyp`. */
+const FIRST_BOX = /^.{4}(ftyp|moov|mdat|wide|free|skip|pnot)/s;
+const METADATA = ["meta", "udta", "uuid"];
+/** A `uuid` in a track is needed for playback. */
+const TRACK_METADATA = ["meta", "udta"];
+const SOUND_BRAND = /^M4[ABP] /;
+const LOCATION_TAG = /\xa9xyz|loci|ISO6709|GPS/g;
+/** The sample formats of GPS tracks: GoPro's, Google's, DJI's and Sony's. */
+const GPS_TRACKS = ["gpmd", "camm", "djmd", "rtmd"];
+
+/** A tag whose value follows ISO 6709, as converters copy it from an MP4 file. */
+const MATROSKA_LOCATION = /LOCATION.{0,40}?[+-]\d[\d.]{1,20}[+-]\d[\d.+-]{1,40}/gis;
+/** Tags come before or after the frames. */
+const MATROSKA_TAGS_BYTES = 1024 * 1024;
+
+export async function isMp4(/** @type {EditedFile} */ file) {
+  // The size tells a box from a text such as "The free lunch".
+  return FIRST_BOX.test(await file.text(0, 8)) && (await file.view(0, 4)).getUint32(0) <= file.size;
+}
+
+/**
+ * @param {EditedFile} file
+ * @param {number} start where the video begins in the file
+ */
+export async function eraseInMp4(file, start) {
+  const boxes = await boxesIn(file, { body: start, end: file.size });
+  const movies = boxes.filter((it) => it.type === "moov");
+  if (movies.length === 0) throw new Error("the video is damaged: it has no `moov` box");
+  const metadata = boxes.filter((it) => METADATA.includes(it.type));
+  for (const movie of movies) {
+    for (const box of await childrenOf(file, movie)) {
+      if (METADATA.includes(box.type)) metadata.push(box);
+      if (box.type !== "trak") continue;
+      metadata.push(...(await childrenOf(file, box)).filter((it) => TRACK_METADATA.includes(it.type)));
+      await eraseGpsSamples(file, box, start);
+    }
+  }
+  // Music keeps its title and its cover.
+  const isSound = SOUND_BRAND.test(await file.text(start + 8, 4));
+  for (const box of metadata)
+    if (!isSound || (await file.find(LOCATION_TAG, box.body, box.end)).length > 0) await eraseBox(file, box);
+}
+
+/** Fails if bytes that are no box could hide metadata. QuickTime may end a list with four zeros. */
+async function childrenOf(/** @type {EditedFile} */ file, /** @type {Box} */ parent) {
+  const boxes = await boxesIn(file, parent);
+  const rest = parent.end - (boxes[boxes.length - 1]?.end ?? parent.body);
+  if (rest >= 8) throw new Error(`the video is damaged: its \`${parent.type}\` box cannot be read`);
+  return boxes;
+}
+
+/**
+ * @param {EditedFile} file
+ * @param {Box} track
+ * @param {number} start of the video, from which its chunks' offsets count
+ */
+async function eraseGpsSamples(file, track, start) {
+  let boxes = await boxesIn(file, track);
+  const named = (/** @type {string} */ type) => boxes.find((it) => it.type === type);
+  for (const type of ["mdia", "minf", "stbl"]) boxes = await boxesIn(file, named(type) ?? { body: 0, end: 0 });
+  const descriptions = named("stsd");
+  if (!descriptions || !GPS_TRACKS.includes(await file.text(descriptions.body + 12, 4))) return;
+
+  /** A table's numbers, after its version. */
+  const numbersOf = async (/** @type {string} */ type) => {
+    const { body, end } = named(type) ?? { body: 0, end: 0 };
+    const view = await file.view(body + 4, end - body - 4);
+    return Array.from({ length: view.byteLength >> 2 }, (_, index) => view.getUint32(index * 4));
+  };
+  const [[sameSize, , ...sizes], [, ...runs]] = [await numbersOf("stsz"), await numbersOf("stsc")];
+  const [[, ...short], [, ...long]] = [await numbersOf("stco"), await numbersOf("co64")];
+  const offsets = short.concat(long.flatMap((high, index) => (index % 2 ? [] : high * 2 ** 32 + long[index + 1])));
+  if (offsets.length === 0 || runs.length === 0) throw new Error("the samples of its GPS track cannot be found");
+  // A run is three numbers: its first chunk, counted from 1, the samples in each chunk, and their description.
+  for (let chunk = 0, run = 0, sample = 0; chunk < offsets.length; chunk++) {
+    if (runs[run + 3] === chunk + 1) run += 3;
+    const count = runs[run + 1];
+    const bytes = sameSize * count || sizes.slice(sample, (sample += count)).reduce((sum, it) => sum + it, 0);
+    await file.zero(start + offsets[chunk], bytes);
+  }
+}
+
+export const isMatroska = async (/** @type {EditedFile} */ file) => (await file.text(0, 4)) === "\x1aE\xdf\xa3";
+
+/** WebM is Matroska too. */
+export async function eraseInMatroska(/** @type {EditedFile} */ file) {
+  for (const start of [0, Math.max(MATROSKA_TAGS_BYTES / 2, file.size - MATROSKA_TAGS_BYTES)]) {
+    for (const { offset, text } of await file.find(MATROSKA_LOCATION, start, start + MATROSKA_TAGS_BYTES))
+      await file.write(
+        offset,
+        text.replace(/[+-]\d[\d.]*/g, (number) => number.replace(/\d/g, "0")),
+      );
+  }
+}
