@@ -49,6 +49,8 @@ export const expoPrimitives: Primitives = {
   async decrypt(secret: Bytes, { nonce, associatedData }, bytes) {
     const key = await crypto.AESEncryptionKey.import(whole(secret));
     const sealed = crypto.AESSealedData.fromParts(whole(nonce), whole(bytes), TAG_BYTES);
-    return (await crypto.aesDecryptAsync(sealed, key, { additionalData: associatedData })) as Bytes;
+    const plain = (await crypto.aesDecryptAsync(sealed, key, { additionalData: associatedData })) as Bytes;
+    // On Android 7 to 9, expo-crypto before 58.0.9 appends as many bytes as the tag has.
+    return whole(plain.subarray(0, bytes.length - TAG_BYTES));
   },
 };

@@ -4,7 +4,11 @@ const node = require("node:crypto");
 
 const copy = (bytes) => Uint8Array.from(bytes);
 
+/** On Android 7 to 9, expo-crypto 57 returns a plaintext with as many zeros after it as the tag has bytes. */
+const system = { padsPlaintext: true };
+
 module.exports = {
+  system,
   getRandomValues: node.randomFillSync,
   digest: async (algorithm, bytes) => copy(node.createHash(algorithm).update(bytes).digest()).buffer,
   AESEncryptionKey: { import: async (secret) => ({ secret }) },
@@ -17,6 +21,7 @@ module.exports = {
   async aesDecryptAsync({ iv, bytes, tagLength }, { secret }, { additionalData }) {
     const cipher = node.createDecipheriv("aes-256-gcm", secret, iv).setAAD(additionalData);
     cipher.setAuthTag(bytes.subarray(-tagLength));
-    return copy(Buffer.concat([cipher.update(bytes.subarray(0, -tagLength)), cipher.final()]));
+    const padding = Buffer.alloc(system.padsPlaintext ? tagLength : 0);
+    return copy(Buffer.concat([cipher.update(bytes.subarray(0, -tagLength)), cipher.final(), padding]));
   },
 };
