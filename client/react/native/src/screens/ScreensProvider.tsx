@@ -12,7 +12,9 @@ import { PartsContext, type Parts } from "./parts";
 import { ThemeContext, layout, themeOf, type Scheme, type ThemeOptions } from "./style/theme";
 import { OfflineProvider } from "./ui/connection";
 import { OverlayHost } from "./ui/overlay";
+import { useStable } from "./ui/stable";
 import { ErrorState, Loading } from "./ui/states";
+import { VoiceOptionsContext, type VoiceOptions } from "./voice/options";
 import { WordsContext, wordsOf } from "./words/context";
 import type { Translation } from "./words/texts";
 
@@ -37,6 +39,8 @@ export interface ScreensOptions extends AppearanceOptions, Behavior {
   hasKeyboardProvider?: boolean;
   /** With `false`, a message in another chat shows no banner. */
   banners?: boolean;
+  /** How voice messages share the phone's sound and screen: `audioMode`, `pauseMusic` and `keepScreenOn`. */
+  voice?: VoiceOptions;
 }
 
 export interface ScreensProviderProps extends ScreensOptions {
@@ -77,6 +81,7 @@ export function ScreensProvider({ children, onOpenChat, ...options }: ScreensPro
     () => ({ menu, findPeople, openLink, linkPreview, reactions, onSignIn }),
     [menu, findPeople, openLink, linkPreview, reactions, onSignIn],
   );
+  const voice = useStable(() => options.voice ?? {});
   const content = (
     <SafeAreaProvider>
       <BehaviorContext value={behavior}>
@@ -93,7 +98,9 @@ export function ScreensProvider({ children, onOpenChat, ...options }: ScreensPro
   return (
     <Appearance {...options}>
       <GestureHandlerRootView style={layout.fill}>
-        {options.hasKeyboardProvider ? content : <KeyboardProvider>{content}</KeyboardProvider>}
+        <VoiceOptionsContext value={voice}>
+          {options.hasKeyboardProvider ? content : <KeyboardProvider>{content}</KeyboardProvider>}
+        </VoiceOptionsContext>
       </GestureHandlerRootView>
     </Appearance>
   );

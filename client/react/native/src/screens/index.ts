@@ -12,6 +12,7 @@ export { Search, type SearchProps } from "./list/Search";
 export { Stopped } from "./navigation/Stopped";
 export { Failure, ScreensProvider, Starting } from "./ScreensProvider";
 export type { AppearanceOptions, ScreensOptions, ScreensProviderProps } from "./ScreensProvider";
+export type { VoiceOptions } from "./voice/options";
 
 // For an app's own parts and texts
 export type { LinkPreview, MenuEntry, MenuSubject } from "./behavior";

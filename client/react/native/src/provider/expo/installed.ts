@@ -19,6 +19,7 @@ export interface Libraries {
   imageManipulator: typeof import("expo-image-manipulator");
   imagePicker: typeof import("expo-image-picker");
   intentLauncher: typeof import("expo-intent-launcher");
+  keepAwake: typeof import("expo-keep-awake");
   localization: typeof import("expo-localization");
   network: typeof import("expo-network");
   netInfo: typeof import("@react-native-community/netinfo");
@@ -77,6 +78,9 @@ try {
 } catch {}
 try {
   if (Platform.OS === "android") installed.intentLauncher = require("expo-intent-launcher");
+} catch {}
+try {
+  installed.keepAwake = require("expo-keep-awake");
 } catch {}
 try {
   installed.localization = require("expo-localization");

@@ -6,6 +6,7 @@ import { installed, type Libraries } from "../../provider/expo/installed";
 import { layout } from "../style/theme";
 import { ErrorState, Loading } from "../ui/states";
 import { silence } from "../voice/playback";
+import { audioIsFree } from "../voice/session";
 import type { MessageProps } from "./context";
 import type { ShownFile } from "./files";
 
@@ -21,9 +22,15 @@ function Player({ uri, library: { useVideoPlayer, VideoView } }: { uri: string; 
   const [hasFailed, setFailed] = useState(false);
   useEffect(() => {
     const subscription = player.addListener("statusChange", ({ status }) => setFailed(status === "error"));
+    let isShown = true;
     silence();
-    player.play();
-    return () => subscription.remove();
+    audioIsFree()
+      .then(() => isShown && player.play())
+      .catch(() => setFailed(true));
+    return () => {
+      isShown = false;
+      subscription.remove();
+    };
   }, [player]);
   if (hasFailed) return <ErrorState error={{ code: "cannot_play" }} />;
   return (

@@ -12,6 +12,7 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { errorText, joined, labelOf } from "../words/sentences";
 import { Bars } from "../voice/Bars";
+import { useVoiceOptions } from "../voice/options";
 import { nextRate, seek, togglePlayback, usePlayback, type Track } from "../voice/playback";
 import { decodeWaveform, resampled } from "../voice/waveform";
 import { useMessageActions, type MessageProps } from "./context";
@@ -29,6 +30,7 @@ export interface VoiceProps extends MessageProps {
 
 function useTrack({ message: { key, event, uploads }, file: { index } }: VoiceProps): Track {
   const [t, { files }, { toast }] = [useTexts(), useClient(), useOverlay()];
+  const options = useVoiceOptions();
   return {
     messageKey: key,
     index,
@@ -37,6 +39,7 @@ function useTrack({ message: { key, event, uploads }, file: { index } }: VoicePr
       return uri ?? Promise.reject({ code: "file_missing" });
     },
     failed: (error) => toast(errorText(t, error)),
+    options,
   };
 }
 

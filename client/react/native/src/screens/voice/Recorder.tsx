@@ -65,7 +65,7 @@ export function Recorder({ audio, onActive, onRecorded, onInterrupted }: Recorde
     // The permission prompt interrupts the touch.
     onResponderTerminate: lift,
   };
-  const keys = Platform.OS === "web" && {
+  const keys: object | false = Platform.OS === "web" && {
     onKeyDown: ({ key }: { key: string }) => (key === "Enter" || key === " ") && activate(),
   };
   return (

@@ -4,6 +4,8 @@ import type { AudioPlayer, AudioStatus } from "expo-audio";
 import { useSyncExternalStore } from "react";
 
 import { installed } from "../../provider/expo/installed";
+import type { VoiceOptions } from "./options";
+import { keepScreenOn, takeAudioTurn, type AudioTurn } from "./session";
 
 const RATES = [1, 1.5, 2];
 const UPDATE_MS = 100;
@@ -22,12 +24,15 @@ export interface Track {
   /** Resolves with the file's address on the device. */
   load: () => Promise<string>;
   failed: (error: unknown) => void;
+  options: () => VoiceOptions;
 }
 
 interface Loaded {
   track: Track;
   playback: Playback;
   player?: AudioPlayer;
+  /** Absent while the file downloads, and after the user has paused. */
+  turn?: AudioTurn;
 }
 
 let current: Loaded | null = null;
@@ -42,6 +47,7 @@ function subscribe(listener: () => void) {
 
 function update(change: Partial<Playback>) {
   if (current) current.playback = { ...current.playback, ...change };
+  keepScreenOn("playback", current?.playback.state === "playing" && current.track.options().keepScreenOn !== false);
   listeners.forEach((listener) => listener());
 }
 
@@ -56,16 +62,37 @@ export function usePlayback(track: Track) {
 
 export const playingMessageKey = () => current?.track.messageKey;
 
+/** Pauses only during a turn, because on iOS each pause deactivates the session. */
+function pause(loaded: Loaded) {
+  const { player, turn } = loaded;
+  loaded.turn = undefined;
+  turn?.end();
+  if (turn) player?.pause();
+}
+
 export function stopPlayback() {
-  const player = current?.player;
+  const stopped = current;
   current = null;
-  player?.pause();
-  player?.remove();
-  player?.release();
+  if (stopped) pause(stopped);
+  stopped?.player?.remove();
+  stopped?.player?.release();
   update({});
 }
 
-/** Calls `stop` before anything is played. */
+function fail(loaded: Loaded, error: unknown) {
+  if (current !== loaded) return;
+  stopPlayback();
+  loaded.track.failed(error);
+}
+
+/** Resolves with `false` if the user has paused or stopped meanwhile. */
+async function takeTurn(loaded: Loaded) {
+  const turn = (loaded.turn ??= takeAudioTurn("playback", loaded.track.options));
+  await turn.ready;
+  return loaded.turn === turn;
+}
+
+/** Calls `stop` before anything is played or recorded. */
 export function beforeAudio(stop: () => void) {
   recorders.add(stop);
   return () => void recorders.delete(stop);
@@ -82,19 +109,15 @@ async function start(track: Track, positionMs: number) {
   const started: Loaded = { track, playback: { state: "loading", positionMs, durationMs: 0, rate } };
   current = started;
   update({});
-  const fail = (error: unknown) => {
-    if (current !== started) return;
-    stopPlayback();
-    track.failed(error);
-  };
   try {
-    const [uri] = await Promise.all([track.load(), installed.audio?.setAudioModeAsync({ playsInSilentMode: true })]);
+    const uri = await track.load();
+    if (current !== started || !(await takeTurn(started))) return;
     const player = current === started && installed.audio?.createAudioPlayer({ uri }, { updateInterval: UPDATE_MS });
     if (!player) return;
     started.player = player;
     player.addListener("playbackStatusUpdate", (status: AudioStatus) => {
       if (current !== started) return;
-      if (status.error) return fail({ code: "cannot_play" });
+      if (status.error) return fail(started, { code: "cannot_play" });
       if (status.didJustFinish) return stopPlayback();
       if (!status.isLoaded) return;
       if (started.playback.state !== "loading") {
@@ -103,18 +126,30 @@ async function start(track: Track, positionMs: number) {
       }
       update({ state: "playing" });
       player.setPlaybackRate(rate, "high");
-      player.seekTo(started.playback.positionMs / 1000).then(() => current === started && player.play(), fail);
+      player
+        .seekTo(started.playback.positionMs / 1000)
+        .then(() => started.turn && play(started))
+        .catch((error) => fail(started, error));
     });
   } catch (error) {
-    fail(error);
+    fail(started, error);
+  }
+}
+
+async function play(loaded: Loaded) {
+  try {
+    if (await takeTurn(loaded)) loaded.player?.play();
+  } catch (error) {
+    fail(loaded, error);
   }
 }
 
 export function togglePlayback(track: Track) {
-  if (!isCurrent(track)) return void start(track, 0);
-  if (current?.playback.state === "loading") return stopPlayback();
-  const isPlaying = current?.playback.state === "playing";
-  current?.player?.[isPlaying ? "pause" : "play"]();
+  if (!current || !isCurrent(track)) return void start(track, 0);
+  if (current.playback.state === "loading") return stopPlayback();
+  const isPlaying = current.playback.state === "playing";
+  if (isPlaying) pause(current);
+  else void play(current);
   update({ state: isPlaying ? "paused" : "playing" });
 }
 

@@ -8,7 +8,9 @@ import type { NewFile } from "tertulia-client";
 import { NativeError, useNative } from "../../provider/context";
 import type { Libraries } from "../../provider/expo/installed";
 import { useStable } from "../ui/stable";
-import { beforeAudio, stopPlayback } from "./playback";
+import { useVoiceOptions } from "./options";
+import { beforeAudio, silence } from "./playback";
+import { keepScreenOn, takeAudioTurn, type AudioTurn } from "./session";
 import { encodeWaveform, levelOf } from "./waveform";
 
 const SAMPLE_MS = 100;
@@ -25,6 +27,8 @@ export interface Progress {
 
 interface Run {
   began: Promise<void>;
+  /** Absent until the user has allowed the microphone. */
+  turn?: AudioTurn;
   progress: Progress;
   timer?: ReturnType<typeof setInterval>;
 }
@@ -35,33 +39,32 @@ function optionsOf({ RecordingPresets }: Libraries["audio"]): RecordingOptions {
   return { ...RecordingPresets.HIGH_QUALITY, numberOfChannels: 1, bitRate: 48_000, isMeteringEnabled: true, web };
 }
 
-async function begin(audio: Libraries["audio"], recorder: AudioRecorder, permission: Promise<{ granted: boolean }>) {
-  if (!(await permission).granted) throw new NativeError("permission_denied", "the app may not use the microphone");
-  stopPlayback();
+async function begin(recorder: AudioRecorder, turn: AudioTurn) {
   try {
-    await audio.setAudioModeAsync({ allowsRecording: true, playsInSilentMode: true });
+    await turn.ready;
     await recorder.prepareToRecordAsync();
     recorder.record();
   } catch (cause) {
+    turn.end();
     throw Object.assign(new Error("the recorder did not start", { cause }), { code: "cannot_record" });
   }
 }
 
-async function end(audio: Libraries["audio"], recorder: AudioRecorder) {
+async function end(recorder: AudioRecorder, turn: AudioTurn) {
   try {
     // Read the URI first: phones know it from the start, and may release the recorder before it has stopped.
     const uri = Platform.OS !== "web" && recorder.uri;
     await recorder.stop();
     return uri || recorder.uri;
   } finally {
-    // Leave recording mode, or iOS plays everything through the earpiece.
-    await audio.setAudioModeAsync({ allowsRecording: false, playsInSilentMode: true });
+    turn.end();
   }
 }
 
 /** A recording ends when its screen is covered or left, or something is played. `onInterrupted` then gets it. */
 export function useRecording(audio: Libraries["audio"], onInterrupted: (file: NewFile) => void) {
   const { adoptFile, keepConnected = (work) => work() } = useNative();
+  const options = useVoiceOptions();
   const recorder = audio.useAudioRecorder(optionsOf(audio));
   /** `null` unless a recording is in progress. */
   const [progress, setProgress] = useState<Progress | null>(null);
@@ -69,13 +72,18 @@ export function useRecording(audio: Libraries["audio"], onInterrupted: (file: Ne
 
   async function start() {
     if (running.current) return;
-    const permission = keepConnected(() => audio.requestRecordingPermissionsAsync());
-    const run: Run = { began: begin(audio, recorder, permission), progress: { durationMs: 0, levels: [] } };
+    silence();
+    const began = keepConnected(() => audio.requestRecordingPermissionsAsync()).then(({ granted }) => {
+      if (!granted) throw new NativeError("permission_denied", "the app may not use the microphone");
+      if (running.current === run) return begin(recorder, (run.turn = takeAudioTurn("recording", options)));
+    });
+    const run: Run = { began, progress: { durationMs: 0, levels: [] } };
     running.current = run;
     setProgress(run.progress);
     try {
       await run.began;
     } catch (error) {
+      if (running.current !== run) return;
       running.current = null;
       setProgress(null);
       throw error;
@@ -84,6 +92,7 @@ export function useRecording(audio: Libraries["audio"], onInterrupted: (file: Ne
     run.timer = setInterval(() => {
       // A phone call or leaving the app pauses the recorder.
       const { isRecording, durationMillis, metering } = recorder.getStatus();
+      keepScreenOn("recording", isRecording && options().keepScreenOn !== false);
       if (!isRecording) return;
       if (durationMillis >= LENGTH_MAX_MS) recorder.pause();
       setProgress((run.progress = { durationMs: durationMillis, levels: [...run.progress.levels, levelOf(metering)] }));
@@ -96,8 +105,9 @@ export function useRecording(audio: Libraries["audio"], onInterrupted: (file: Ne
     if (!run) return null;
     running.current = null;
     clearInterval(run.timer);
+    keepScreenOn("recording", false);
     setProgress(null);
-    const finish = () => end(audio, recorder);
+    const finish = () => run.turn && end(recorder, run.turn);
     const uri = await (run.timer ? finish() : run.began.then(finish, () => null));
     if (!uri) return null;
     const details = { duration_ms: Math.round(run.progress.durationMs), waveform: encodeWaveform(run.progress.levels) };
