@@ -56,6 +56,13 @@ test.each([
   expect(phone.shared).toBe(`cache/tertulia-temporary/shared/${shared}`);
 });
 
+test("a shared file keeps its extension, whatever its type", async () => {
+  const { native } = await mount(ana);
+  fs.writeFileSync(`${phone.root}/received`, "bytes");
+  await native.shareFile({ uri: `file://${phone.root}/received`, name: "lake.jpg", content_type: "image/jpeg" });
+  expect(phone.shared).toBe("cache/tertulia-temporary/shared/lake.jpg");
+});
+
 test("the image cache gets nothing larger than a placeholder", async () => {
   const { native } = await mount(ana);
   phone.photos = [{ width: 4000, height: 3000, pixels: "a private moment" }];

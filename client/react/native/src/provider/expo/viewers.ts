@@ -26,7 +26,8 @@ export function viewers(
 
   async function share(uri: string, mimeType?: string) {
     if (!sharing) throw new Error("no app can open this file");
-    await sharing.shareAsync(uri, { mimeType });
+    // iOS goes by the extension. Given a type, SDK 58 would append that type's, as in "lake.jpg.jpeg".
+    await sharing.shareAsync(uri, { mimeType: Platform.OS === "ios" ? undefined : mimeType });
   }
 
   /** Resolves with whether there is a viewer. Android answers when the user is back. */

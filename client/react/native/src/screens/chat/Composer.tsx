@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useRef, useState, type ComponentRef } from "react";
 import { Platform, ScrollView, TextInput, View, type TextStyle } from "react-native";
 import type { NewFile } from "tertulia-client";
 import {
@@ -56,7 +56,7 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   const { pickPhotos, pickMedia = pickPhotos, takePhoto, recordVideo, pickFiles } = useNative();
   const { entry, offered, choose } = useDialogs();
   const draft = useComposer(chat.id, { thread });
-  const [input, inputProps] = [useRef<TextInput>(null), useInputProps(t.message)];
+  const [input, inputProps] = [useRef<ComponentRef<typeof TextInput>>(null), useInputProps(t.message)];
   const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text);
   const subject = draft.editing ?? draft.replyTo;
   const subjectKey = subject?.key;

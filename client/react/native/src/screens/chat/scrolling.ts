@@ -1,6 +1,6 @@
 import type { FlashListRef } from "@shopify/flash-list";
-import { useEffect, useRef, useState } from "react";
-import type { NativeScrollEvent, NativeSyntheticEvent } from "react-native";
+import { useEffect, useRef, useState, type ComponentRef } from "react";
+import type { NativeScrollEvent, NativeSyntheticEvent, ScrollView } from "react-native";
 import type { Row } from "tertulia-react";
 
 const NEAR_END = 48;
@@ -16,7 +16,9 @@ export function useFollowing(startIndex: number | undefined) {
   const last = useRef({ follows: startIndex === undefined, offset: 0, height: 0, window: 0 });
   const set = (follows: boolean) => setAtEnd((last.current.follows = follows));
   const follow = () => {
-    if (last.current.follows) ref.current?.getNativeScrollRef()?.scrollToEnd({ animated: false });
+    // FlashList declares the component as the type of its instance, which React Native 0.88 tells apart.
+    const scroller = ref.current?.getNativeScrollRef() as ComponentRef<typeof ScrollView> | null | undefined;
+    if (last.current.follows) scroller?.scrollToEnd({ animated: false });
   };
   const listProps = {
     ref,

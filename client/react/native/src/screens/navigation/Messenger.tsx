@@ -39,7 +39,7 @@ export function Messenger({ ref, focused, ...options }: MessengerProps) {
 let hasReadFirstLink = false;
 
 function useLinks(open: OpenChat) {
-  const follow = useStable((url: string | null) => {
+  const follow = useStable((url?: string | null) => {
     const place = placeOfLink(url ?? "");
     if (place?.id) open(place.id, place.messageId);
   });

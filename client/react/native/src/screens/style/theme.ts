@@ -1,5 +1,5 @@
 import { createContext, useContext } from "react";
-import { Platform, StyleSheet, type ViewStyle } from "react-native";
+import { Platform, StyleSheet, type ImageStyle, type TextStyle, type ViewStyle } from "react-native";
 
 import { COLORS, MEASURES } from "./design";
 
@@ -36,13 +36,15 @@ export const ThemeContext = createContext(themeOf("light", false));
 export const useTheme = () => useContext(ThemeContext);
 
 /** The props of a view that is laid out in the screens' direction, which may differ from the app's. */
-export function useDirected(style: ViewStyle) {
+export function useDirected(style: ViewStyle): { style: ViewStyle; dir?: "ltr" | "rtl" } {
   const direction = useTheme().isRtl ? "rtl" : "ltr";
-  return Platform.OS === "web" ? { style, dir: direction } : { style: { ...style, direction } as const };
+  return Platform.OS === "web" ? { style, dir: direction } : { style: { ...style, direction } };
 }
 
 /** Returns a hook for a style sheet that is made once for each theme. */
-export function themed<Styles extends StyleSheet.NamedStyles<Styles>>(make: (theme: Theme) => Styles) {
+export function themed<Styles extends Record<string, ViewStyle | TextStyle | ImageStyle>>(
+  make: (theme: Theme) => Styles,
+) {
   const sheets = new WeakMap<Theme, Styles>();
   return function useStyles(): Styles {
     const theme = useTheme();

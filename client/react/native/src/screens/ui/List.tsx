@@ -1,5 +1,5 @@
 import { FlashList, type FlashListProps, type FlashListRef } from "@shopify/flash-list";
-import type { Ref } from "react";
+import type { ComponentRef, Ref } from "react";
 import { View, type LayoutChangeEvent, type ViewProps } from "react-native";
 
 export function List<Item>(props: FlashListProps<Item> & { ref?: Ref<FlashListRef<Item>> }) {
@@ -7,7 +7,7 @@ export function List<Item>(props: FlashListProps<Item> & { ref?: Ref<FlashListRe
 }
 
 /** FlashList throws when a row's layout arrives after the list has become shorter, which would end the app. */
-function Cell({ onLayout, style, children, ref }: ViewProps & { ref?: Ref<View> }) {
+function Cell({ onLayout, style, children, ref }: ViewProps & { ref?: Ref<ComponentRef<typeof View>> }) {
   function reportLayout(event: LayoutChangeEvent) {
     try {
       onLayout?.(event);

@@ -105,7 +105,13 @@ const libraries = {
   "expo-localization": { getLocales: () => [{ languageTag: phone.language }], getCalendars: () => [phone.calendar] },
   "expo-network": { addNetworkStateListener: (listener) => subscribe(networks, listener) },
   "expo-notifications": push.library,
-  "expo-sharing": { shareAsync: async (uri) => (phone.shared = path.relative(root, fileURLToPath(uri))) },
+  "expo-sharing": {
+    /** From SDK 58 on, iOS appends the type's usual extension to a name that has another. */
+    async shareAsync(uri, { mimeType }) {
+      const usual = Platform.OS === "ios" && { "image/jpeg": ".jpeg", "text/plain": ".txt" }[mimeType];
+      phone.shared = path.relative(root, fileURLToPath(uri)) + (usual && !uri.endsWith(usual) ? usual : "");
+    },
+  },
   "expo-secure-store": {
     AFTER_FIRST_UNLOCK_THIS_DEVICE_ONLY: "this device",
     getItemAsync: async (name) => phone.secrets.get(name)?.value ?? null,
