@@ -11,10 +11,13 @@ import { keepAwake } from "./native-module";
 import { defineBackgroundTask, expoNotifications } from "./notifications";
 import { expoOutboxTask } from "./outbox-task";
 import { pickers } from "./pickers";
+import { warnOfUntestedSdk } from "./sdk";
 import { TemporaryFiles } from "./temporary";
 import { viewers } from "./viewers";
 
 const VIBRATION_MS = 40;
+
+warnOfUntestedSdk();
 
 // The system can start the app for a silent push without rendering anything.
 defineBackgroundTask(installed);
