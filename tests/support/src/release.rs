@@ -20,6 +20,7 @@ impl Release {
     pub const V0_1_0: Self = Self { version: "0.1.0", level: 0 };
     pub const V0_2_0: Self = Self { version: "0.2.0", level: 6 };
     pub const V0_3_0: Self = Self { version: "0.3.0", level: 11 };
+    pub const V0_4_0: Self = Self { version: "0.4.0", level: 17 };
 
     /// One of its files in the repository.
     pub fn file(self, name: &str) -> PathBuf {

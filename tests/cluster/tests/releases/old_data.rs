@@ -39,12 +39,19 @@ release_tests! { v0_3_0, V0_3_0:
     client_databases_open_and_their_outboxes_are_sent,
 }
 
+release_tests! { v0_4_0, V0_4_0:
+    the_cluster_data_and_its_audit_log_are_intact,
+    client_databases_open_and_their_outboxes_are_sent,
+    a_phones_keys_open_and_encrypted_outboxes_are_sent,
+}
+
 /// Of the app's back end in the cluster of 0.1.0; no secret.
 const API_KEY: &str = "tertulia_9c7f01912b952a28812439a2c8866bcd292a403730fd3f999d5dc6228870cd30";
 /// The last entry of the audit log in each release's cluster.
-const AUDIT_HEADS: [(Release, &str); 2] = [
+const AUDIT_HEADS: [(Release, &str); 3] = [
     (Release::V0_2_0, "52:80cdac3164aed800d198de6aa42e0450eed119aba78ccf230401a6a44d20abe6"),
     (Release::V0_3_0, "147:ea5352040b2e9e2dbfdbc39787b6ed87b86e47f0f387c6a18325f7129bb7e098"),
+    (Release::V0_4_0, "300:6c47df60d73bce7ab0df6a9e0b59be52cc37c6fa64f51e08a1354433f25a24bf"),
 ];
 const PYTHON_LIMIT: Duration = Duration::from_secs(60);
 
@@ -76,12 +83,20 @@ pub(super) fn texts(events: &[Event]) -> Vec<&str> {
     events.iter().filter_map(|event| event.content.as_deref()).collect()
 }
 
-/// What today's terminal client reads in the folder that an earlier one has left of a user.
+/// Runs today's terminal client on the folder that an earlier one has left of a user.
+async fn in_terminal(cluster: &Cluster, files: &Path, name: &str, arguments: &[&str]) -> Vec<Value> {
+    let mut command = Command::new(binary("tertulia"));
+    command.args(["--router", &cluster.ws_url(1), "--as", name, "--data"]).arg(files.join("clients").join(name));
+    command.args(arguments).arg("--json").current_dir(cluster.folder());
+    terminal::json(command).await
+}
+
 async fn read_in_terminal(cluster: &Cluster, files: &Path, name: &str, peer: &str) -> Vec<Value> {
-    let mut tail = Command::new(binary("tertulia"));
-    tail.args(["--router", &cluster.ws_url(1), "--as", name, "--data"]).arg(files.join("clients").join(name));
-    tail.args(["tail", "--json", "--conversation", peer]).current_dir(cluster.folder());
-    terminal::json(tail).await
+    in_terminal(cluster, files, name, &["tail", "--conversation", peer]).await
+}
+
+async fn sync_in_terminal(cluster: &Cluster, files: &Path, name: &str) {
+    in_terminal(cluster, files, name, &["sync", "--timeout", "30"]).await;
 }
 
 async fn terminals_decrypt_their_history(Inherited { cluster, files, .. }: &Inherited) {
@@ -156,10 +171,7 @@ async fn client_databases_open_and_their_outboxes_are_sent(release: Release) {
     let inherited = Inherited::start(release).await;
     let (cluster, files) = (&inherited.cluster, &inherited.files);
     release.unpack("client-database.tar.zst", &files.join("clients"));
-    let mut sync = Command::new(binary("tertulia"));
-    sync.args(["--router", &cluster.ws_url(1), "--as", "rosa", "--data"]).arg(files.join("clients/rosa"));
-    sync.args(["sync", "--json", "--timeout", "30"]);
-    terminal::json(sync).await;
+    sync_in_terminal(cluster, files, "rosa").await;
     // Quique has no folder yet, so he reads what the cluster has.
     for (name, peer) in [("rosa", "quique"), ("quique", "rosa")] {
         let read = read_in_terminal(cluster, files, name, peer).await;
@@ -167,13 +179,31 @@ async fn client_databases_open_and_their_outboxes_are_sent(release: Release) {
         assert_eq!(texts, ["Hello Quique", "See you at the café", "Until then", "Never sent"], "{name}: {read:?}");
     }
 
+    open_in_typescript(&inherited, release, "old_data/sqlite.mjs").await;
+    cluster.assert_no_errors();
+}
+
+/// Tomas has the terminal chat, and Sara a phone's databases. Each has encrypted messages for the other in the outbox.
+async fn a_phones_keys_open_and_encrypted_outboxes_are_sent(release: Release) {
+    let inherited = Inherited::start(release).await;
+    let (cluster, files) = (&inherited.cluster, &inherited.files);
+    release.unpack("client-database.tar.zst", &files.join("clients"));
+    sync_in_terminal(cluster, files, "tomas").await;
+    open_in_typescript(&inherited, release, "old_data/keys.mjs").await;
+    let read = read_in_terminal(cluster, files, "tomas", "6F334AVH013T21JPQBK4W9T5YQ").await;
+    let texts: Vec<&str> = read.iter().filter_map(|line| line["content"].as_str()).collect();
+    let unsent = ["Never sent, sealed", "Unsent sealed", "Unsent sealed file"];
+    assert_eq!(texts, [["Sealed 1", "Sealed at the café", "Sealed file"], unsent].concat(), "{read:?}");
+    cluster.assert_no_errors();
+}
+
+async fn open_in_typescript(Inherited { cluster, files, .. }: &Inherited, release: Release, program: &str) {
     let folder = files.join("typescript");
     release.unpack("typescript-sqlite.tar.zst", &folder);
     let mut node = Command::new("node");
-    node.arg(script("old_data/sqlite.mjs")).arg(&folder).arg(cluster.router_url(1));
+    node.arg(script(program)).arg(&folder).arg(cluster.router_url(1));
     let output = terminal::run(node).await;
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    cluster.assert_no_errors();
 }
 
 async fn python_databases_open_and_their_outbox_is_sent(release: Release) {
