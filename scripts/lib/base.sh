@@ -32,7 +32,7 @@ use_profile dev
 SERVERS=(tertulia-server tertulia-node tertulia-router tertulia-worker tertuliactl tertulia-bucket)
 
 # Cargo rebuilds the workspace when these change, so all scripts use the same: the tests then reuse what scripts/up has built.
-share_builds() { export RUSTC_WORKSPACE_WRAPPER=$ROOT/scripts/lib/rustc-with-clippy CARGO_INCREMENTAL=0; }
+share_builds() { export RUSTC_WORKSPACE_WRAPPER=$ROOT/scripts/lib/rustc-incremental-later CARGO_INCREMENTAL=0; }
 
 # build PROGRAM…: builds with the current profile. Arguments that begin with a hyphen go to Cargo unchanged. --workspace gives all
 # programs the same dependency features, so dependencies are built once.
@@ -51,6 +51,10 @@ build() {
     (cd "$ROOT" && share_builds && cargo build --locked --workspace --profile "$PROFILE" "${arguments[@]}") || return
     for argument in "${links[@]}"; do ln -sfn tertulia-server "$BIN/$argument"; done
 }
+
+# The workspace without its benchmarks and other tools, which only the long tests need. scripts/check-deps checks that this leaves the
+# dependencies' features as they are.
+WITHOUT_TOOLS=(--workspace --exclude=tertulia-{bench,chaos,client-bench,peers,simulation,soak,test-conformance,test-instructions})
 
 # Links development builds into target/release, so that paths in the docs such as target/release/tertuliactl work.
 link_programs() {
@@ -116,9 +120,10 @@ stop_beside() {
     done
 }
 
-# Waits for all background jobs. If any failed, prints their output and exits.
+# together [NAME…]: waits for all background jobs. If any failed, prints their output and exits. The names are other steps that failed.
+# shellcheck disable=SC2120
 together() {
-    local name pid log broken=()
+    local name pid log broken=("$@")
     for name in "${!BESIDE[@]}"; do
         read -r pid log <<<"${BESIDE[$name]}"
         if kill -0 "$pid" 2>/dev/null; then say "waiting for: $name"; fi
@@ -136,6 +141,9 @@ together() {
 }
 
 # --- testing ---------------------------------------------------------------------------------------------------------
+
+# Prints the version of the newest release in tests/releases.
+last_release() { basename "$(printf '%s\n' "$ROOT"/tests/releases/*/ | sort -V | tail -1)"; }
 
 # Prints the folder for test clusters: /dev/shm if both the machine and this process's cgroup have enough free memory, else /tmp.
 test_folder() {

@@ -217,6 +217,9 @@ fetch_cargo_tool() {
 # For scripts/check-libraries.
 install_cargo_deny() { cargo_tool cargo-deny 0.19.0; }
 
+# For the manual.
+install_mdbook() { cargo_tool mdbook 0.5.2; }
+
 # For scripts/check-compatibility. It must read the rustdoc JSON of the installed Rust.
 install_semver_checks() { cargo_tool cargo-semver-checks 0.51.0; }
 

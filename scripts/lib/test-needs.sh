@@ -20,16 +20,18 @@ NEEDS=(
     'program prometheus' ' operations::(alerts|prometheus)::| operations::packages::the_one_machine| faults::chaos::doctor'
     'pgbouncer' ' operations::joining::pooler::'
     'program pgbackrest' ' (faults::recovery::|run::backups)'
-    'typescript' ' (clients|releases|edge::polling)::'
-    'sqlite' ' releases::old_data::.*client_databases'
+    'node_tools client/typescript' ' (clients|releases|suites|edge::polling)::'
+    'node_tools web' ' suites::the_web_pages'
+    'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::the_typescript'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)'
-    'react' ' (web::(mobile|screens)|clients::(hermes|typescript_random)|encryption::phones)::'
-    'web_encryption' ' encryption::web::'
+    'react' ' (web::(mobile|screens)|clients::(hermes|typescript_random)|encryption::phones)::| suites::.*react|a_phones_keys'
+    'web_encryption' ' encryption::web::| suites::long::'
+    'node_tools client/web-encryption' 'a_phones_keys'
     'phone_encryption javascript' ' (web::screens|encryption::phones)::'
     'phone_encryption host kotlin' ' encryption::phones::'
     'phone_encryption ios android' ' encryption::phones::the_example_app'
-    'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::'
+    'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::| suites::.*back_end'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
     'sandbox' ' operations::(dev|packages)::'
@@ -52,6 +54,8 @@ NEEDS=(
     'release --python 0.2.0' ' releases::(old_clients|upgrade|search)::v0_2_0::'
     'release --python 0.3.0' ' releases::old_clients::v0_3_0::its_(wheel|clients_and)'
     'release 0.3.0' ' releases::(old_clients|upgrade|search)::v0_3_0::'
+    'release --python 0.4.0' ' releases::old_clients::v0_4_0::its_(wheel|clients_and)'
+    'release 0.4.0' ' releases::(old_clients|upgrade)::v0_4_0::'
 )
 
 # The exit code of a function that cannot provide its need on this machine. Its last line of output is the reason.
@@ -75,10 +79,7 @@ need_bindings() {
     made_of "$ROOT/target/bindings" "$inputs" "$ROOT/scripts/bindings" --dev
 }
 
-need_typescript() {
-    want_node && install_wanted
-    install_node_tools client/typescript
-}
+need_node_tools() { want_node && install_wanted && install_node_tools "$@"; }
 
 need_sqlite() {
     want_node && install_wanted
@@ -138,7 +139,7 @@ need_baseline() {
 
 need_release() {
     want git git && want zstd zstd && install_wanted
-    if [[ $suite == everyday ]]; then "$ROOT/tests/releases/programs" "$@"; else "$ROOT/tests/releases/programs" --build "$@"; fi
+    "$ROOT/tests/releases/programs" --build "$@"
 }
 
 # The reason why a test cannot run, by its name.

@@ -15,4 +15,5 @@ mod operations;
 mod releases;
 mod safety;
 mod scenarios;
+mod suites;
 mod web;

@@ -105,7 +105,18 @@ async fn play_alone(name: &str) {
     play(std::slice::from_ref(scenario), &CASTINGS).await;
 }
 
-/// On one cluster, because starting it takes longer than a scenario.
+// These share one cluster among their scenarios, because starting it takes longer than a scenario.
+
+#[tokio::test]
+async fn every_scenario_passes_on_the_native_protocol() {
+    play(SCENARIOS, &CASTINGS[..1]).await;
+}
+
+#[tokio::test]
+async fn the_first_scenarios_pass_on_the_other_transports() {
+    play(&SCENARIOS[..3], &CASTINGS[1..]).await;
+}
+
 #[tokio::test]
 async fn every_scenario_passes_on_every_transport_and_with_all_transports_talking_to_each_other() {
     play(SCENARIOS, &CASTINGS).await;

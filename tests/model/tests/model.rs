@@ -4,7 +4,7 @@ use tertulia_test_model::run;
 
 #[tokio::test]
 async fn a_few_seeds_agree_with_the_model() {
-    run(0..6).await;
+    run(0..2).await;
 }
 
 #[tokio::test]

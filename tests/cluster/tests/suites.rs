@@ -1,0 +1,56 @@
+//! The tests of the JavaScript and Python packages that need no cluster. They run from here so that one runner selects, installs for
+//! and counts all tests.
+
+use std::{path::Path, process::Command};
+
+use tertulia_test_support::bindings::run;
+
+fn run_in(folder: &str, command: &str) {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(folder);
+    run(Command::new("sh").args(["-c", command]).current_dir(folder));
+}
+
+#[test]
+fn the_typescript_client() {
+    run_in("client/typescript", "npm test");
+}
+
+#[test]
+fn the_web_pages() {
+    run_in("web", "npm test");
+}
+
+#[test]
+fn the_node_back_end() {
+    run_in("backend/node", "npm test");
+}
+
+#[test]
+fn the_python_back_end() {
+    run_in("backend/python", "../../target/backend-tools/venv/bin/pytest --quiet --ignore tests/test_cluster.py");
+}
+
+/// A short case of the kit, for the everyday suite.
+#[test]
+fn the_react_native_provider_offline() {
+    run_in("client/react/native", "npm test -- tests/provider/offline.test");
+}
+
+mod long {
+    use super::run_in;
+
+    #[test]
+    fn the_react_packages() {
+        run_in("client/react", "npm test");
+    }
+
+    #[test]
+    fn the_react_packages_on_the_newest_expo() {
+        run_in(".", "scripts/check-expo");
+    }
+
+    #[test]
+    fn encryption_for_the_web() {
+        run_in("client/web-encryption", "npm test");
+    }
+}
