@@ -37,7 +37,7 @@ pages! {
     rest: "docs/reference/rest.md",
     scaling: "docs/operate/scaling.md",
     sessions: "docs/build/sessions.md",
-    terminal: "docs/start/terminal.md",
+    terminal: "docs/reference/terminal.md",
     retention: "docs/moderate/retention.md",
     upgrading: "docs/operate/upgrading.md",
     uploads: "docs/build/uploads.md",
