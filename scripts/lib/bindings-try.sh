@@ -1,8 +1,11 @@
 # shellcheck shell=bash
 # scripts/bindings --try: runs the Kotlin and Swift programs of docs/build/client.md with the commands printed below them. Sourced, never run.
 
+# shellcheck source=scripts/lib/debian-root.sh
+source "$ROOT/scripts/lib/debian-root.sh"
+
 COMPILERS=${XDG_CACHE_HOME:-$HOME/.cache}/tertulia
-SWIFT_ROOT=$COMPILERS/debian-13
+SWIFT_ROOT=$DEBIAN_ROOTS/swift
 TRY_SECONDS=60
 
 # Sets ROUTER, the address of the running cluster's first router.
@@ -35,14 +38,7 @@ install_kotlin() {
 
 # Debian 12 has no Swift, and the package of Debian 13 needs that release's C library.
 install_swift() {
-    if command -v swiftc >/dev/null || [[ -e $SWIFT_ROOT/installed ]]; then return; fi
-    want debootstrap debootstrap
-    install_wanted
-    say "installing Swift in $SWIFT_ROOT"
-    mkdir -p "$SWIFT_ROOT"
-    [[ -e $SWIFT_ROOT/usr/bin/apt-get ]] || as_root debootstrap --variant=minbase trixie "$SWIFT_ROOT" >/dev/null
-    in_swift_root / 'apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends -o Dpkg::Use-Pty=0 \
-        swiftlang swiftlang-dev libc6-dev libstdc++-14-dev >/dev/null && touch /installed'
+    command -v swiftc >/dev/null || swift_root
 }
 
 # in_swift_root FOLDER COMMANDS

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Shared by the tests of the packages, which run in ./sandbox. Source this file; do not run it.
+# Shared by the tests of the packages, which run in ./sandbox or ./in-root. Source this file; do not run it.
 set -Eeuo pipefail
-[[ -d /run/sandbox ]] || { echo "run this with tests/packages/sandbox" >&2 && exit 2; }
+[[ -d /run/sandbox || -d /run/in-root ]] || { echo "run this with tests/packages/sandbox" >&2 && exit 2; }
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 CHECKOUT=${HERE%/*/*}
 export ROUTER=http://127.0.0.1:8001 SECRET="the secret with which the app signs its tokens" API_KEY=tertulia_test
