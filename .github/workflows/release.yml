@@ -1,7 +1,7 @@
 # Builds and publishes a release when its tag is pushed. "Make a release" in CONTRIBUTING.md has the set-up that this needs.
 #
-# Jobs that build cannot publish, and each job that publishes has only its own permission. They skip what is already published, so a
-# failed run can be repeated.
+# Jobs that build cannot publish, and each job that publishes has only its own permission. They start after every check, and skip what
+# is already published, so a failed run can be repeated. tests/packages/rehearse runs this file without GitHub.
 name: release
 
 on:
@@ -24,6 +24,7 @@ jobs:
   test:
     needs: check
     uses: ./.github/workflows/test.yml
+    with: {all: true}
 
   build-linux:
     needs: check
@@ -34,7 +35,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     # Debian 12 is the oldest system that the packages run on. buildah needs the privileges.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.95.0-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
@@ -71,15 +72,30 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
         with: {node-version: 20, package-manager-cache: false}
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none, generate-run-shell: false}
       - run: scripts/phone-encryption
       - run: node scripts/pack-npm.mjs npm elements encryption
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with: {name: packages-npm, path: target/packages/tertulia*, overwrite: true, if-no-files-found: error}
 
+  # A published version cannot be replaced, so the packages are checked first, with the tools that upload them.
+  verify:
+    needs: [build-linux, build-macos, build-npm]
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with: {persist-credentials: false}
+      - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
+        with: {node-version: 24, package-manager-cache: false}
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with: {pattern: packages-*, merge-multiple: true, path: target/packages}
+      - run: scripts/release verify
+      - run: python3 -m venv target/twine && target/twine/bin/pip install --quiet --no-deps -r deploy/package/twine.txt
+      - run: target/twine/bin/twine check --strict target/packages/*.whl
+
   publish-image-and-chart:
-    needs: [test, build-linux, build-macos, build-npm]
+    needs: [test, verify]
     runs-on: ubuntu-24.04
     environment: release
     permissions: {contents: read, packages: write}
@@ -94,7 +110,7 @@ jobs:
           REGISTRY_PASSWORD: ${{ github.token }}
 
   publish-npm:
-    needs: [test, build-linux, build-macos, build-npm]
+    needs: [test, verify]
     runs-on: ubuntu-24.04
     environment: release
     permissions: {contents: read, id-token: write}
@@ -109,7 +125,7 @@ jobs:
       - run: scripts/release npm
 
   publish-python:
-    needs: [test, build-linux, build-macos, build-npm]
+    needs: [test, verify]
     runs-on: ubuntu-24.04
     environment: release
     permissions: {id-token: write}
@@ -117,7 +133,8 @@ jobs:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: {pattern: packages-ubuntu-*, merge-multiple: true, path: packages}
       - run: mkdir dist && mv packages/*.whl dist
-      - uses: pypa/gh-action-pypi-publish@cef221092ed1bacb1cc03d23a2d87d1d172e277b # v1.14.0
+      # deploy/package/twine.txt has the same twine.
+      - uses: pypa/gh-action-pypi-publish@dc37677b2e1c63e2034f94d8a5b11f265b73ba33 # v1.14.2
         with: {skip-existing: true}
 
   # Last, so that a release is announced only when all of it is available.

@@ -66,7 +66,7 @@ fn the_libraries_are_installed_from_their_files_and_from_git() {
 
 #[test]
 fn the_release_is_published_by_steps_that_can_be_repeated() {
-    run_in_sandbox(&[], "release.sh");
+    run_in_sandbox(&[], "release/repeat.sh");
 }
 
 #[test]

@@ -1,13 +1,15 @@
 # shellcheck shell=bash
-# The steps of the release workflow, each repeated after a failure: tests/packages/sandbox bash "$PWD/tests/packages/release.sh"
+# The steps of the release workflow, each repeated after a failure: tests/packages/sandbox bash "$PWD/tests/packages/release/repeat.sh"
 # The image registry is real. npm's registry and gh are stand-ins.
 # shellcheck source=tests/packages/lib.sh
-source "$(dirname "$0")/lib.sh"
+source "$(dirname "$0")/../lib.sh"
+STAND_INS=$HERE/release/stand-ins
+# shellcheck source=tests/packages/release/stand-ins/image-registry.sh
+source "$STAND_INS/image-registry.sh"
 PATH=$PWD/bin:$PATH:$CHECKOUT/target/helm/bin
 VERSION=$(jq -r .version "$CHECKOUT/package.json")
 export TERTULIA_PACKAGES=$PWD/packages
 release() { "$CHECKOUT/scripts/release" "$@"; }
-listens() { curl --silent --retry 30 --retry-delay 1 --retry-connrefused -o /dev/null "$1"; }
 mkdir /var/log/tertulia bin packages checkout
 
 step "the tag, the packages and the changelog must agree"
@@ -32,20 +34,14 @@ equal tertulia-server "$(readlink "tertulia-$VERSION/bin/tertuliactl")"
 prints join-token "tertulia-$VERSION/bin/tertuliactl" --help
 
 step "the image and the chart"
-openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt 2>/dev/null
-# shellcheck disable=SC2016 # bcrypt of "right"
-echo 'ci:$2b$04$qVP5U3.11hwvuFW1Ld7fQeFWwnK0SDYotJzdcQGrqtZPhmYLxGATm' >users
-jq -n '{version: "0.1", storage: {inmemory: {}}, auth: {htpasswd: {realm: "test", path: "users"}},
-    http: {addr: "127.0.0.1:5000", tls: {certificate: "tls.crt", key: "tls.key"}}}' >registry.yml
-docker-registry serve registry.yml >/var/log/tertulia/registry.log 2>&1 &
-export SSL_CERT_FILE=$PWD/tls.crt CURL_CA_BUNDLE=$PWD/tls.crt REGISTRY_USER=ci REGISTRY_PASSWORD=right
-listens https://127.0.0.1:5000/v2/
+start_image_registry 5000 IP:127.0.0.1 2>/var/log/tertulia/registry.log
+export SSL_CERT_FILE=$PWD/tls.crt CURL_CA_BUNDLE=$PWD/tls.crt REGISTRY_USER=ci REGISTRY_PASSWORD=packages
 refuses "there is no" release registry 127.0.0.1:5000/Owner
 # image.sh tests the real image. These are empty, and exist for both architectures.
-for architecture in amd64 arm64; do
+for pair in x86_64:amd64 aarch64:arm64; do
     container=$(buildah from --quiet scratch)
-    buildah config --arch "$architecture" "$container"
-    buildah commit --quiet --rm "$container" "oci-archive:packages/tertulia-$VERSION-linux-$architecture.oci.tar:tertulia:$VERSION"
+    buildah config --arch "${pair#*:}" "$container"
+    buildah commit --quiet --rm "$container" "oci-archive:packages/tertulia-$VERSION-linux-${pair%:*}.oci.tar:tertulia:$VERSION"
 done
 REGISTRY_PASSWORD=wrong refuses "invalid username/password" release registry 127.0.0.1:5000/Owner
 # shellcheck disable=SC2016
@@ -54,15 +50,15 @@ refuses "the push fails" release registry 127.0.0.1:5000/Owner
 rm bin/helm
 prints "owner/tertulia:$VERSION is already published" release registry 127.0.0.1:5000/Owner
 prints "charts/tertulia:$VERSION is already published" release registry 127.0.0.1:5000/Owner
-equal "amd64 arm64" "$(curl --fail --silent --user ci:right -H "accept: application/vnd.oci.image.index.v1+json" \
-    "https://127.0.0.1:5000/v2/owner/tertulia/manifests/$VERSION" | jq -r '[.manifests[].platform.architecture] | join(" ")')"
-helm registry login --username ci --password-stdin 127.0.0.1:5000 <<<right
+equal "amd64 arm64" "$(curl --fail --silent --user ci:packages -H "accept: application/vnd.oci.image.index.v1+json" \
+    "https://127.0.0.1:5000/v2/owner/tertulia/manifests/$VERSION" | jq -r '[.manifests[].platform.architecture] | sort | join(" ")')"
+helm registry login --username ci --password-stdin 127.0.0.1:5000 <<<packages
 prints "image: 127.0.0.1:5000/owner/tertulia:$VERSION" \
     helm template oci://127.0.0.1:5000/owner/charts/tertulia --version "$VERSION" --set store.dsn=host=postgres
 
 step "the npm packages"
-node "$HERE/npm-registry.mjs" >/var/log/tertulia/npm.log 2>&1 &
-echo "//127.0.0.1:4873/:_authToken=test" >npmrc
+node "$STAND_INS/npm-registry.mjs" tertulia-react >/var/log/tertulia/npm.log 2>&1 &
+echo "//127.0.0.1:4873/:_authToken=trusted" >npmrc
 export NPM_CONFIG_REGISTRY=http://127.0.0.1:4873/ npm_config_registry=http://127.0.0.1:4873/ npm_config_userconfig=$PWD/npmrc
 listens "$npm_config_registry"
 GITHUB_SERVER_URL=https://git.example GITHUB_REPOSITORY=owner/chat node "$CHECKOUT/scripts/pack-npm.mjs" --out packages npm
@@ -75,24 +71,27 @@ equal 7 "$(release npm | grep -c 'already published')"
 equal git+https://git.example/owner/chat.git "$(npm view tertulia-client repository.url)"
 
 step "the GitHub release"
-install /dev/stdin bin/gh <<'END'
-#!/bin/bash
-set -e
-cd /run/work
-case "$1 $2" in
-    'repo view') echo https://git.example/owner/chat ;;
-    'release list') cat releases.json | jq -r "${@: -1}" ;;
-    'release create') mkdir assets && echo "[{\"tagName\": \"$3\", \"isDraft\": true}]" >releases.json ;;
-    'release upload') grep -q true releases.json && cp "${@:5}" assets && [[ -z ${FAIL:-} ]] ;;
-    'release edit') sed -i s/true/false/ releases.json ;;
-    *) exit 2 ;;
-esac
-END
-echo '[{"tagName": "v0.0.1", "isDraft": false}]' >releases.json
+ln -s "$STAND_INS/bin/gh" bin
+export PUBLISHED=$PWD GH_TOKEN=contents
 FAIL=yes refuses "" release github
 equal true "$(jq '.[0].isDraft' releases.json)"
 release github
 equal false "$(jq '.[0].isDraft' releases.json)"
 (cd assets && sha256sum --check --quiet SHA256SUMS && equal 10 "$(wc -l <SHA256SUMS)")
 prints "already published" release github
+
+step "before the first upload, a missing or unfit package is found"
+others=(packages/{"tertulia-$VERSION"-{macos-arm64,linux-{x86_64,aarch64}-glibc2.34}.tar.gz,"tertulia_$VERSION"-1_{amd64,arm64}.deb}
+    packages/tertulia_{backend-"$VERSION"-py3-none-any,client-"$VERSION"-py3-none-manylinux_2_34_{x86_64,aarch64}}.whl)
+touch "${others[@]}"
+release verify
+for file in "${others[@]}"; do
+    rm "$file"
+    refuses "there is no" release verify
+    touch "$file"
+done
+echo damaged >"packages/tertulia-client-$VERSION.tgz"
+refuses TAR_BAD_ARCHIVE release verify
+cp packages/tertulia-"$VERSION"-linux-{x86_64,aarch64}.oci.tar
+refuses "is not an image for arm64" release verify
 step "done"
