@@ -8,7 +8,13 @@ jest.mock(
   "react-native-safe-area-context",
   () => jest.requireActual("react-native-safe-area-context/jest/mock").default,
 );
-jest.mock("react-native-reanimated", () => ({ useReducedMotion: () => true }));
+jest.mock("react-native-reanimated", () => ({
+  useReducedMotion: () => true,
+  // For Gesture Handler.
+  default: { createAnimatedComponent: (component) => component },
+  useEvent: () => undefined,
+  useSharedValue: (value) => ({ value }),
+}));
 jest.mock("react-native-zoom-toolkit", () => ({ Gallery: "Gallery" }));
 jest.mock("@shopify/flash-list/dist/recyclerview/utils/measureLayout", () => ({
   ...jest.requireActual("@shopify/flash-list/dist/recyclerview/utils/measureLayout"),
