@@ -13,8 +13,8 @@ const workspace = resolve(process.argv[2] ?? join(import.meta.dirname, ".."));
 const root = join(workspace, "../..");
 const rules = {
   "@typescript-eslint/no-floating-promises": "error",
-  // Finds a promise that is used as a condition, or spread. React's handlers may be asynchronous.
-  "@typescript-eslint/no-misused-promises": ["error", { checksVoidReturn: false }],
+  // Finds a promise that is returned where `void` is expected, or used as a condition. JSX handlers may return one.
+  "@typescript-eslint/no-misused-promises": ["error", { checksVoidReturn: { attributes: false } }],
 };
 const host = { getCanonicalFileName: (name) => name, getCurrentDirectory: () => root, getNewLine: () => "\n" };
 

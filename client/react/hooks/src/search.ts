@@ -34,7 +34,10 @@ export function useSearch(
   const { view, load } = useMemo(() => searching(client, query, conversationId), [client, query, conversationId]);
   useEffect(() => {
     const timer = setTimeout(() => view.getSnapshot().isLoading && load(), delayMs);
-    const unsubscribe = client.on("connection", (state) => state === "online" && view.getSnapshot().error && load());
+    const unsubscribe = client.on(
+      "connection",
+      (state) => state === "online" && view.getSnapshot().error && void load(),
+    );
     return () => {
       clearTimeout(timer);
       unsubscribe();

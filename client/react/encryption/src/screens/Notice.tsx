@@ -36,11 +36,11 @@ function useSending(conversationId: string) {
   useEffect(() => {
     if (!encryption) return;
     const check = () =>
-      encryption.published().then(
+      void encryption.published().then(
         () => setRefusal(null),
         (error) => setRefusal(error?.retryable === false ? error : null),
       );
-    if (state === "online") void check();
+    if (state === "online") check();
     const stops = [
       encryption.on("removed", () => setRefusal({ code: "device_removed" })),
       encryption.on("devices", check),

@@ -37,7 +37,7 @@ export function expoOutboxTask(library: Libraries["backgroundTask"], taskManager
         }
         // Android stops timers when the task ends.
         if (Platform.OS === "android") await apply();
-        else setTimeout(() => apply().catch(console.warn));
+        else setTimeout(() => void apply().catch(console.warn));
         return library.BackgroundTaskResult.Success;
       });
     },

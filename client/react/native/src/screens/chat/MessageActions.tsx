@@ -49,8 +49,8 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
 
   const reveal = useStable((id: string) => onReveal?.(id));
   const openThread = useStable((id: string) => onThread?.(id));
-  const openLink = useStable((url: string) =>
-    overlay.attempt(() => (behavior.openLink ? behavior.openLink(url) : Linking.openURL(url))),
+  const openLink = useStable(
+    (url: string) => void overlay.attempt(() => (behavior.openLink ? behavior.openLink(url) : Linking.openURL(url))),
   );
   const openMenu = useStable((message: MessageRow, actions: MessageActions) => {
     if (message.isDeleted || message.isStreaming) return;
@@ -73,7 +73,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
   const hasThreads = !!onThread;
   const value = useMemo(() => {
     const toggleReaction = (message: MessageRow, emoji: string) =>
-      overlay.attempt(
+      void overlay.attempt(
         () =>
           message.event &&
           client.react(conversation, message.event, emoji, hasReacted(message, emoji) ? "remove" : "add"),

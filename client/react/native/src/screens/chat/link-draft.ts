@@ -18,7 +18,7 @@ export function useLinkDraft(text: string) {
   useEffect(() => {
     if (!url) return;
     let isWanted = true;
-    const ask = () => lookUp(url).then((card) => isWanted && setFound({ url, card }), console.warn);
+    const ask = () => void lookUp(url).then((card) => isWanted && setFound({ url, card }), console.warn);
     const timer = setTimeout(ask, DELAY_MS);
     return () => {
       isWanted = false;

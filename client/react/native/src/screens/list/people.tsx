@@ -35,7 +35,7 @@ function usePeople(text: string): { people: Profile[]; isLoading: boolean; error
     if (!hasDirectory) return;
     let isWanted = true;
     const ask = () =>
-      find().then(
+      void find().then(
         (people) => isWanted && setFound({ text, people }),
         (error) => isWanted && setFound({ text, people: [], error }),
       );
