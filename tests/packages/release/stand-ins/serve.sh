@@ -7,10 +7,10 @@ source "$here/image-registry.sh"
 cd /published
 ip link set lo up
 
-# The jobs use the real names: one is in the workflow, and twine skips existing files only at the other.
-images=ghcr.io wheels=upload.pypi.org
-printf '127.0.0.1 localhost %s\n127.0.0.2 %s\n' $images $wheels >hosts
-start_image_registry 443 "DNS:$images,DNS:$wheels,IP:127.0.0.2"
+# The jobs use the real names: the first is in the workflow, and twine skips existing files only with the other two.
+images=ghcr.io upload=upload.pypi.org lookup=pypi.python.org
+printf '127.0.0.1 localhost %s\n127.0.0.2 %s %s\n' $images $upload $lookup >hosts
+start_image_registry 443 "DNS:$images,DNS:$upload,DNS:$lookup,IP:127.0.0.2"
 node "$here/npm-registry.mjs" >&2 &
 python3 "$here/python-index.py" >&2 &
 listens http://127.0.0.1:4873/
