@@ -32,7 +32,11 @@ async function openKeyStore() {
   const driver = nodeSqlite(database);
   // expo-sqlite's `all` also takes statements that return no rows.
   const all = (sql, values) => driver[database.prepare(sql).reader ? "all" : "run"](sql, values);
-  const secret = { get: async () => readFileSync(onPhone("secure-store.txt"), "utf8"), set: assert.fail, remove: assert.fail };
+  const secret = {
+    get: async () => readFileSync(onPhone("secure-store.txt"), "utf8"),
+    set: assert.fail,
+    remove: assert.fail,
+  };
   return (await KeyDatabase.open({ ...driver, all })).storeOf(SARA, secret);
 }
 
