@@ -32,7 +32,7 @@ use_profile dev
 SERVERS=(tertulia-server tertulia-node tertulia-router tertulia-worker tertuliactl tertulia-bucket)
 
 # Cargo rebuilds the workspace when these change, so all scripts use the same: the tests then reuse what scripts/up has built.
-share_builds() { export RUSTC_WORKSPACE_WRAPPER=$ROOT/scripts/lib/rustc-incremental-later CARGO_INCREMENTAL=0; }
+share_builds() { export RUSTC_WORKSPACE_WRAPPER=$ROOT/scripts/lib/rustc-for-development CARGO_INCREMENTAL=0; }
 
 # build PROGRAM…: builds with the current profile. Arguments that begin with a hyphen go to Cargo unchanged. --workspace gives all
 # programs the same dependency features, so dependencies are built once.
