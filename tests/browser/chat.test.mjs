@@ -255,6 +255,15 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     assert.ok(await isInView(messageWith(page, "Meanwhile")));
   });
 
+  test("a burst that is taller than the window is followed", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context);
+    await messageWith(page, "Hello").waitFor();
+    await bruno.write(ana, "Line\n".repeat(60));
+    await bruno.writeMany(ana, 20, (number) => `Burst ${number}.`);
+    await bruno.write(ana, "The last");
+    assert.ok(await isInView(messageWith(page, "The last")));
+  });
+
   test("a photo arrives without its coordinates, and before a text that was sent while it was prepared", async (context) => {
     const { ana, bruno, page } = await ofAnaAndBruno(context);
     await page.evaluate(() => {
@@ -292,15 +301,11 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
         [name, [...bytes]],
       );
     await attach("IMG_0001.MOV", Buffer.from("\0\0\0\x10ftypqt  \0\0\0\0\0\0\0\x02 +40.41-003.70/"));
-    const upload = page.getByTestId("upload");
-    await upload.getByText("its location could not be removed").waitFor();
-    await write(page, "The bike");
-    await page.getByTestId("composer-error").getByText("its location could not be removed").waitFor();
-    assert.equal(await page.getByTestId("composer").inputValue(), "The bike");
+    await page.getByText(/IMG_0001.MOV: .*its location could not be removed/).waitFor();
+    assert.equal(await page.getByTestId("upload").count(), 0);
 
-    await upload.getByRole("button").click();
     await attach("IMG_0002.JPG", readFileSync(LOCATED_PHOTO));
-    await page.getByTestId("composer").press("Enter");
+    await write(page, "The bike");
     const other = await pageOf(context, bruno);
     const download = other.waitForRequest(/X-Amz-Signature/);
     await openConversation(other, ana.name);

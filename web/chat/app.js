@@ -5,7 +5,7 @@ import { clusterSearches } from "../elements/model/people.js";
 import { preferences } from "../elements/model/preferences.js";
 import { h } from "../elements/ui/dom.js";
 import { styleSheet } from "../elements/ui/styles.js";
-import { moderationText } from "../elements/words/refusals.js";
+import { refusalText } from "../elements/words/refusals.js";
 import { AppAccounts, DevAccounts, NoSignIn, Session, loginOf } from "./accounts.js";
 import { hashOf, routeOf } from "./route.js";
 import { signInView } from "./sign-in.js";
@@ -71,7 +71,10 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
   });
   on("tertulia-unread", ({ count }) => (document.title = count > 0 ? `(${count}) Tertulia` : "Tertulia"));
   on("tertulia-signed-out", () => leave());
-  on("tertulia-error", ({ code, ban }) => code === "forbidden" && leave(ban ? moderationText(ban) : REFUSED));
+  on(
+    "tertulia-error",
+    ({ code, ban }) => code === "forbidden" && leave(ban ? refusalText({ moderation: ban }) : REFUSED),
+  );
   on("tertulia-status", ({ status }) => (status === "signed-out" ? leave(REFUSED) : getClient()?.met(account.user)));
   if (account.login) offerSamples(messenger, end.signal);
   root.replaceChildren(h("main", {}, h("h1", { class: "spoken" }, "Tertulia"), messenger));

@@ -16,10 +16,12 @@ type NewFile = import("./tertulia-client/files/index.js").NewFile;
 type Row = import("./tertulia-client/views/index.js").Row;
 type MessageRow = import("./tertulia-client/views/index.js").MessageRow;
 type ConversationInfo = import("./tertulia-client/views/index.js").ConversationInfo;
+type ShownFile = import("./tertulia-client/views/index.js").ShownFile;
+type ComposerView = import("./tertulia-client/views/index.js").ComposerView;
 type ChatPlace = import("./options.js").ChatPlace;
 
 /** What the views inside one element share. */
-interface App extends Pick<import("./model/session.js").Session, "client" | "drafts" | "encryption" | "trays"> {
+interface App extends Pick<import("./model/session.js").Session, "client" | "encryption"> {
   /** Updated in place. */
   options: import("./options.js").Options;
   people: import("./model/people.js").People;

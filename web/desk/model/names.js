@@ -1,10 +1,13 @@
 // Users' names, fetched in batches.
 
-import { shortId, withoutControls } from "../../elements/words/names.js";
+import { withoutControls } from "../../elements/tertulia-client/text/index.js";
 
 export const APP = "0".repeat(26);
 const BATCH_MAX = 25;
 const KNOWN_MAX = 5_000;
+
+/** The end of a ULID or UUID. Other ids are made for people. */
+const shortId = (/** @type {string} */ id) => (/^[\dA-Z-]{26,}$/i.test(id) ? `…${id.slice(-4).toLowerCase()}` : id);
 
 export class Names {
   #api;

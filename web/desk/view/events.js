@@ -1,11 +1,11 @@
 // An event of a log or of evidence. Text is shown as it was typed: no formatting can hide a part, and no link is live.
 
+import { withoutControls } from "../../elements/tertulia-client/text/index.js";
+import { eventText, isolated } from "../../elements/tertulia-client/views/index.js";
 import { avatar } from "../../elements/ui/avatar.js";
 import { button, h, iconButton } from "../../elements/ui/dom.js";
 import * as icons from "../../elements/ui/icons.js";
-import { groupText } from "../../elements/words/group-text.js";
-import { isolated, withoutControls } from "../../elements/words/names.js";
-import { sizeText } from "../../elements/words/summaries.js";
+import { words } from "../../elements/words/texts.js";
 import { conversationPath } from "../model/api.js";
 import { PICTURES } from "../model/encrypted-files.js";
 import { failureText } from "../words/failures.js";
@@ -32,7 +32,7 @@ export function eventRow(/** @type {Desk} */ desk, /** @type {ChatEvent} */ even
   /** @type {Record<string, string>} */
   const others = { delete: "deleted a message", updated: "changed the settings" };
   const deed = others[event.kind];
-  const text = deed ? `${nameOf(event.sender_id)} ${deed}` : groupText(event, { me: "", nameOf });
+  const text = deed ? `${nameOf(event.sender_id)} ${deed}` : eventText({ userId: "", nameOf }, words, event);
   const by = event.kind === "role_changed" && ` · by ${nameOf(event.sender_id)}`;
   return text ? h("p", { class: "happened" }, text, by, " · ", when(event)) : null;
 }
@@ -95,7 +95,7 @@ function fileRow(/** @type {Attachment} */ file, /** @type {(() => Promise<strin
     }
   }
   const open = button({ class: "link", onclick }, isPicture ? "Show" : "Get a link");
-  const size = h("small", {}, sizeText(file.size_bytes));
+  const size = h("small", {}, words.format.size(file.size_bytes));
   const label = h("p", { class: "file" }, icons.file(), h("bdi", {}, name), size, urlOf && open);
   const element = h("div", {}, label);
   return element;

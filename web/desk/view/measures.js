@@ -1,7 +1,7 @@
 // The dialogs in which staff act on a user or a message. Each calls `done` after the server has confirmed.
 
 import { field, select } from "../../elements/ui/fields.js";
-import { isolated } from "../../elements/words/names.js";
+import { isolated } from "../../elements/tertulia-client/views/index.js";
 import { conversationPath, userPath } from "../model/api.js";
 import { ask, reasonInput } from "./forms.js";
 import { toast } from "./parts.js";

@@ -3,7 +3,6 @@
 import { avatar } from "../../elements/ui/avatar.js";
 import { button, fill, h } from "../../elements/ui/dom.js";
 import * as icons from "../../elements/ui/icons.js";
-import { exactTime } from "../../elements/words/time.js";
 import { hrefOf } from "../model/places.js";
 import { failureText } from "../words/failures.js";
 import { ago } from "../words/labels.js";
@@ -26,7 +25,16 @@ export const tag = (/** @type {string} */ text, tone = "") => h("span", { class:
 export function time(/** @type {number} */ ms, text = ago(ms)) {
   // A back end may give a sanction an end that no date can show.
   const date = new Date(ms);
-  return Number.isNaN(+date) ? text : h("time", { datetime: date.toISOString(), title: exactTime(ms) }, text);
+  return Number.isNaN(+date)
+    ? text
+    : h(
+        "time",
+        {
+          datetime: date.toISOString(),
+          title: date.toLocaleString(undefined, { dateStyle: "full", timeStyle: "medium" }),
+        },
+        text,
+      );
 }
 
 /** Two lines that end in an ellipsis. */

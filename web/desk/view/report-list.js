@@ -2,7 +2,7 @@
 
 import { h } from "../../elements/ui/dom.js";
 import * as icons from "../../elements/ui/icons.js";
-import { isolated } from "../../elements/words/names.js";
+import { isolated } from "../../elements/tertulia-client/views/index.js";
 import { hrefOf } from "../model/places.js";
 import { isUrgent, plain, reportTitle } from "../words/labels.js";
 import { paged, tag, time, titles } from "./parts.js";

@@ -258,6 +258,15 @@ export class TertuliaElement extends Base {
     return undefined;
   }
 
+  /**
+   * The `type` of the conversations that `count` is about; `undefined` for any.
+   * @protected
+   * @returns {string | undefined}
+   */
+  countedType() {
+    return undefined;
+  }
+
   /** Turns the public fields into accessors. */
   #observeProperties(/** @type {object} */ early) {
     for (const name of PROPERTIES.filter((it) => Object.hasOwn(this, it))) {
@@ -288,7 +297,7 @@ export class TertuliaElement extends Base {
     this.root.lang = textLanguage;
 
     const [status, session] = [this.#status, provider.status === "ready" ? provider.session : null];
-    const unread = session ? unreadView(session.client, this.countedId()) : undefined;
+    const unread = session ? unreadView(session.client, this.countedId(), { type: this.countedType() }) : undefined;
     const update = () => {
       const before = this.#count;
       this.#count = unread?.getSnapshot() ?? 0;

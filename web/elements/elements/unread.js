@@ -9,7 +9,7 @@ import { TertuliaElement } from "./base.js";
  * @tagname tertulia-unread
  */
 export class TertuliaUnread extends TertuliaElement {
-  static observedAttributes = [...TertuliaElement.observedAttributes, "conversation-id"];
+  static observedAttributes = [...TertuliaElement.observedAttributes, "conversation-id", "type"];
 
   /**
    * Counts only this conversation.
@@ -17,10 +17,21 @@ export class TertuliaUnread extends TertuliaElement {
    * @type {string | undefined}
    */
   conversationId;
+  /**
+   * Counts only conversations of this `type`.
+   * @attr type
+   * @type {string | undefined}
+   */
+  type;
 
   /** @protected */
   countedId() {
     return this.conversationId || undefined;
+  }
+
+  /** @protected */
+  countedType() {
+    return this.type ?? undefined;
   }
 
   /** @protected */

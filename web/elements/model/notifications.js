@@ -24,7 +24,7 @@ export function notifyOfMessages(client, open) {
   return client.on("message", async (message, conversation) => {
     if (!preferences.values.notifies || !canNotify() || Notification.permission !== "granted") return;
     if (conversation === client.shown && document.hasFocus()) return;
-    if (message.silent || Date.now() - message.created_at_ms > FRESH_MS) return;
+    if (client.blocks.has(message.sender_id) || message.silent || Date.now() - message.created_at_ms > FRESH_MS) return;
     if (infoOf(client, conversation)?.isMuted && !mentionsUser(message, client.userId)) return;
     const fromApp = message.sender_id === APP_ID;
     if (!fromApp) await nameKnown(client, message.sender_id);

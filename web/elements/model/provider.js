@@ -3,8 +3,9 @@
 // Sessions open and close one at a time. The elements drop their views before a session closes, which saves their drafts.
 
 import { SHARED_TYPES, invalidOption } from "../options.js";
+import { validLocale } from "../tertulia-client/views/index.js";
 import { toast } from "../ui/announce.js";
-import { contentRules, setLanguage, t, validLocale } from "../words/texts.js";
+import { contentRules, setLanguage, t } from "../words/texts.js";
 import { diagnose } from "./diagnose.js";
 import { lastAccount } from "./last-account.js";
 import { notifyOfMessages } from "./notifications.js";

@@ -2,13 +2,14 @@
 
 import { browserFiles, files, memoryFiles } from "../tertulia-client/files/index.js";
 import { Client, webStorage } from "../tertulia-client/index.js";
+import { hasDraftFiles } from "../tertulia-client/views/index.js";
 import { watchActivity } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { VERSION } from "../version.js";
 import { t } from "../words/texts.js";
-import { Drafts } from "./drafts.js";
 import { forgetAccount, rememberAccount } from "./last-account.js";
 import { browserStorage, isPersistent, tabStorage } from "./storage.js";
+import { forgetTabDrafts } from "./tab-drafts.js";
 import { fetchToken, tokenProblem } from "./tokens.js";
 
 /** @typedef {import("../options.js").Options} Options */
@@ -25,8 +26,6 @@ export const offersEncryption = (/** @type {App} */ { encryption, options }) =>
 
 export class Session {
   #end = new AbortController();
-  /** @type {Map<string, import("../view/tray.js").Attached[]>} the files of drafts, by conversation id + thread id */
-  trays = new Map();
 
   /**
    * Opens a client of the elements' own. It does not connect yet.
@@ -80,14 +79,7 @@ export class Session {
     this.client = client;
     this.encryption = encryption;
     this.account = account;
-    this.drafts = new Drafts(client, tabStorage);
-    this.onClose(
-      client.on("storage", () => toast(t.web.storageFull)),
-      client.on("deleted", (conversation) => {
-        this.drafts.forget(conversation);
-        for (const key of this.trays.keys()) if (key.startsWith(conversation.id)) this.trays.delete(key);
-      }),
-    );
+    this.onClose(client.on("storage", () => toast(t.web.storageFull)));
   }
 
   onClose(/** @type {(() => void)[]} */ ...endings) {
@@ -96,7 +88,7 @@ export class Session {
 
   start() {
     const [{ client }, { signal }] = [this, this.#end];
-    addEventListener("beforeunload", (event) => this.trays.size > 0 && event.preventDefault(), { signal });
+    addEventListener("beforeunload", (event) => hasDraftFiles(client) && event.preventDefault(), { signal });
     if (!this.account) return;
     rememberAccount(this.account);
     addEventListener("online", () => client.online(), { signal });
@@ -118,7 +110,7 @@ export class Session {
   /** Removes the user's data from this browser. */
   async wipe() {
     const { client } = this;
-    this.drafts.forget();
+    forgetTabDrafts(client);
     // The server must forget a device with keys, or others would go on encrypting for it.
     await (this.encryption ? client.signOutAndWipe() : client.wipe()).finally(() => this.close());
     browserStorage.removeItem(encryptionFlag(client.userId));

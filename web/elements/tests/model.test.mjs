@@ -4,7 +4,6 @@ import { test } from "node:test";
 
 import { loginOf } from "../../chat/accounts.js";
 import { hashOf, routeOf } from "../../chat/route.js";
-import { Drafts } from "../model/drafts.js";
 import { isNamed } from "../model/people.js";
 import { fullTitleOf } from "../words/names.js";
 import { vendored } from "../../vendor.mjs";
@@ -36,11 +35,13 @@ test("a whole name is recognised without case, accents and punctuation, but a vo
 });
 
 test("a direct conversation has the back end's title, or else its key", () => {
-  const client = { nameOf: () => "Bruno" };
-  const settings = { key: "item-7", title: "Red bicycle" };
-  const chat = { peerId: "bruno", isActive: true, settings };
+  const client = { nameOf: () => "Bruno", conversation: () => null };
+  const chat = { peerId: "bruno", title: "Red bicycle", settings: { key: "item-7", title: "Red bicycle" } };
   assert.equal(fullTitleOf(client, chat), "Red bicycle · Bruno");
-  assert.equal(fullTitleOf(client, { ...chat, settings: { key: "item-7", title: "" } }), "Bruno · item-7");
+  assert.equal(
+    fullTitleOf(client, { ...chat, title: "Bruno", settings: { key: "item-7", title: "" } }),
+    "Bruno · item-7",
+  );
 });
 
 test("every place has an address, and a wrong address is none", () => {
@@ -53,21 +54,6 @@ test("every place has an address, and a wrong address is none", () => {
     assert.deepEqual(routeOf(hashOf({ id: ID, ...place })), { id: ID, ...place });
   }
   for (const hash of ["", "#/ana", `#/${ID}/at/0`, `#/${ID}/thread/<b>`]) assert.deepEqual(routeOf(hash), {});
-});
-
-test("a draft that is too long for the server stays in the window", () => {
-  const stored = new Map();
-  const storage = {
-    getItem: (key) => stored.get(key) ?? null,
-    setItem: stored.set.bind(stored),
-    removeItem: stored.delete.bind(stored),
-  };
-  const conversation = { id: ID, kept: { draft: "" } };
-  const drafts = new Drafts({ userId: ID, keep: (it, change) => Object.assign(it.kept, change) }, storage);
-  drafts.set(conversation, undefined, "ñ".repeat(2049));
-  assert.deepEqual([drafts.get(conversation).length, conversation.kept.draft], [2049, ""]);
-  drafts.set(conversation, undefined, "short");
-  assert.deepEqual([drafts.get(conversation), conversation.kept.draft, stored.size], ["short", "short", 0]);
 });
 
 test("the vendored files are what the locked packages give", () => {

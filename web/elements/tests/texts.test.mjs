@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 
+import { namesOf } from "../tertulia-client/views/index.js";
 import english from "../texts/web/en.json" with { type: "json" };
 import spanish from "../texts/web/es.json" with { type: "json" };
-import { listOfNames } from "../words/group-text.js";
-import { format, setLanguage, t } from "../words/texts.js";
+import { format, setLanguage, t, words } from "../words/texts.js";
 
 const keysOf = (texts) => Object.entries(texts).map(([key, it]) => (typeof it === "string" ? key : [key, keysOf(it)]));
 
@@ -26,7 +26,7 @@ test("Spanish has its own plurals and conjunctions", async () => {
     [1, 2].map((count) => format(t.members, { count })),
     ["1 miembro", "2 miembros"],
   );
-  assert.equal(listOfNames(["Ana", "Inés"], "me", String), "Ana e Inés");
+  assert.equal(namesOf({ userId: "me", nameOf: String }, words, ["Ana", "Inés"]), "Ana e Inés");
 });
 
 test("an app's texts replace the built-in ones, unless they are missing or invalid", async (context) => {

@@ -1,21 +1,20 @@
 // The files of a message: pictures in place, players for video and sound, and a button for anything else. And its link card.
 
-import { cardPictureOf, filesOf, kindOf } from "../model/content.js";
+import { kindOf } from "../model/content.js";
 import { placeholderUrl } from "../model/media.js";
-import { hostOf, withoutControls } from "../tertulia-client/text/index.js";
+import { withoutControls } from "../tertulia-client/text/index.js";
+import { cardPictureOf, filesOf, webHostOf } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
 import { button, fill, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import * as mediaIcons from "../ui/media-icons.js";
-import { fileLabel, sizeText } from "../words/summaries.js";
-import { t } from "../words/texts.js";
-import { lengthText } from "../words/time.js";
+import { fileLabel } from "../words/summaries.js";
+import { t, words } from "../words/texts.js";
 import { voiceView } from "./voice.js";
 
 const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
 
-/** @typedef {import("../model/content.js").ShownFile} ShownFile */
 /** @typedef {() => Promise<string>} Link */
 /** @typedef {{ client: Client, item: MessageItem }} Owner the message that a file belongs to */
 
@@ -61,7 +60,7 @@ async function urlOf({ client, item: { event, isEncrypted } }, shown) {
  * @param {NonNullable<MessageItem["link"]>} link
  */
 function linkCard(owner, { url, title, description }) {
-  const host = /^https?:/i.test(url) && hostOf(url);
+  const host = webHostOf(url);
   if (!host) return null;
   const cover = cardPictureOf(owner.item);
   const card = h("a", {
@@ -72,7 +71,7 @@ function linkCard(owner, { url, title, description }) {
     target: "_blank",
     rel: "noopener noreferrer",
   });
-  const words = [
+  const lines = [
     h("strong", {}, withoutControls(title)),
     description && h("span", {}, withoutControls(description)),
     h("small", {}, host),
@@ -80,7 +79,7 @@ function linkCard(owner, { url, title, description }) {
   return fill(
     card,
     cover && lazyImage(owner, cover, card, () => card.querySelector("img")?.remove()),
-    h("span", { class: "titles" }, ...words),
+    h("span", { class: "titles" }, ...lines),
   );
 }
 
@@ -131,7 +130,12 @@ function picture(owner, shown) {
     element,
     image,
     shown.thumbnail &&
-      h("span", { class: "playable" }, mediaIcons.play(), shown.duration_ms ? lengthText(shown.duration_ms) : null),
+      h(
+        "span",
+        { class: "playable" },
+        mediaIcons.play(),
+        shown.duration_ms ? words.format.length(shown.duration_ms) : null,
+      ),
   );
 }
 
@@ -157,9 +161,14 @@ const playerOf = (/** @type {ShownFile} */ shown) =>
  * @param {ShownFile} shown
  */
 function file(owner, shown) {
-  const words = h("span", { class: "titles" }, h("strong", {}, shown.name), h("small", {}, sizeText(shown.size_bytes)));
+  const titles = h(
+    "span",
+    { class: "titles" },
+    h("strong", {}, shown.name),
+    h("small", {}, words.format.size(shown.size_bytes)),
+  );
   const element = button({ class: "file", testid: "file", onclick: () => attempt(openFile(owner, shown, element)) });
-  return fill(element, playerOf(shown) ? mediaIcons.play() : icons.file(), words);
+  return fill(element, playerOf(shown) ? mediaIcons.play() : icons.file(), titles);
 }
 
 /**

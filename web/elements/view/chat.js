@@ -137,7 +137,7 @@ export class ChatView {
    */
   async #arrived(message, conversation) {
     const { client, encryption } = this.#app;
-    if (conversation !== this.conversation) return;
+    if (conversation !== this.conversation || client.blocks.has(message.sender_id)) return;
     await encryption?.decrypt(message).catch(() => {});
     announce(`${nameOf(client, message.sender_id)}: ${eventText(client, conversation, message)}`);
   }

@@ -1,71 +1,76 @@
 // Where messages are written, in a conversation or in a thread: new ones, replies and edits.
 
+import { describeFile } from "../model/media.js";
 import { infoOf } from "../model/rights.js";
 import { offersEncryption } from "../model/session.js";
+import { takeTabDraft } from "../model/tab-drafts.js";
+import {
+  LinkDraft,
+  composerView,
+  isolated,
+  messageActions,
+  summaryOf,
+  webHostOf,
+} from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { button, composes, fill, h, iconButton, isTouch, redraw, setText, slot } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import * as mediaIcons from "../ui/media-icons.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
-import { durationText } from "../words/group-text.js";
-import { isolated, nameOf } from "../words/names.js";
+import { nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
-import { eventText } from "../words/summaries.js";
-import { format, t } from "../words/texts.js";
+import { contentRules, format, t, words } from "../words/texts.js";
 import { DraftField } from "./draft-field.js";
 import { openEmojiPicker } from "./emoji.js";
-import { LinkDraft } from "./link-draft.js";
 import { Mentions } from "./mentions.js";
-import { TrayView } from "./tray.js";
-
-const CONTENT_BYTES_MAX = 16 * 1024;
-/** A text that nobody continues for so long is not being typed. */
-const TYPING_PAUSE_MS = 5_000;
+import { trayView } from "./tray.js";
 
 export class Composer {
   #app;
   #conversation;
   #options;
+  #view;
+  #end = new AbortController();
   #field;
   #mentions;
   #tray;
+  #box;
   #form;
-  #linkDraft;
+  /** @type {LinkDraft<import("../options.js").LinkPreview>} */
+  #linkDraft = new LinkDraft(() => this.#drawDraft());
+  #card = h("div", { class: "about", testid: "link-draft", hidden: true });
   #recorder = h("div", { class: "recorder-area", hidden: true });
   /** @type {AbortController | undefined} */
   #recording;
   #about = h("div", { class: "about", testid: "about" });
   #error = errorLine("composer-error");
+  /** @type {unknown} */
+  #drawnError = null;
   #pace = h("p", { class: "pace", testid: "slow-mode" });
   #lock = h("p", { class: "pace" });
   #withheld = h("div", { class: "withheld", testid: "withheld", hidden: true });
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
-  /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
-  #mode = null;
-  /** @type {Promise<unknown> | undefined} the files of the last message, until they and all earlier ones are prepared or refused */
-  #preparing;
-
-  /** @type {number | undefined} */
-  #typingTimer;
 
   /**
    * @param {App} app
    * @param {Conversation} conversation
-   * @param {{ thread?: string, sent: () => void, lastEditable: () => ChatEvent | null }} options
+   * @param {{ thread?: string, sent: () => void, rows: () => Row[] }} options
    */
   constructor(app, conversation, options) {
     this.#app = app;
     this.#conversation = conversation;
     this.#options = options;
-    this.#field = new DraftField(app.drafts, conversation, options.thread);
+    this.#view = composerView(app.client, conversation.id, {
+      thread: options.thread,
+      markup: contentRules.markup ?? true,
+    });
+    this.#field = new DraftField(this.#view.actions, options.thread);
     const input = this.#field.element;
-    input.addEventListener("input", () => this.#typed());
     input.addEventListener("keydown", (event) => this.#key(event));
     input.addEventListener("paste", (event) => this.#pasted(event));
-    this.#mentions = new Mentions(app.client, conversation, this.#field);
-    this.#tray = new TrayView(app, conversation, options.thread);
-    this.#linkDraft = new LinkDraft(app.options);
+    this.#mentions = new Mentions(this.#view, input);
+    this.#tray = trayView(this.#view);
     const chooser = h("input", { type: "file", multiple: true, hidden: true, testid: "file-input" });
     chooser.onchange = () => {
       this.#attach([...(chooser.files ?? [])]);
@@ -112,12 +117,12 @@ export class Composer {
       microphone,
       send,
     );
-    const box = h(
+    this.#box = h(
       "div",
       { class: "composer-box" },
       this.#mentions.element,
       this.#about,
-      this.#linkDraft.element,
+      this.#card,
       this.#tray.element,
       this.#recorder,
       line,
@@ -128,11 +133,18 @@ export class Composer {
       this.#error,
       this.#pace,
       this.#lock,
-      box,
+      this.#box,
       chooser,
     );
     this.element = h("div", { class: "composer", part: "composer" }, this.#form, this.#withheld, this.#notice);
-    this.#setMode(null);
+    const { signal } = this.#end;
+    signal.addEventListener(
+      "abort",
+      this.#view.subscribe(() => this.#drawDraft()),
+    );
+    addEventListener("pagehide", this.#view.save, { capture: true, signal });
+    const earlier = takeTabDraft(app.client, conversation, options.thread);
+    if (earlier) this.#view.actions.setText(earlier);
   }
 
   render() {
@@ -147,12 +159,58 @@ export class Composer {
     ]);
     const isEncrypted = client.isEncrypted(this.#conversation);
     redraw(this.#lock, isEncrypted, () => [isEncrypted && this.#encryptionLink(t.web.encrypted)]);
-    redraw(this.#pace, slowModeS, () => [slowModeS > 0 && format(t.slowMode, { duration: durationText(slowModeS) })]);
+    redraw(this.#pace, slowModeS, () => [slowModeS > 0 && words.slowMode(words.format.duration(slowModeS))]);
     this.#form.hidden = reason !== "";
     if (reason) this.#recording?.abort();
-    this.#field.render();
+    this.#drawDraft();
+  }
+
+  #drawDraft() {
+    if (this.#end.signal.aborted) return;
+    const { text, files, editing, replyTo, error } = this.#view.getSnapshot();
+    this.#field.show(text);
+    this.#mentions.render();
     this.#tray.render();
-    if (client.needsEncryption(this.#conversation)) this.#showWithheld();
+    this.#box.classList.toggle("is-empty", !text && files.length === 0 && !editing);
+    this.#drawSubject(editing ?? replyTo, editing !== null);
+    this.#drawCard(editing ? "" : text);
+    if (error !== this.#drawnError) {
+      const name = error?.fileName ? `${isolated(error.fileName)}: ` : "";
+      setText(this.#error, error ? name + refusalText(error) : "");
+    }
+    this.#drawnError = error;
+    if (this.#app.client.needsEncryption(this.#conversation)) this.#showWithheld();
+  }
+
+  /**
+   * @param {MessageItem | null} message that is being edited or answered
+   * @param {boolean} isEdited
+   */
+  #drawSubject(message, isEdited) {
+    const title =
+      message &&
+      (isEdited
+        ? t.editing
+        : words.replyingTo(message.mine ? null : isolated(nameOf(this.#app.client, message.sender))));
+    const text = message ? summaryOf(words, message) : "";
+    const cancel = { testid: "cancel-mode", onclick: this.#view.actions.cancel };
+    redraw(this.#about, [title, text], () =>
+      title ? [titles(title, text), iconButton(t.cancel, icons.close, cancel)] : [],
+    );
+  }
+
+  #drawCard(/** @type {string} */ text) {
+    this.#linkDraft.update(text, { linkPreview: this.#app.options.linkPreview, markup: contentRules.markup });
+    const { link } = this.#linkDraft;
+    const onclick = () => this.#linkDraft.remove();
+    redraw(this.#card, link?.url, () =>
+      link
+        ? [
+            titles(link.title, webHostOf(link.url)),
+            iconButton(format(t.remove, { name: t.link }), icons.close, { onclick }),
+          ]
+        : [],
+    );
   }
 
   #encryptionLink(/** @type {string} */ text) {
@@ -163,14 +221,10 @@ export class Composer {
 
   /** What was typed before the conversation was known to be encrypted can still be read and copied. */
   #showWithheld() {
-    this.#tray.files = [];
-    const { text } = this.#field;
-    const discard = () => {
-      if (this.#mode?.kind === "edit") this.#setMode(null);
-      else this.#field.clear();
-      this.render();
-    };
-    redraw(this.#withheld, text, () =>
+    const [{ text, editing, files }, { actions }] = [this.#view.getSnapshot(), this.#view];
+    if (files.length > 0) return actions.removeFile(files[0]);
+    const discard = () => (editing ? actions.cancel() : actions.setText(""));
+    redraw(this.#withheld, [text, editing?.key], () =>
       text
         ? [
             h("strong", { class: "accent" }, `${t.draft}:`),
@@ -186,15 +240,14 @@ export class Composer {
     return this.#form.hidden ? null : this.#field.element;
   }
 
-  reply(/** @type {ChatEvent} */ event) {
-    this.#setMode({ kind: "reply", event });
+  reply(/** @type {MessageItem} */ message) {
+    this.#view.actions.reply(message);
     this.#field.element.focus();
   }
 
-  edit(/** @type {ChatEvent} */ event) {
-    // An earlier edit may still be in the outbox.
-    const shown = this.#app.client.excerpt(this.#conversation, [event]).find((item) => item.type === "message");
-    this.#setMode({ kind: "edit", event: { ...event, content: shown?.text } });
+  edit(/** @type {MessageItem} */ message) {
+    this.#mentions.close();
+    this.#view.actions.edit(message);
     this.#field.element.focus();
   }
 
@@ -212,8 +265,7 @@ export class Composer {
   }
 
   close() {
-    clearTimeout(this.#typingTimer);
-    this.#field.close();
+    this.#end.abort();
     this.#linkDraft.update("");
     this.#recording?.abort();
   }
@@ -225,27 +277,6 @@ export class Composer {
     return offersEncryption(this.#app) ? t.web.noKeys : t.cannotEncrypt;
   }
 
-  #setMode(/** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */ mode) {
-    this.#mode = mode;
-    this.#mentions.close();
-    this.#field.borrow(mode?.kind === "edit" ? (mode.event.content ?? "") : null);
-    redraw(this.#about, [mode?.kind, mode?.event.id], () => {
-      if (!mode) return [];
-      const [{ client }, sender] = [this.#app, mode.event.sender_id];
-      const title =
-        mode.kind === "edit"
-          ? t.editing
-          : format(t.replyingTo, { who: isolated(nameOf(client, sender)), whoIsMe: String(sender === client.userId) });
-      const words = h(
-        "span",
-        { class: "titles" },
-        h("strong", { class: "accent" }, title),
-        h("span", {}, eventText(client, this.#conversation, mode.event)),
-      );
-      return [words, iconButton(t.cancel, icons.close, { testid: "cancel-mode", onclick: () => this.#setMode(null) })];
-    });
-  }
-
   #pasted(/** @type {ClipboardEvent} */ event) {
     const { files = [], types = [] } = event.clipboardData ?? {};
     // Office programs put a picture of the copied text beside the text.
@@ -255,8 +286,12 @@ export class Composer {
   }
 
   #attach(/** @type {File[]} */ files) {
-    if (this.#mode?.kind === "edit") return setText(this.#error, t.web.noFilesInEdit);
-    setText(this.#error, this.#app.client.files ? this.#tray.add(files) : t.errors.refused);
+    if (this.#view.getSnapshot().editing) return setText(this.#error, t.web.noFilesInEdit);
+    if (!this.#app.client.files) return setText(this.#error, t.errors.refused);
+    this.#view.actions.addFiles(
+      files.map((file) => ({ source: file, name: file.name, content_type: file.type, size: file.size })),
+      ({ source }) => describeFile(/** @type {File} */ (source)),
+    );
     this.#field.element.focus();
   }
 
@@ -268,42 +303,28 @@ export class Composer {
     this.#recorder.hidden = false;
     const file = await record(this.#recorder, signal).finally(() => (fill(this.#recorder).hidden = true));
     if (!file) return;
-    const reply_to = this.#mode?.kind === "reply" ? this.#mode.event.id : undefined;
-    await this.#app.client.send(this.#conversation, { files: [file], reply_to, thread: this.#options.thread });
-    this.#setMode(null);
-    this.#options.sent();
-  }
-
-  #giveBack(/** @type {string} */ text) {
-    if (!text) return;
-    this.#setMode(null);
-    this.#field.insert(this.#field.text ? `\n${text}` : text);
-  }
-
-  #typed() {
-    const tell = (/** @type {boolean} */ isTyping) => this.#app.client.typing.tell(this.#conversation, isTyping);
-    const isTyping = this.#field.text !== "" && this.#mode?.kind !== "edit";
-    clearTimeout(this.#typingTimer);
-    tell(isTyping);
-    this.#linkDraft.update(isTyping ? this.#field.text : "");
-    if (isTyping) this.#typingTimer = setTimeout(() => tell(false), TYPING_PAUSE_MS);
+    if (await this.#view.actions.sendApart({ files: [file] })) this.#options.sent();
   }
 
   #key(/** @type {KeyboardEvent} */ event) {
     if (composes(event) || this.#mentions.key(event)) return;
-    const last = event.key === "ArrowUp" && !this.#field.text && !this.#mode ? this.#lastEditable() : null;
-    // On a touch keyboard Enter is a new line, and the button sends.
-    if (event.key === "Enter" && !event.shiftKey && !isTouch()) this.#send();
-    else if (event.key === "Escape" && this.#mode) this.#setMode(null);
+    const { text, editing, replyTo } = this.#view.getSnapshot();
+    const last = event.key === "ArrowUp" && !text && !editing && !replyTo ? this.#lastEditable() : undefined;
+    // On a touch keyboard Enter is a new line, and the button sends. A tablet may have a real keyboard too.
+    const sends = event.ctrlKey || event.metaKey || !(event.shiftKey || isTouch());
+    if (event.key === "Enter" && sends) this.#send();
+    else if (event.key === "Escape" && (editing || replyTo)) this.#view.actions.cancel();
     else if (last) this.edit(last);
     else return;
     event.preventDefault();
   }
 
-  /** Not while the newest message is unsent: it would be the one before. */
+  /** None while the user's newest message is unsent: it would be the one before. */
   #lastEditable() {
-    const isSending = this.#app.client.outgoing(this.#conversation).some(({ type }) => type === "dm:send");
-    return isSending ? null : this.#options.lastEditable();
+    const [{ client }, messages] = [this.#app, this.#options.rows().filter((it) => it.type === "message")];
+    const mayEdit = (/** @type {MessageRow} */ it) =>
+      messageActions(client, infoOf(client, this.#conversation), it, contentRules).edit;
+    return messages.some((it) => it.mine && !it.event) ? undefined : messages.findLast(mayEdit);
   }
 
   #submit(/** @type {Event} */ event) {
@@ -312,58 +333,14 @@ export class Composer {
   }
 
   #send() {
-    const { client } = this.#app;
-    const { text } = this.#field;
-    const edited = this.#mode?.kind === "edit" ? this.#mode.event : null;
-    const attached = edited ? [] : this.#tray.files;
-    if (!text && attached.length === 0) return;
-    const obstacle = this.#obstacle(text);
-    setText(this.#error, obstacle);
-    if (obstacle) return;
-    const content = { content: text || undefined, ...this.#mentions.in(text) };
-    if (edited) {
-      if (text !== edited.content) attempt(client.edit(this.#conversation, edited, content));
-      return this.#setMode(null);
-    }
-    const message = { ...content, reply_to: this.#mode?.event.id, thread: this.#options.thread };
-    this.#enqueue({ ...message, link: this.#linkDraft.link }, attached);
-    this.#tray.files = [];
-    this.#linkDraft.update("");
-    clearTimeout(this.#typingTimer);
-    this.#setMode(null);
-    this.#field.clear();
-    this.#options.sent();
-  }
-
-  /**
-   * If the outbox does not take the message, its text and files return to the composer.
-   * @param {import("../tertulia-client/protocol.js").NewMessage} message
-   * @param {import("./tray.js").Attached[]} attached
-   */
-  async #enqueue(message, attached) {
-    const tempId = this.#app.client.newTempId();
-    try {
-      // A text waits too, or it would overtake the video before it.
-      if (attached.length > 0 || this.#preparing) {
-        const files = Promise.all(attached.map((it) => it.described));
-        const turn = (this.#preparing = Promise.allSettled([this.#preparing, files]));
-        const [, own] = await turn;
-        if (this.#preparing === turn) this.#preparing = undefined;
-        if (own.status === "rejected") throw own.reason;
-        if (own.value.length > 0) message.files = own.value;
-      }
-      await this.#app.client.send(this.#conversation, message, { tempId });
-    } catch (error) {
-      if (this.#app.client.unsent.some(({ data }) => data.temp_id === tempId)) return;
-      this.#tray.files = [...attached, ...this.#tray.files];
-      this.#giveBack(message.content ?? "");
-      setText(this.#error, refusalText(error));
-    }
-  }
-
-  /** Why it cannot be sent; the text stays in the field then. */
-  #obstacle(/** @type {string} */ text) {
-    if (new TextEncoder().encode(text).length > CONTENT_BYTES_MAX) return t.errors.too_long;
-    return this.#whyClosed() || (this.#app.client.isFull ? t.errors.outbox_full : "");
+    const { canSend, editing } = this.#view.getSnapshot();
+    if (!canSend || this.#whyClosed()) return;
+    setText(this.#error, "");
+    this.#drawnError = null;
+    this.#view.actions.send({ link: this.#linkDraft.link });
+    if (!editing && !this.#view.getSnapshot().error) this.#options.sent();
   }
 }
+
+const titles = (/** @type {string} */ title, /** @type {string | undefined} */ text) =>
+  h("span", { class: "titles" }, h("strong", { class: "accent" }, title), h("span", {}, text));

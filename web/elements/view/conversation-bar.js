@@ -1,13 +1,12 @@
 // The line above a conversation: with whom it is, whether they are there or typing, and what can be done.
 
 import { infoOf } from "../model/rights.js";
+import { isolated, typingText } from "../tertulia-client/views/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { h, iconButton, setText, slot } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { fullTitleOf, isolated, titleOf } from "../words/names.js";
-import { typingText } from "../words/summaries.js";
-import { format, t } from "../words/texts.js";
-import { lastSeen } from "../words/time.js";
+import { fullTitleOf, titleOf } from "../words/names.js";
+import { format, t, words } from "../words/texts.js";
 import { openConversationMenu } from "./conversation-menu.js";
 import { openPalette } from "./palette.js";
 
@@ -62,7 +61,7 @@ export class ConversationBar {
     const { id, peerId, isGroup, isNotes, isMember, settings } = this.#conversation;
     const title = titleOf(this.#client, this.#conversation);
     const presence = peerId && !isNotes ? this.#client.presence.of(peerId) : null;
-    const typing = typingText(this.#client, this.#conversation);
+    const typing = typingText(this.#client, words, this.#conversation, this.#client.typing.in(this.#conversation.id));
     const pictureUrl = infoOf(this.#client, this.#conversation).avatarUrl;
     setAvatar(this.#avatar, peerId ?? id, title, { isGroup, isOnline: presence?.online, pictureUrl });
     setText(this.#title, fullTitleOf(this.#client, this.#conversation));
@@ -88,6 +87,6 @@ export class ConversationBar {
         .join(" · ");
     if (this.#client.blocks.has(peerId)) return t.web.blocked;
     if (presence?.online) return t.online;
-    return presence?.last_seen_ms ? lastSeen(presence.last_seen_ms) : "";
+    return presence?.last_seen_ms ? words.format.lastSeen(presence.last_seen_ms) : "";
   }
 }

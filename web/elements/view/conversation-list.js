@@ -1,14 +1,14 @@
 // The list of conversations. It is one stop for the Tab key; arrow keys move in it.
 
+import { previewLeadOf, summaryOf, typingText } from "../tertulia-client/views/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { KeyedList, button, focusNear, h, iconButton, redraw, setText } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
 import { fullTitleOf, titleOf } from "../words/names.js";
-import { badgeText, messageText, previewText, typingText } from "../words/summaries.js";
-import { format, t } from "../words/texts.js";
-import { shortTime } from "../words/time.js";
+import { badgeText } from "../words/summaries.js";
+import { format, t, words } from "../words/texts.js";
 import { openKeepMenu } from "./conversation-menu.js";
 import { tick } from "./tick.js";
 
@@ -105,19 +105,19 @@ function row(app, { conversation }, isOpen) {
       isOnline: chat.isOnline && !isNotes,
     });
     setText(name, element.dataset.name);
-    setText(time, atMs ? shortTime(atMs) : "");
+    setText(time, atMs ? words.format.short(atMs) : "");
     redraw(marks, [kept.pinned, muted, settings.closed], () => [
       settings.closed && mark(t.web.closed, icons.lock),
       muted && mark(t.muted, icons.bellOff),
       kept.pinned && mark(t.pinned, icons.pin),
     ]);
-    const typing = typingText(client, conversation);
+    const typing = typingText(client, words, chat, chat.typing);
     const draft = isOpen() || settings.closed ? "" : kept.draft.trim();
     const message = newest?.type === "message" ? newest : null;
-    const summary = previewText(client, conversation, newest);
+    const summary = previewLeadOf(client, words, chat) + (message ? summaryOf(words, message) : "");
     redraw(preview, [typing, draft, summary, message?.progress], () => {
       if (typing) return [h("span", { class: "accent" }, typing)];
-      if (draft) return [h("b", { class: "accent" }, `${t.draft}:`), h("span", {}, messageText({ text: draft }))];
+      if (draft) return [h("b", { class: "accent" }, `${t.draft}:`), h("span", {}, summaryOf(words, { text: draft }))];
       return [message?.progress && !message.isDeleted && tick(message.progress), h("span", {}, summary)];
     });
     mention.hidden = conversation.unreadMentions === 0;

@@ -1,15 +1,14 @@
 // A conversation's main column: where it is scrolled to, what counts as read, and when older messages are fetched.
 //
-// One rule places it. While the user is at the end it follows new messages, but it never scrolls past an unread one.
-// Only what has been in view is marked as read.
+// While the user is at the end, `Following` places it. Only what has been in view is marked as read.
 
-import { messagesView } from "../tertulia-client/views/index.js";
+import { Following, eventOfRow, messagesView } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { format, t } from "../words/texts.js";
-import { MessageList, eventOfRow, isWatched } from "./message-list.js";
+import { MessageList, isWatched } from "./message-list.js";
 
 const NEAR_TOP_PX = 600;
 
@@ -29,6 +28,7 @@ export class ConversationLog {
   #jump;
   #resizes = new ResizeObserver(() => this.#settle());
   #follows = true;
+  #following;
   /** The window began here when more was last fetched: a request that fails is not repeated at once. */
   #askedBeforeSeq = 0;
 
@@ -37,6 +37,7 @@ export class ConversationLog {
     this.#client = surroundings.app.client;
     this.#conversation = surroundings.conversation;
     this.#app = surroundings.app;
+    this.#following = new Following(this.#client);
     this.#view = this.#newView();
     this.#list = new MessageList({ ...surroundings, reveal: (id) => this.reveal(id) }, t.messages, () =>
       this.#scrolled(),
@@ -44,6 +45,10 @@ export class ConversationLog {
     this.#jump = button({ class: "jump", testid: "jump-latest", onclick: () => this.toLatest() });
     this.element = h("div", { class: "log" }, this.#list.element, this.#jump);
     for (const element of [this.#list.element, this.#list.column]) this.#resizes.observe(element);
+  }
+
+  get rows() {
+    return this.#list.rows;
   }
 
   render() {
@@ -83,7 +88,7 @@ export class ConversationLog {
   /** A view draws its line where reading has stopped, and leaves it there. */
   #newView() {
     const { id, unread, readNo } = this.#conversation;
-    const [view, unsubscribe] = [messagesView(this.#client, id), this.#unsubscribe];
+    const [view, unsubscribe] = [messagesView(this.#client, id, { lines: "folded" }), this.#unsubscribe];
     this.#lineNo = unread > 0 ? readNo : null;
     this.#unsubscribe = view.subscribe(this.#app.changed);
     unsubscribe();
@@ -130,7 +135,7 @@ export class ConversationLog {
     const conversation = this.#conversation;
     const isUnread = (/** @type {Row} */ row) => (eventOfRow(row)?.message_no ?? 0) > conversation.readNo;
     const firstUnread = conversation.unread > 0 && !this.#lacksUnread ? this.#list.rows.find(isUnread) : undefined;
-    this.#list.scrollToEndOr(firstUnread);
+    this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, { isWatched: isWatched(this.#app, this.#list) }));
     this.#follows = this.#list.isAtEnd;
     if (this.#follows || conversation.unread === 0) return;
     this.#moveLine();

@@ -1,15 +1,13 @@
 // What can be done with a conversation as a whole: from the list, and from its own bar.
 
 import { infoOf } from "../model/rights.js";
+import { conversationActions, isolated, mutedUntilMs } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
-import { isolated, nameOf, titleOf } from "../words/names.js";
+import { nameOf, titleOf } from "../words/names.js";
 import { format, t } from "../words/texts.js";
 import { reportItem } from "./message-menu.js";
-
-/** The end of the year 9999. */
-const FOR_EVER_MS = 253_402_300_799_000;
 
 /**
  * How the user keeps it. Only the user sees that.
@@ -27,8 +25,13 @@ function keepItems({ client, go }, conversation) {
   };
   return [
     menuEntry(pinned ? "unpin" : "pin", "pin", keep({ pinned: !pinned }), { testid: "menu-pin" }),
-    menuEntry(muted ? "unmute" : "mute", muted ? "bell" : "bellOff", keep({ muted_until_ms: muted ? 0 : FOR_EVER_MS })),
-    conversation.unread === 0 && menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
+    menuEntry(
+      muted ? "unmute" : "mute",
+      muted ? "bell" : "bellOff",
+      keep({ muted_until_ms: muted ? 0 : mutedUntilMs(Infinity) }),
+    ),
+    conversationActions(client, conversation).markUnread &&
+      menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
     menuEntry(archived ? "unarchive" : "archive", "archive", keep({ archived: !archived }), { testid: "menu-archive" }),
   ];
 }
@@ -52,6 +55,7 @@ export function openConversationMenu(app, conversation, anchor) {
   const { client, go } = app;
   const { peerId } = conversation;
   const title = titleOf(client, conversation);
+  const allowed = conversationActions(client, conversation);
   const isInGroup = conversation.isGroup && conversation.isMember;
   const openTimer = async () => (await import("./timer-dialog.js")).openTimerDialog(app, conversation);
   const clear = () =>
@@ -67,15 +71,10 @@ export function openConversationMenu(app, conversation, anchor) {
       infoOf(client, conversation).may.change &&
       menuEntry("timer", "timer", openTimer, { testid: "menu-timer" }),
     ...keepItems(app, conversation),
-    client.features.hasAppRules &&
-      conversation.log.knownSeq > conversation.goneSeq &&
-      menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),
-    isInGroup &&
-      conversation.isActive &&
-      menuEntry("leave", "signOut", leave, { isDanger: true, testid: "menu-leave" }),
-    peerId && !conversation.isNotes && blockItem(client, peerId, isolated(nameOf(client, peerId))),
-    peerId && !conversation.isNotes && reportItem(client, { user_id: peerId }),
-    conversation.isGroup && reportItem(client, { conversation_id: conversation.id }),
+    allowed.clear && menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),
+    allowed.leave && menuEntry("leave", "signOut", leave, { isDanger: true, testid: "menu-leave" }),
+    allowed.block && peerId && blockItem(client, peerId, isolated(nameOf(client, peerId))),
+    allowed.report && reportItem(client, peerId ? { user_id: peerId } : { conversation_id: conversation.id }),
   ]);
   openMenu(anchor, title, ...entries.map(menuItem));
 }

@@ -2,7 +2,6 @@
 
 import { placeOf } from "../model/place.js";
 import { ThreadCounts } from "../model/thread-counts.js";
-import { isEditable } from "../tertulia-client/index.js";
 import { showing } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { h, isTouch, slot } from "../ui/dom.js";
@@ -20,6 +19,7 @@ export class ConversationView {
   /** Counts navigations, so that a late result of an earlier one is dropped. */
   #visit = 0;
   #bar;
+  /** @type {ConversationLog} */
   #log;
   #composer;
   #counts;
@@ -42,7 +42,7 @@ export class ConversationView {
     this.#bar = new ConversationBar(app, conversation);
     this.#composer = new Composer(app, conversation, {
       sent: () => this.#log.toLatest(),
-      lastEditable: () => conversation.log.events.findLast((it) => !it.thread && isEditable(it, client.userId)) ?? null,
+      rows: () => this.#log.rows,
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });

@@ -1,14 +1,13 @@
 // A group's name and description, its members, its invitations, and who may do what.
 
 import { infoOf } from "../model/rights.js";
+import { isolated } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import { field, select, setting } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
-import { durationText } from "../words/group-text.js";
-import { isolated, nameOf } from "../words/names.js";
-import { format, t } from "../words/texts.js";
-import { endTime } from "../words/time.js";
+import { nameOf } from "../words/names.js";
+import { format, t, words } from "../words/texts.js";
 import { nameInput } from "./group-dialog.js";
 import { membersSection } from "./members.js";
 import { panelFrame } from "./panel.js";
@@ -121,9 +120,9 @@ function invitationsSection({ client, options }, group) {
       open.map(({ id, created_by: by }) => [id, client.nameOf(by)]),
       () =>
         open.map(({ id, created_by: by, expires_at_ms: untilMs }) => {
-          const words = [
+          const lines = [
             h("span", {}, format(t.web.invitedBy, { name: isolated(nameOf(client, by)) })),
-            h("small", {}, format(t.until, { time: endTime(untilMs) })),
+            h("small", {}, format(t.until, { time: words.format.exact(untilMs) })),
           ];
           const withdraw = button(
             { class: "link", onclick: () => attempt(client.update(group, { withdraw: id })) },
@@ -132,7 +131,7 @@ function invitationsSection({ client, options }, group) {
           return h(
             "li",
             {},
-            h("span", { class: "titles" }, ...words),
+            h("span", { class: "titles" }, ...lines),
             (by === client.userId || group.mayAs("admin")) && withdraw,
           );
         }),
@@ -191,7 +190,9 @@ function rulesSection({ client }, group) {
   );
   const render = () => {
     const times = [...new Set([...SLOW_MODE_S, group.settings.slow_mode_s])].sort((a, b) => a - b);
-    redraw(pace, times, () => times.map((value) => h("option", { value }, value > 0 ? durationText(value) : t.off)));
+    redraw(pace, times, () =>
+      times.map((value) => h("option", { value }, value > 0 ? words.format.duration(value) : t.off)),
+    );
     element.hidden = !client.features.hasAppRules;
     past.disabled = pace.disabled = !group.mayAs("admin") || !infoOf(client, group).may.change;
     for (const update of updates) update();

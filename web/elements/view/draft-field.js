@@ -1,90 +1,40 @@
-// The composer's text field. It grows with its text, and keeps that text as the draft.
+// The composer's text field. It grows with its text.
 
 import { h } from "../ui/dom.js";
 import { t } from "../words/texts.js";
 
-const SAVE_MS = 800;
-
 export class DraftField {
-  #drafts;
-  #conversation;
-  #thread;
-  #end = new AbortController();
-  /** The draft as it was last loaded or saved. While the field still has it, another device's draft may replace it. */
-  #saved = "";
-  /** The field shows a message that is being edited, and not the draft. */
-  #isBorrowed = false;
-  /** @type {number | undefined} */
-  #timer;
+  #actions;
+  /** The composer's text as last seen. The field's own value has its line ends changed. */
+  #text = "";
   element = h("textarea", { rows: 1, name: "message", testid: "composer" });
 
   /**
-   * @param {App["drafts"]} drafts
-   * @param {Conversation} conversation
+   * @param {ComposerView["actions"]} actions
    * @param {string | undefined} thread
    */
-  constructor(drafts, conversation, thread) {
-    this.#drafts = drafts;
-    this.#conversation = conversation;
-    this.#thread = thread;
+  constructor(actions, thread) {
+    this.#actions = actions;
     this.element.placeholder = this.element.ariaLabel = thread ? t.replyInThread : t.message;
     this.element.addEventListener("input", () => {
       this.#resize();
-      this.#timer ??= setTimeout(() => this.#save(), SAVE_MS);
+      this.#actions.setText((this.#text = this.element.value));
+      this.#actions.setCursor(this.element.selectionStart);
     });
-    addEventListener("pagehide", () => this.#save(), { capture: true, signal: this.#end.signal });
   }
 
-  get text() {
-    return this.element.value.trim();
+  show(/** @type {string} */ text) {
+    if (text === this.#text) return;
+    this.element.value = this.#text = text;
+    this.#resize();
   }
 
-  render() {
-    const draft = this.#drafts.get(this.#conversation, this.#thread);
-    if (!this.#isBorrowed && draft !== this.#saved && this.element.value === this.#saved)
-      this.#show((this.#saved = draft));
-  }
-
-  /** Shows another text in place of the draft; with `null`, the draft again. */
-  borrow(/** @type {string | null} */ text) {
-    if (text === null && !this.#isBorrowed) return;
-    this.#save();
-    this.#isBorrowed = text !== null;
-    this.#show(text ?? this.#saved);
-  }
-
-  /**
-   * In place of the selection, and of `before` characters ahead of it.
-   * @param {string} text
-   * @param {number} [before]
-   */
-  insert(text, before = 0) {
+  /** In place of the selection. */
+  insert(/** @type {string} */ text) {
     const { element } = this;
-    element.setRangeText(text, element.selectionStart - before, element.selectionEnd, "end");
+    element.setRangeText(text, element.selectionStart, element.selectionEnd, "end");
     element.focus();
     element.dispatchEvent(new Event("input"));
-  }
-
-  clear() {
-    this.#show("");
-    this.#save();
-  }
-
-  close() {
-    this.#save();
-    this.#end.abort();
-  }
-
-  #save() {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    if (this.#isBorrowed || this.element.value === this.#saved) return;
-    this.#drafts.set(this.#conversation, this.#thread, (this.#saved = this.element.value));
-  }
-
-  #show(/** @type {string} */ text) {
-    this.element.value = text;
-    this.#resize();
   }
 
   #resize() {

@@ -3,11 +3,12 @@
 import { provider } from "../model/provider.js";
 import { encryptionFlag } from "../model/session.js";
 import { browserStorage } from "../model/storage.js";
+import { isolated } from "../tertulia-client/views/index.js";
 import { toast } from "../ui/announce.js";
 import { confirmed, openDialog } from "../ui/dialog.js";
 import { button, h, setText } from "../ui/dom.js";
 import { errorLine, field } from "../ui/fields.js";
-import { isolated, nameOf } from "../words/names.js";
+import { nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { format, t } from "../words/texts.js";
 

@@ -83,7 +83,7 @@ export class Frame {
    * @param {import("../model/session.js").Session} session
    * @param {Layout} layout
    */
-  #build({ client, drafts, encryption, trays }, layout) {
+  #build({ client, encryption }, layout) {
     const { options, emit, host, navigate } = this.#owner;
     const { signal } = (this.#end = new AbortController());
     let isAsked = false;
@@ -100,9 +100,7 @@ export class Frame {
     /** @type {App} */
     const app = {
       client,
-      drafts,
       encryption,
-      trays,
       options,
       signal,
       emit,

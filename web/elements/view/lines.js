@@ -1,13 +1,12 @@
 // The rows between messages: days, "New messages", what happened to the group, and replies that are folded away.
 
+import { isolated, lineText, summaryOf } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { isolated, nameOf } from "../words/names.js";
+import { nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
-import { lineText, messageText } from "../words/summaries.js";
-import { format, t } from "../words/texts.js";
-import { dayTitle, timeValues } from "../words/time.js";
+import { format, t, words } from "../words/texts.js";
 
 /** @typedef {Exclude<Row, MessageItem>} Line */
 
@@ -21,17 +20,17 @@ export function lineView({ app, conversation }, first) {
   const isStop = first.type === "replies" || first.type === "change";
   const element = h("div", { class: name, testid: name, tabindex: isStop ? -1 : undefined });
   const update = (/** @type {Line} */ row) => {
-    if (row.type === "day") setText(element, dayTitle(row.atMs));
+    if (row.type === "day") setText(element, words.format.day(row.atMs));
     else if (row.type === "unread") setText(element, t.newMessages);
-    else if (row.type === "line") setText(element, lineText(client, row.event));
+    else if (row.type === "line") setText(element, lineText(client, words, row));
     else if (row.type === "change") {
       redraw(element, row.state, () => [row.state === "failed" ? failureLine(client, row.outgoing) : t.saving]);
     } else {
       const who = row.last.mine ? t.you : isolated(nameOf(client, row.last.sender));
-      redraw(element, [who, row.count, row.last.text], () => {
+      redraw(element, [who, row.count, summaryOf(words, row.last)], () => {
         const lead = `${format(t.inThread, { count: row.count })}. ${who}:`;
         const onclick = () => app.go(conversation, { view: "thread", messageId: row.thread });
-        return [button({ onclick }, icons.bubble(), h("span", {}, `${lead} ${isolated(messageText(row.last))}`))];
+        return [button({ onclick }, icons.bubble(), h("span", {}, `${lead} ${isolated(summaryOf(words, row.last))}`))];
       });
     }
   };
@@ -65,7 +64,7 @@ export function failureLine(client, item) {
  * @param {Outgoing} item
  */
 export function delayLine(client, item) {
-  const text = format(t.delayed, timeValues(item.delayedUntilMs ?? 0));
+  const text = words.delayed(words.format.clock(item.delayedUntilMs ?? 0));
   const discard = button({ class: "link", onclick: () => client.discard(item) }, t.discard);
   return h("p", { class: "failure held", role: "status", testid: "delayed" }, `${text} `, discard);
 }

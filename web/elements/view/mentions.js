@@ -1,38 +1,40 @@
-// Suggests a group's members after an `@`, and finds whom a text mentions.
+// The list of members after an `@`.
 
-import { infoOf } from "../model/rights.js";
-import { findMentions, suggestMentions, typedMention } from "../tertulia-client/text/index.js";
 import { avatar } from "../ui/avatar.js";
 import { h } from "../ui/dom.js";
 import { Listbox } from "../ui/listbox.js";
-import { nameOf, pictureOf } from "../words/names.js";
-import { contentRules, t } from "../words/texts.js";
+import { t } from "../words/texts.js";
+
+/** @typedef {import("../tertulia-client/views/index.js").Suggestion} Suggestion */
 
 export class Mentions {
-  #client;
-  #conversation;
+  #composer;
   #field;
   #list;
-  /** @type {Set<string>} of members with the same name, these are meant */
-  #picked = new Set();
+  /** Only typing opens it. */
+  #isOpen = false;
+  /** @type {Suggestion[] | null} */
+  #drawn = null;
 
   /**
-   * @param {Client} client
-   * @param {Conversation} conversation
-   * @param {import("./draft-field.js").DraftField} field
+   * @param {ComposerView} composer
+   * @param {HTMLTextAreaElement} field
    */
-  constructor(client, conversation, field) {
-    this.#client = client;
-    this.#conversation = conversation;
+  constructor(composer, field) {
+    this.#composer = composer;
     this.#field = field;
-    this.#list = new Listbox(field.element, t.web.people);
+    this.#list = new Listbox(field, t.web.people);
     this.element = this.#list.element;
-    field.element.addEventListener("input", () => this.#suggest());
-    for (const name of ["blur", "click"]) field.element.addEventListener(name, () => this.close());
+    field.addEventListener("input", () => {
+      this.#isOpen = true;
+      this.render();
+    });
+    for (const name of ["blur", "click"]) field.addEventListener(name, () => this.close());
   }
 
   close() {
-    this.#list.show([]);
+    this.#isOpen = false;
+    this.render();
   }
 
   /** Returns whether the key was for the suggestions. */
@@ -45,40 +47,27 @@ export class Mentions {
     return event.defaultPrevented;
   }
 
-  /** The fields of a message that say whom it mentions. */
-  in(/** @type {string} */ text) {
-    const options = { picked: [...this.#picked], sender: this.#client.userId, markup: contentRules.markup };
-    return { mentions: undefined, mentions_all: undefined, ...findMentions(text, this.#people(), options) };
+  render() {
+    const suggestions = this.#isOpen ? this.#composer.getSnapshot().suggestions : null;
+    if (suggestions === this.#drawn) return;
+    this.#drawn = suggestions;
+    this.#list.show((suggestions ?? []).map((it) => this.#option(it)));
   }
 
-  /** @returns {import("../tertulia-client/text/index.js").Mentionable[]} */
-  #people() {
-    const ids = [...(this.#conversation.members?.keys() ?? [])];
-    const all =
-      this.#conversation.isGroup && infoOf(this.#client, this.#conversation).may.mentionAll
-        ? [{ userId: null, name: "all" }]
-        : [];
-    return [...ids.map((userId) => ({ userId, name: nameOf(this.#client, userId) })), ...all];
-  }
-
-  #suggest() {
-    const { value, selectionStart } = this.#field.element;
-    if (value.length <= 1) this.#picked.clear();
-    const typed = typedMention(value, selectionStart);
-    if (typed === undefined) return this.close();
-    const others = this.#people().filter(({ userId }) => userId !== this.#client.userId);
-    const options = suggestMentions(others, typed).map(({ userId, name }) => ({
-      key: userId ?? "",
-      content: [
-        avatar(userId ?? "", name, userId ? pictureOf(this.#client, userId) : ""),
-        h("span", { class: "titles" }, h("span", {}, name)),
-        !userId && h("small", {}, t.everybody),
-      ],
-      choose: () => {
-        if (userId) this.#picked.add(userId);
-        this.#field.insert(`${name} `, typed.length);
-      },
-    }));
-    this.#list.show(options);
+  #option(/** @type {Suggestion} */ suggestion) {
+    const { userId, name, avatarUrl } = suggestion;
+    const choose = () => {
+      const field = this.#field;
+      const after = field.value.slice(field.selectionStart).replace(/^ /, "");
+      this.#composer.actions.mention(suggestion);
+      field.selectionStart = field.selectionEnd = field.value.length - after.length;
+      field.focus();
+    };
+    const content = [
+      avatar(userId ?? "", name, avatarUrl),
+      h("span", { class: "titles" }, h("span", {}, name)),
+      !userId && h("small", {}, t.everybody),
+    ];
+    return { key: userId ?? "", content, choose };
   }
 }

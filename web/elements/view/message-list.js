@@ -1,6 +1,7 @@
 // Rows of messages that scroll: in the main column and in panels. What is in view stays there when rows come or go.
 // The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
+import { eventOfRow } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, focusNear, h } from "../ui/dom.js";
@@ -22,10 +23,6 @@ export const isWatched = (/** @type {App} */ app, /** @type {MessageList} */ lis
   list.element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
   !isIdle() &&
   !hasDialog();
-
-/** The newest message that a row stands for. */
-export const eventOfRow = (/** @type {Row} */ row) =>
-  row.type === "message" ? row.event : row.type === "replies" ? row.last.event : null;
 
 export class MessageList {
   /** The first row in view, and how far below the top it was, when the list had this width and scroll position. */

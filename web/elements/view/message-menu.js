@@ -1,15 +1,20 @@
 // What can be done with a message, and who has read it.
 
-import { withType } from "../model/content.js";
 import { infoOf } from "../model/rights.js";
-import { isEditable, readersOf } from "../tertulia-client/index.js";
+import {
+  hasReacted,
+  mayForward,
+  messageActions,
+  namesOf,
+  readBy,
+  toggleReaction,
+} from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { button, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { choosing, menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
-import { namesText } from "../words/summaries.js";
-import { format, t } from "../words/texts.js";
+import { contentRules, t, words } from "../words/texts.js";
 import { openEmojiPicker } from "./emoji.js";
 import { openPalette } from "./palette.js";
 
@@ -23,39 +28,36 @@ const QUICK_REACTIONS = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 export function openMessageMenu(surroundings, item, anchor) {
   const { app, conversation, isThread } = surroundings;
   const { client } = app;
-  const { event, mine, text } = item;
+  const { event, text = "" } = item;
   if (!event || item.isDeleted) return;
   const composer = surroundings.composer?.focusTarget() ? surroundings.composer : undefined;
   const pinned = item.isPinned;
   const pin = () => attempt(client.update(conversation, pinned ? { unpin: event.id } : { pin: event.id }));
-  const forward = () =>
-    openPalette(app, { choose: { title: t.web.forwardTo, chosen: (to) => attempt(client.forward(to, event)) } });
+  const forward = () => {
+    const chosen = (/** @type {Conversation} */ to) => attempt(client.forward(to, event));
+    openPalette(app, { choose: { title: t.web.forwardTo, allows: (to) => mayForward(client, item, to), chosen } });
+  };
   const toThread = () => app.go(conversation, { view: "thread", messageId: event.thread ?? event.id });
   const showReactors = async () =>
     (await import("./reactors-dialog.js")).openReactorsDialog(client, conversation, event);
-  const readers = mine && conversation.members ? readersOf(event, conversation.members, client.userId) : [];
-  const mayEdit =
-    isEditable(event, client.userId, client.user.former_ids) || (mine && item.decryptState === "decrypted");
+  const readers = readBy(client, conversation, item);
+  const may = messageActions(client, infoOf(client, conversation), item, {
+    ...contentRules,
+    canWrite: Boolean(composer),
+  });
   const entries = menuEntries(app, { type: "message", conversation, message: item }, [
-    composer && menuEntry("reply", "reply", () => composer.reply(event), { testid: "menu-reply" }),
-    composer && !isThread && menuEntry("replyInThread", "bubble", toThread, { testid: "menu-thread" }),
+    may.reply && menuEntry("reply", "reply", () => composer?.reply(item), { testid: "menu-reply" }),
+    may.reply && !isThread && menuEntry("replyInThread", "bubble", toThread, { testid: "menu-thread" }),
     !surroundings.composer &&
       menuEntry("showInChat", "eye", () => app.go(conversation, { view: "at", seq: event.seq })),
-    !!text && navigator.clipboard && menuEntry("copy", "copy", () => navigator.clipboard.writeText(text)),
-    client.features.hasAppRules &&
-      conversation.isMember &&
-      item.reactions.length > 0 &&
-      menuEntry("whoReacted", "smile", showReactors),
-    !item.isEncrypted && menuEntry("forward", "forward", forward),
-    infoOf(client, conversation).may.pin && menuEntry(pinned ? "unpin" : "pin", "pin", pin),
-    composer &&
-      mayEdit &&
-      !withType(item, () => true) &&
-      menuEntry("edit", "pencil", () => composer.edit(event), { testid: "menu-edit" }),
-    (mine ? conversation.isActive : conversation.mayAs("admin")) &&
+    may.copy && navigator.clipboard && menuEntry("copy", "copy", () => navigator.clipboard.writeText(text)),
+    may.whoReacted && menuEntry("whoReacted", "smile", showReactors),
+    may.forward && menuEntry("forward", "forward", forward),
+    may.pin && menuEntry(pinned ? "unpin" : "pin", "pin", pin),
+    may.edit && menuEntry("edit", "pencil", () => composer?.edit(item), { testid: "menu-edit" }),
+    may.delete &&
       menuEntry("delete", "trash", () => askToErase(surroundings, event), { isDanger: true, testid: "menu-delete" }),
-    !mine &&
-      !item.fromApp &&
+    may.report &&
       reportItem(client, { conversation_id: conversation.id, message_id: event.id }, () =>
         app.encryption?.disclosure(event),
       ),
@@ -63,13 +65,13 @@ export function openMessageMenu(surroundings, item, anchor) {
   openMenu(
     anchor,
     t.message,
-    conversation.isActive && reactionBar(surroundings, item, anchor),
+    may.react && reactionBar(surroundings, item, anchor),
     ...entries.map(menuItem),
     readers.length > 0 &&
       h(
         "p",
         { class: "menu-note", role: "menuitem", "aria-disabled": "true" },
-        format(t.readBy, { names: namesText(client, readers) }),
+        words.readBy(namesOf(client, words, readers)),
       ),
   );
 }
@@ -100,31 +102,13 @@ export function reportItem(client, target, disclose) {
 }
 
 /**
- * Adds a reaction, or takes back one's own.
- * @param {Surroundings} surroundings
- * @param {MessageRow} item
- * @param {string} emoji
- */
-export function toggleReaction({ app, conversation }, item, emoji) {
-  if (item.event)
-    attempt(app.client.react(conversation, item.event, emoji, hasReacted(item, emoji) ? "remove" : "add"));
-}
-
-/**
- * @param {MessageRow} item
- * @param {string} emoji
- */
-function hasReacted({ reactions }, emoji) {
-  return reactions.some((reaction) => reaction.emoji === emoji && reaction.mine);
-}
-
-/**
  * @param {Surroundings} surroundings
  * @param {MessageRow} item
  * @param {Element} anchor
  */
 function reactionBar(surroundings, item, anchor) {
-  const react = (/** @type {string} */ emoji) => toggleReaction(surroundings, item, emoji);
+  const react = (/** @type {string} */ emoji) =>
+    attempt(toggleReaction(surroundings.app.client, surroundings.conversation, item, emoji));
   const { reactions } = surroundings.app.options;
   if (reactions?.length === 0) return null;
   const quick = (reactions ?? QUICK_REACTIONS).map((emoji) => {
@@ -149,10 +133,7 @@ function reactionBar(surroundings, item, anchor) {
  * @param {ChatEvent} message
  */
 function askToErase({ app, conversation }, message) {
-  const words = {
-    title: t.deleteTitle,
-    text: t.deleteHint,
-    action: t.delete,
-  };
-  confirmed(words, () => attempt(app.client.erase(conversation, message)));
+  confirmed({ title: t.deleteTitle, text: t.deleteHint, action: t.delete }, () =>
+    attempt(app.client.erase(conversation, message)),
+  );
 }

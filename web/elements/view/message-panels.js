@@ -1,10 +1,9 @@
 // The panels that show some of a conversation's messages: the pinned ones, and the context of an old search hit.
 
-import { contextView } from "../tertulia-client/views/index.js";
+import { contextView, eventOfRow, localDayOf } from "../tertulia-client/views/index.js";
 import { button, h, redraw } from "../ui/dom.js";
 import { t } from "../words/texts.js";
-import { dayOf } from "../words/time.js";
-import { MessageList, eventOfRow } from "./message-list.js";
+import { MessageList } from "./message-list.js";
 import { panelFrame } from "./panel.js";
 
 /** @typedef {import("./panel.js").Panel} Panel */
@@ -42,7 +41,7 @@ export function pinsPanel(app, conversation) {
       const day = items.slice(0, at).findLast((row) => row.type === "day");
       return at < 0 ? [] : [...(day ? [day] : []), { ...items[at], startsGroup: true, endsGroup: true }];
     });
-    const oneLinePerDay = new Map(rows.map((row) => [row.type === "day" ? dayOf(row.atMs) : row.key, row]));
+    const oneLinePerDay = new Map(rows.map((row) => [row.type === "day" ? localDayOf(row.atMs) : row.key, row]));
     showExcerpt(list, seqs.map(viewOf), [...oneLinePerDay.values()]);
   };
   return { ...panel, render, close: () => watched.forEach((it) => it.unsubscribe()) };

@@ -1,21 +1,33 @@
 // One message: who wrote it, its bubble, its reactions, its thread, and what went wrong with it.
 
-import { withType } from "../model/content.js";
+import { bodyOf } from "../model/content.js";
 import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
+import {
+  hasRightToLeft,
+  isolated,
+  placeholderOf,
+  summaryOf,
+  toggleReaction,
+  typeOf,
+} from "../tertulia-client/views/index.js";
+import { attempt } from "../ui/announce.js";
 import { avatar, hueOf } from "../ui/avatar.js";
 import { button, h, iconButton, redraw, spoken } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
-import { durationText } from "../words/group-text.js";
-import { hasRightToLeft, isolated, nameOf, pictureOf } from "../words/names.js";
-import { messageText, placeholderOf } from "../words/summaries.js";
-import { contentRules, format, t } from "../words/texts.js";
-import { clockTime, exactTime, shortTime } from "../words/time.js";
+import { nameOf, pictureOf } from "../words/names.js";
+import { contentRules, format, t, words } from "../words/texts.js";
 import { attachmentsView } from "./attachments.js";
 import { delayLine, failureLine } from "./lines.js";
 import { markupView } from "./markup.js";
-import { openMessageMenu, openReactionMenu, toggleReaction } from "./message-menu.js";
+import { openMessageMenu, openReactionMenu } from "./message-menu.js";
 import { tick } from "./tick.js";
+
+/** What is drawn of a blocked person's message until the user asks for it. */
+const NO_CONTENT = {
+  ...{ text: undefined, custom: undefined, appData: undefined, link: undefined, quote: null, quoted: null },
+  ...{ attachments: [], files: [], reactions: [], mentionsMe: false },
+};
 
 let count = 0;
 
@@ -37,6 +49,7 @@ export class MessageView {
   #replies = h("div");
   #failures = h("div");
   #upload = h("div", { class: "sending" });
+  #isUnfolded = false;
 
   /**
    * @param {Surroundings} surroundings
@@ -85,6 +98,7 @@ export class MessageView {
     const people = [item.sender, quote?.event?.sender_id, event?.forwarded_from?.sender_id, ...(event?.mentions ?? [])];
     const state = [
       item,
+      this.#isUnfolded,
       item.delayed?.delayedUntilMs,
       conversation.isGroup,
       conversation.isActive,
@@ -97,6 +111,7 @@ export class MessageView {
     Object.assign(this.element, { item });
     if (state.every((part, index) => part === this.#drawn[index])) return;
     this.#drawn = state;
+    if (item.isBlocked && !this.#isUnfolded) item = { ...item, ...NO_CONTENT };
     this.#drawFrame(item);
     this.#drawOrigin(item);
     this.#drawContent(item);
@@ -142,7 +157,7 @@ export class MessageView {
     const [who, what] = quoted
       ? [
           nameOf(app.client, quoted.sender),
-          messageText({ ...quoted, event: quote?.event, isEncrypted: Boolean(quote?.event?.ciphertext) }),
+          summaryOf(words, { ...quoted, event: quote?.event, isEncrypted: Boolean(quote?.event?.ciphertext) }),
         ]
       : ["", t.earlierMessage];
     redraw(this.#origin, [from, quote?.id, who, what], () => [
@@ -166,18 +181,32 @@ export class MessageView {
   #drawContent(/** @type {MessageRow} */ item) {
     const { app } = this.#in;
     const { event, text, attachments, decryptState, uploads } = item;
-    const placeholder = placeholderOf(item);
+    const isFolded = item.isBlocked && !this.#isUnfolded;
+    const placeholder = isFolded ? t.blockedMessage : placeholderOf(words, item);
+    const unfold = () => {
+      this.#isUnfolded = true;
+      this.update(this.#item);
+    };
     const mentioned = [
       ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
       ...(event?.mentions_all ? ["all"] : []),
     ];
-    redraw(this.#text, [placeholder, text, mentioned, withType(item, (_, data) => [data, event?.id])], () => {
-      if (placeholder) return [h("i", {}, placeholder)];
-      const body = withType(item, (type, data) => type.Body({ message: item, data }));
-      return body
-        ? [h("div", { class: "custom" }, body)]
-        : markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
-    });
+    redraw(
+      this.#text,
+      [placeholder, text, mentioned, typeOf(contentRules, item) && [typeOf(contentRules, item)?.data, event?.id]],
+      () => {
+        if (placeholder)
+          return [
+            h("i", {}, placeholder),
+            isFolded && " ",
+            isFolded && button({ class: "link", onclick: unfold }, t.show),
+          ];
+        const body = bodyOf(item);
+        return body
+          ? [h("div", { class: "custom" }, body)]
+          : markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
+      },
+    );
     redraw(
       this.#files,
       [event?.id, decryptState, attachments.map(({ key }) => key), uploads?.map(({ uri }) => uri), item.link],
@@ -205,13 +234,16 @@ export class MessageView {
 
   #drawMeta(/** @type {MessageRow} */ item) {
     const { event, atMs, progress, isEdited, isDeleted, isStreaming, lacksEncryption, isPinned: pinned } = item;
-    const timer = event?.timer && format(t.web.disappearsAfter, { duration: durationText(event.timer.after_s) });
+    const timer =
+      event?.timer && format(t.web.disappearsAfter, { duration: words.format.duration(event.timer.after_s) });
     redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned, timer, lacksEncryption], () => [
       lacksEncryption && h("span", {}, t.notEncrypted),
       timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
       pinned && h("span", { role: "img", "aria-label": t.pinned, title: t.pinned }, icons.pin()),
-      isEdited && !isDeleted && !withType(item, () => true) && h("span", {}, t.edited),
-      isStreaming ? h("span", { class: "accent" }, t.writing) : h("time", { title: exactTime(atMs) }, clockTime(atMs)),
+      isEdited && !isDeleted && !typeOf(contentRules, item) && h("span", {}, t.edited),
+      isStreaming
+        ? h("span", { class: "accent" }, t.writing)
+        : h("time", { title: words.format.exact(atMs) }, words.format.clock(atMs)),
       progress && tick(progress),
     ]);
     // The last line of the text leaves room for it: see `.tucked`.
@@ -241,7 +273,10 @@ export class MessageView {
       reactions.map(({ emoji, count, mine }) => {
         const properties = { class: "reaction", "aria-pressed": String(mine), disabled, testid: "reaction" };
         return button(
-          { ...properties, onclick: () => toggleReaction(this.#in, this.#item, emoji) },
+          {
+            ...properties,
+            onclick: () => attempt(toggleReaction(this.#in.app.client, this.#in.conversation, this.#item, emoji)),
+          },
           emoji,
           h("b", {}, String(count)),
         );
@@ -263,7 +298,7 @@ export class MessageView {
       const last =
         unread > 0
           ? h("span", { class: "badge" }, format(t.web.newReplies, { count: unread }))
-          : h("small", {}, shortTime(replies.last_at_ms));
+          : h("small", {}, words.format.short(replies.last_at_ms));
       return [
         button(
           { class: "replies", testid: "replies", onclick },

@@ -3,15 +3,15 @@
 import { isNamed } from "../model/people.js";
 import { infoOf } from "../model/rights.js";
 import { matches } from "../tertulia-client/text/index.js";
+import { isolated } from "../tertulia-client/views/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { openModal } from "../ui/dialog.js";
 import { composes, h, iconButton, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
-import { fullTitleOf, isolated, nameOf, pictureOf, titleOf } from "../words/names.js";
+import { fullTitleOf, nameOf, pictureOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
-import { format, t } from "../words/texts.js";
-import { shortTime } from "../words/time.js";
+import { format, t, words } from "../words/texts.js";
 import { personContent } from "./people-input.js";
 
 /** @typedef {import("../ui/listbox.js").Option} Option */
@@ -25,7 +25,8 @@ const INDEXING_TRIES_MAX = 15;
 
 /**
  * @param {App} app
- * @param {{ within?: Conversation, choose?: { title: string, chosen: (conversation: Conversation) => void } }} [mode]
+ * @param {{ within?: Conversation, choose?: { title: string, allows: (conversation: Conversation) => boolean,
+ *   chosen: (conversation: Conversation) => void } }} [mode]
  *   `within` finds messages of one conversation; `choose` finds no messages
  */
 export function openPalette(app, mode = {}) {
@@ -125,7 +126,9 @@ class Palette {
   async #findPeople(found, text) {
     const { client, people } = this.#app;
     const listed = new Set(this.#conversations().map(({ peerId, settings }) => !settings.key && peerId));
-    const users = (await people.find(text)).filter((user) => !listed.has(user.user_id));
+    const users = (await people.find(text)).filter(
+      ({ user_id: id }) => !listed.has(id) && (this.#mode.choose?.allows(client.direct(id)) ?? true),
+    );
     found.people = users.map((user) => ({
       key: user.user_id,
       group: t.web.people,
@@ -193,7 +196,7 @@ class Palette {
     const content = [
       avatar(hit.sender_id, sender, pictureOf(client, hit.sender_id)),
       lines,
-      h("small", {}, shortTime(hit.created_at_ms)),
+      h("small", {}, words.format.short(hit.created_at_ms)),
     ];
     return {
       key: hit.message_id,
@@ -207,7 +210,7 @@ class Palette {
     const { client } = this.#app;
     const isOffered = (/** @type {Conversation} */ it) =>
       !it.awaitsFirstMessage &&
-      ((it.isActive && !client.needsEncryption(it)) || !this.#mode.choose) &&
+      (this.#mode.choose?.allows(it) ?? true) &&
       matches(fullTitleOf(client, it), this.#input.value);
     return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
   }

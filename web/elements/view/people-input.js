@@ -1,12 +1,13 @@
 // Chooses users from suggestions, one after the other.
 
+import { unnamed } from "../tertulia-client/views/index.js";
 import { avatar } from "../ui/avatar.js";
 import { composes, fill, h, iconButton, setText } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
-import { nameOf, pictureOf, shortId } from "../words/names.js";
-import { format, t } from "../words/texts.js";
+import { nameOf, pictureOf } from "../words/names.js";
+import { format, t, words } from "../words/texts.js";
 
 const PAUSE_MS = 200;
 
@@ -18,7 +19,7 @@ const PAUSE_MS = 200;
  */
 export function personContent(client, { user_id: id, name, avatar_url: picture }, all) {
   const shown = name ?? nameOf(client, id);
-  const detail = id === client.userId ? t.you : all.filter((it) => it.name === name).length > 1 && shortId(id);
+  const detail = id === client.userId ? t.you : all.filter((it) => it.name === name).length > 1 && unnamed(words, id);
   return [
     avatar(id, shown, picture ?? pictureOf(client, id)),
     h("span", { class: "titles" }, h("span", {}, shown)),

@@ -2,8 +2,7 @@
 
 import { fill, h, iconButton, setText } from "../ui/dom.js";
 import { send, trash } from "../ui/icons.js";
-import { t } from "../words/texts.js";
-import { lengthText } from "../words/time.js";
+import { t, words } from "../words/texts.js";
 import { levelBar, peaks, stopPlayback } from "./voice.js";
 
 /** @import { NewFile } from "../tertulia-client/index.js" */
@@ -45,7 +44,7 @@ export async function record(container, signal) {
       const [level, lengthMs] = [readLevel(), performance.now() - startMs];
       bars.append(levelBar(level));
       if (levels.push(level) > LEVELS_SHOWN) bars.firstChild?.remove();
-      setText(time, lengthText(lengthMs));
+      setText(time, words.format.length(lengthMs));
       if (lengthMs >= LENGTH_MAX_MS) recorder.stop();
     }, SAMPLE_MS);
 
@@ -79,7 +78,7 @@ function showControls(container, signal) {
     event.stopPropagation();
     discard();
   };
-  const [time, bars] = [h("span", { role: "timer" }, lengthText(0)), h("div", { class: "levels" })];
+  const [time, bars] = [h("span", { role: "timer" }, words.format.length(0)), h("div", { class: "levels" })];
   const sendButton = iconButton(t.send, send, { testid: "send-recording", onclick: () => resolve(true) });
   const controls = [iconButton(t.discard, trash, { onclick: discard }), time, bars, sendButton];
   fill(container, h("div", { class: "recording", role: "group", "aria-label": t.recording, onkeydown }, ...controls));

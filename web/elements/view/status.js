@@ -4,7 +4,7 @@ import { provider } from "../model/provider.js";
 import { STOP_REASONS } from "../model/tokens.js";
 import { button, h, slot } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { moderationText } from "../words/refusals.js";
+import { refusalText } from "../words/refusals.js";
 import { t } from "../words/texts.js";
 
 /** @param {App["options"]} options */
@@ -14,7 +14,7 @@ export function statusContent({ onSignIn }) {
   if (status === "signed-out") return [slot("signed-out", icons.bubble(), h("h2", {}, t.signInTitle), signIn)];
   if (!problem) return [h("p", { class: "quiet" }, t.loading)];
   if (problem.code === "forbidden")
-    return [h("h2", {}, t.barred), problem.ban && h("p", {}, moderationText(problem.ban))];
+    return [h("h2", {}, t.barred), problem.ban && h("p", {}, refusalText({ moderation: problem.ban }))];
   return [
     h("h2", {}, t.error),
     h("p", { class: "quiet problem", lang: "en", testid: "problem" }, problem.message),

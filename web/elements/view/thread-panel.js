@@ -1,11 +1,10 @@
-// A thread beside its conversation. Like the main column, it never scrolls past an unread reply, and marks only what was in view.
+// A thread beside its conversation. It follows and marks as read as the main column does.
 
-import { isEditable } from "../tertulia-client/index.js";
-import { threadView } from "../tertulia-client/views/index.js";
+import { Following, eventOfRow, threadView } from "../tertulia-client/views/index.js";
 import { isTouch } from "../ui/dom.js";
 import { t } from "../words/texts.js";
 import { Composer } from "./composer.js";
-import { MessageList, eventOfRow, isWatched } from "./message-list.js";
+import { MessageList, isWatched } from "./message-list.js";
 import { showExcerpt } from "./message-panels.js";
 import { panelFrame } from "./panel.js";
 
@@ -22,6 +21,7 @@ export class ThreadPanel {
   #list;
   #heading;
   #follows = true;
+  #following;
   /** The server keeps only the newest marks, so that of an old thread may never show in `kept`. */
   #markedSeq = 0;
 
@@ -35,12 +35,13 @@ export class ThreadPanel {
     this.#client = client;
     this.#conversation = conversation;
     this.#app = app;
+    this.#following = new Following(client);
     this.#excerpt = threadView(client, conversation.id, id);
     this.#unsubscribe = this.#excerpt.subscribe(app.changed);
     const composer = new Composer(app, conversation, {
       thread: id,
       sent: () => this.#toLatest(),
-      lastEditable: () => this.#events.findLast((event) => isEditable(event, client.userId)) ?? null,
+      rows: () => this.#excerpt.getSnapshot().items,
     });
     const reveal = (/** @type {string} */ it) => this.reveal(it);
     this.#composer = composer;
@@ -60,7 +61,10 @@ export class ThreadPanel {
     if (this.#lacksUnread && !this.#excerpt.getSnapshot().error) this.#excerpt.loadOlder();
     if (this.#follows && this.#isComplete) {
       const readSeq = this.#readSeq;
-      this.#list.scrollToEndOr(this.#list.rows.find((row) => (eventOfRow(row)?.seq ?? 0) > readSeq));
+      const firstUnread = this.#list.rows.find((row) =>
+        eventOfRow(row)?.thread ? (eventOfRow(row)?.seq ?? 0) > readSeq : false,
+      );
+      this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, { isWatched: isWatched(this.#app, this.#list) }));
       this.#follows = this.#list.isAtEnd;
     }
     this.#noteSeen();

@@ -4,8 +4,7 @@ import { attempt } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
 import { h } from "../ui/dom.js";
 import { select, setting } from "../ui/fields.js";
-import { durationText } from "../words/group-text.js";
-import { t } from "../words/texts.js";
+import { t, words } from "../words/texts.js";
 
 const SECONDS = [30, 300, 3_600, 28_800, 86_400, 604_800, 2_419_200, 7_776_000];
 
@@ -16,7 +15,9 @@ const SECONDS = [30, 300, 3_600, 28_800, 86_400, 604_800, 2_419_200, 7_776_000];
 export function openTimerDialog({ client }, conversation) {
   const { disappear_after_s: afterS, disappear_from: from } = conversation.settings;
   // Keys that are numbers keep their order.
-  const times = Object.fromEntries([0, afterS, ...SECONDS].map((it) => [it, it > 0 ? durationText(it) : t.off]));
+  const times = Object.fromEntries(
+    [0, afterS, ...SECONDS].map((it) => [it, it > 0 ? words.format.duration(it) : t.off]),
+  );
   const time = select(times, String(afterS), () => {});
   const start = select({ sending: t.web.sending, reading: t.web.reading }, from, () => {});
   const onsubmit = (/** @type {Event} */ event) => {

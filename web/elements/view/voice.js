@@ -3,8 +3,7 @@
 import { attempt } from "../ui/announce.js";
 import { button, fill, h, iconButton, setText } from "../ui/dom.js";
 import { pause, play } from "../ui/media-icons.js";
-import { t } from "../words/texts.js";
-import { lengthText } from "../words/time.js";
+import { t, words } from "../words/texts.js";
 
 const BARS = 36;
 const RATES = [1, 1.5, 2];
@@ -100,8 +99,8 @@ export function voiceView(file, source) {
     const played = Math.round((audio.currentTime / (durationS() || 1)) * BARS);
     bars.forEach((bar, index) => bar.classList.toggle("played", index < played));
     slider.valueAsNumber = played;
-    slider.ariaValueText = lengthText(audio.currentTime * 1000);
-    setText(time, lengthText((audio.currentTime || durationS()) * 1000));
+    slider.ariaValueText = words.format.length(audio.currentTime * 1000);
+    setText(time, words.format.length((audio.currentTime || durationS()) * 1000));
   }
 
   showState();

@@ -1,5 +1,6 @@
 // The texts in the page's language: the React Native kit's JSON files, and under `web` what only the elements need.
 
+import { TEXT_VALUES, formatsOf } from "../tertulia-client/views/index.js";
 import phone from "../texts/phone/en.json" with { type: "json" };
 import encryption from "../texts/encryption/en.json" with { type: "json" };
 import web from "../texts/web/en.json" with { type: "json" };
@@ -7,6 +8,7 @@ import { parse } from "../vendor/messageformat.js";
 
 /** @typedef {import("../options.js").Options} Options */
 /** @typedef {import("../options.js").Translation} Translation */
+/** @typedef {import("../tertulia-client/views/index.js").Sentences} Sentences */
 /** @typedef {import("@messageformat/parser").Token} Token */
 
 const ENGLISH = { ...phone, encryption, web };
@@ -25,13 +27,23 @@ const parsed = new Map();
 /** @type {Map<string, string>} an app's text → the built-in text that it replaces */
 const replaced = new Map();
 
-/** `undefined` for anything but a language tag. */
-export function validLocale(/** @type {unknown} */ tag) {
-  try {
-    return typeof tag === "string" ? Intl.getCanonicalLocales(tag.replaceAll("_", "-"))[0] : undefined;
-  } catch {
-    return undefined;
-  }
+/** The same texts as `tertulia-client/views` takes them, with the formats of times and sizes. */
+export let words = wordsOf();
+
+function wordsOf() {
+  const sentences = Object.entries(TEXT_VALUES).map(([key, valuesOf]) => [
+    key,
+    (/** @type {unknown[]} */ ...values) => format(Reflect.get(t, key), Reflect.apply(valuesOf, null, values)),
+  ]);
+  const texts = /** @type {Omit<typeof t, keyof Sentences> & Sentences} */ ({ ...t, ...Object.fromEntries(sentences) });
+  const { createdWith, errors, keyMissing, sanctionedHere } = t.web;
+  return /** @type {import("../tertulia-client/views/index.js").Words} */ ({
+    ...{ ...texts, keyMissing, noKeys: keyMissing, sanctionedHere },
+    errors: { ...t.errors, ...errors, wrong_recovery_key: t.encryption.wrong_recovery_key },
+    createdWith: (created, names, isOnlyMe) => format(createdWith, { created, names, onlyMe: String(isOnlyMe) }),
+    format: formatsOf(currentLocale, texts),
+    content: contentRules,
+  });
 }
 
 /**
@@ -45,6 +57,7 @@ export async function setLanguage(locale, translation) {
   t = translated(spanish ? spanish.SPANISH : ENGLISH, translation);
   currentLocale = locale;
   textLanguage = spanish || translation ? locale : "en";
+  words = wordsOf();
 }
 
 /**

@@ -30,10 +30,10 @@ export function useLookUp(id: string): LookUpState {
   return useView(useMemo(() => lookUpView(client, id), [client, id]));
 }
 
-/** The unread messages of one conversation, or of all that are not muted. */
-export function useUnread(id?: string): number {
+/** The unread messages of one conversation, or of all that are not muted. Of all, `type` counts only that type's. */
+export function useUnread(id?: string, { type }: { type?: string } = {}): number {
   const client = useClient();
-  return useView(useMemo(() => unreadView(client, id), [client, id]));
+  return useView(useMemo(() => unreadView(client, id, { type }), [client, id, type]));
 }
 
 /** The ids of the users who are typing. */

@@ -1,10 +1,8 @@
 "use client";
 
 export { ClientProvider, type ClientProviderProps, useClient, useClientEvent } from "./client.ts";
-export type { ComposerActions, ComposerError, ComposerExtras, ComposerFile, ComposerState } from "./composer-types.ts";
 export { useConversation, useConversations, useLookUp, useTyping, useUnread } from "./conversations.ts";
 export { type FileState, useFile } from "./files.ts";
-export type { Suggestion } from "./mentions.ts";
 export { useMessages, useMessagesAround, useThread } from "./messages.ts";
 export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";
 export { type OpenedClient, useOpenClient } from "./open.ts";
@@ -15,6 +13,11 @@ export { type Connection, useClientValue, useConnection } from "./values.ts";
 
 export type { Conversation, FoundMessage, MessageItem, Profile } from "tertulia-client";
 export type {
+  ComposerActions,
+  ComposerError,
+  ComposerExtras,
+  ComposerFile,
+  ComposerState,
   ConversationInfo,
   ConversationList,
   ConversationRow,
@@ -23,4 +26,5 @@ export type {
   Quoted,
   RepliesRow,
   Row,
+  Suggestion,
 } from "tertulia-client/views";

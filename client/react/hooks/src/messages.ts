@@ -12,6 +12,12 @@ export interface ScreenOptions {
   markRead?: boolean;
 }
 
+interface MessagesOptions extends ScreenOptions {
+  threads?: "folded" | "inline";
+  /** With `folded`, a run of joins and leaves is one row, which has `events`. Default: `each`. */
+  lines?: "folded" | "each";
+}
+
 export interface PagedMessages extends Messages {
   /** Loads the previous page. It never rejects: a failure appears in `error`. */
   loadOlder(): Promise<void>;
@@ -38,10 +44,10 @@ function useScreen(id: string, active: boolean) {
 
 export function useMessages(
   id: string,
-  { active = true, markRead: marksAll = true, threads }: ScreenOptions & { threads?: "folded" | "inline" } = {},
+  { active = true, markRead: marksAll = true, threads, lines }: MessagesOptions = {},
 ): ConversationMessages {
   const client = useClient();
-  const view = useMemo(() => messagesView(client, id, { threads }), [client, id, threads]);
+  const view = useMemo(() => messagesView(client, id, { threads, lines }), [client, id, threads, lines]);
   const messages = useView(view);
   const visible = useScreen(id, active);
   const markRead = useCallback((message?: Event) => void (visible() && client.markRead(message)), [client, visible]);

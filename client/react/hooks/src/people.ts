@@ -1,9 +1,9 @@
 import { useEffect, useMemo } from "react";
 import type { PresenceState, Profile, Role } from "tertulia-client";
+import { fold } from "tertulia-client/text";
 
 import { useClient } from "./client.ts";
 import { useClientValue } from "./values.ts";
-import { fold } from "./words.ts";
 
 /** A user's profile; `undefined` until it is known. */
 export function useProfile(userId: string | null | undefined): Profile | undefined {

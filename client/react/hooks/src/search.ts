@@ -1,11 +1,10 @@
 import { useEffect, useMemo, useState } from "react";
 import type { Client, FoundMessage, Profile } from "tertulia-client";
-import { select } from "tertulia-client/views";
+import { matches } from "tertulia-client/text";
+import { isDeleted, select } from "tertulia-client/views";
 
 import { useClient } from "./client.ts";
-import { isDeleted } from "./deleted.ts";
 import { useClientValue, useView } from "./values.ts";
-import { matches } from "./words.ts";
 
 export interface SearchResult {
   hits: FoundMessage[];

@@ -27,7 +27,8 @@ export function excerpt(events: Event[], conversation: Conversation, outgoing: O
     thread?: string;
 }): TimelineItem[];
 /**
- * What a list shows of a conversation: its newest message or line, as an item of the timeline; or `null`.
+ * What a list shows of a conversation: its newest message or line, as an item of the timeline; or `null`. Others' joins and leaves
+ * count only if there is nothing else.
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
  * @param {string} me
@@ -35,6 +36,12 @@ export function excerpt(events: Event[], conversation: Conversation, outgoing: O
  * @returns {LineItem | ChangeItem | MessageItem | null}
  */
 export function newestItem(conversation: Conversation, outgoing: Outgoing[], me: string, formerIds?: string[]): LineItem | ChangeItem | MessageItem | null;
+/**
+ * Whether it only says that other people have joined or left.
+ * @param {Event} event
+ * @param {string} me
+ */
+export function isComingOrGoing({ kind, merged, members }: Event, me: string): boolean;
 /** Whether an event has a place of its own; others show by what they change. */
 export function isShown(event: Event): boolean;
 /**

@@ -31,8 +31,11 @@ export function conversationView(client: Client, id: string): import("./view.js"
  * The unread messages of one conversation, or of all that are not muted.
  * @param {Client} client
  * @param {string} [id]
+ * @param {{ type?: string }} [options] without `id`, only conversations of this type count
  */
-export function unreadView(client: Client, id?: string): import("./view.js").View<number>;
+export function unreadView(client: Client, id?: string, { type }?: {
+    type?: string;
+}): import("./view.js").View<number>;
 export type Client = import("../client/client.js").Client;
 export type Conversation = import("../model/conversation.js").Conversation;
 export type ExpireAt = import("./view.js").ExpireAt;
@@ -53,7 +56,7 @@ export type ConversationList = {
  * @param {ExpireAt} expireAt
  */
 declare function rowOf(client: Client, conversation: Conversation, expireAt: ExpireAt): {
-    preview: import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
+    preview: import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | (import("../model/timeline.js").MessageItem & import("./rows.js").Blocked) | null;
     atMs: number;
     unread: number;
     mentions: number;

@@ -6,15 +6,39 @@
  * @returns {Row[]}
  */
 export function rowsOf(items: TimelineItem[], client: import("../client/client.js").Client, conversation: import("../model/conversation.js").Conversation, expireAt: import("./view.js").ExpireAt): Row[];
+/**
+ * A direct conversation needs no mark: a block stops its messages.
+ * @template {{ sender: string, isDeleted: boolean }} Message
+ * @param {Message} message
+ * @param {import("../client/client.js").Client} client
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @returns {Message & Blocked}
+ */
+export function withBlock<Message extends {
+    sender: string;
+    isDeleted: boolean;
+}>(message: Message, client: import("../client/client.js").Client, { isGroup }: import("../model/conversation.js").Conversation): Message & Blocked;
 /** Each file's type under its usual name, so that a JPEG is a photo however its sender announced it. */
 export function withUsualTypes(item: MessageItem): import("../model/timeline.js").MessageItem;
+/**
+ * Makes one line of consecutive joins and leaves of other people.
+ * @param {Row[]} all
+ * @param {string} me
+ */
+export function foldLines(all: Row[], me: string): Row[];
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */
 export function foldThreads(all: Row[]): Row[];
 export function localDayOf(ms: number): number;
 export type MessageItem = import("../model/timeline.js").MessageItem;
 export type TimelineItem = import("../model/timeline.js").TimelineItem;
-export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState">;
-export type MessageRow = MessageItem & {
+export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState"> & Blocked;
+/**
+ * `isBlocked`: it is in a group, and the user has blocked its sender
+ */
+export type Blocked = {
+    isBlocked?: boolean;
+};
+export type MessageRow = MessageItem & Blocked & {
     quoted: Quoted | null;
     replyCount: number;
     isPinned: boolean;
@@ -31,4 +55,11 @@ export type RepliesRow = {
     count: number;
     last: MessageItem;
 };
-export type Row = Exclude<TimelineItem, MessageItem> | MessageRow | RepliesRow;
+export type LineItem = import("../model/timeline.js").LineItem;
+/**
+ * With `events`, a run of joins and leaves.
+ */
+export type LineRow = LineItem & {
+    events?: LineItem["event"][];
+};
+export type Row = Exclude<TimelineItem, MessageItem | LineItem> | LineRow | MessageRow | RepliesRow;

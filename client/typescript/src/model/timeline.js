@@ -136,7 +136,8 @@ function precedes(/** @type {Outgoing} */ { state, seq, failedAfterSeq, createdA
 }
 
 /**
- * What a list shows of a conversation: its newest message or line, as an item of the timeline; or `null`.
+ * What a list shows of a conversation: its newest message or line, as an item of the timeline; or `null`. Others' joins and leaves
+ * count only if there is nothing else.
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
  * @param {string} me
@@ -145,9 +146,21 @@ function precedes(/** @type {Outgoing} */ { state, seq, failedAfterSeq, createdA
  */
 export function newestItem(conversation, outgoing, me, formerIds) {
   const listed = outgoing.filter(({ type }) => type.startsWith("dm:") || type === "conversation:create");
-  const [held, previewed] = [shownEvents(conversation).findLast(isShown), conversation.summary?.message];
-  const event = previewed && isShown(previewed) && previewed.seq > (held?.seq ?? 0) ? previewed : held;
+  const [events, previewed] = [shownEvents(conversation), conversation.summary?.message];
+  const held = events.findLast((it) => isShown(it) && !isComingOrGoing(it, me));
+  const newest = previewed && isShown(previewed) && previewed.seq > (held?.seq ?? 0) ? previewed : held;
+  const event = newest ?? events.findLast(isShown);
   return entriesOf(event ? [event] : [], conversation, listed, me, formerIds).at(-1) ?? null;
+}
+
+/**
+ * Whether it only says that other people have joined or left.
+ * @param {Event} event
+ * @param {string} me
+ */
+export function isComingOrGoing({ kind, merged, members = [] }, me) {
+  const hasHeir = kind === "left" && members.some((it) => it.role === "owner");
+  return (kind === "joined" || kind === "left") && !merged && !hasHeir && members.every((it) => it.user_id !== me);
 }
 
 /** Whether an event has a place of its own; others show by what they change. */
@@ -347,7 +360,8 @@ function withSeparators(entries, unreadFromNo, dayOf) {
  * @param {number} fromNo
  */
 function isUnread(entry, fromNo) {
-  return entry.type === "message" && !entry.mine && !entry.isSilent && (entry.event?.message_no ?? 0) > fromNo;
+  if (entry.type !== "message" || entry.mine || entry.isSilent || entry.isDeleted) return false;
+  return (entry.event?.message_no ?? 0) > fromNo;
 }
 
 /**

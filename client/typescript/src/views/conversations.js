@@ -1,6 +1,6 @@
 // The list of conversations, the header of one, and the badge.
 
-import { withUsualTypes } from "./rows.js";
+import { withBlock, withUsualTypes } from "./rows.js";
 import { select } from "./view.js";
 
 /** @typedef {import("../client/client.js").Client} Client */
@@ -32,7 +32,7 @@ export function listView(client, { archived = false, type } = {}) {
     });
   };
   return select(client, (expireAt) => {
-    const all = client.list().filter((it) => isListed(it) && (type === undefined || it.settings.type === type));
+    const all = client.list().filter((it) => isListed(it) && hasType(it, type));
     const inArchive = all.filter((it) => it.kept.archived);
     const rows = all.filter((it) => it.kept.archived === archived).map((it) => rowOf(client, it, expireAt));
     return {
@@ -68,13 +68,20 @@ export function conversationView(client, id) {
  * The unread messages of one conversation, or of all that are not muted.
  * @param {Client} client
  * @param {string} [id]
+ * @param {{ type?: string }} [options] without `id`, only conversations of this type count
  */
-export function unreadView(client, id) {
+export function unreadView(client, id, { type } = {}) {
   return select(client, (expireAt) => {
     if (id !== undefined) return client.conversation(id)?.unreadVisible ?? 0;
-    return badgeOf(client.list(), expireAt);
+    return badgeOf(
+      client.list().filter((it) => hasType(it, type)),
+      expireAt,
+    );
   });
 }
+
+const hasType = (/** @type {Conversation} */ { settings }, /** @type {string | undefined} */ type) =>
+  type === undefined || settings.type === type;
 
 function badgeOf(/** @type {Conversation[]} */ conversations, /** @type {ExpireAt} */ expireAt) {
   return conversations.reduce((sum, it) => sum + (isMuted(it, expireAt) ? 0 : it.unreadVisible), 0);
@@ -134,7 +141,7 @@ function rowOf(client, conversation, expireAt) {
   return {
     ...headOf(client, conversation, expireAt),
     ...failures,
-    preview: preview?.type === "message" ? withUsualTypes(preview) : preview,
+    preview: preview?.type === "message" ? withBlock(withUsualTypes(preview), client, conversation) : preview,
     atMs: preview?.atMs ?? conversation.lastAtMs,
     unread: conversation.unreadVisible,
     mentions: conversation.unreadMentions,

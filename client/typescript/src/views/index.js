@@ -1,14 +1,34 @@
-// `tertulia-client/views`: subscriptions whose items keep their identity while they are unchanged.
+// `tertulia-client/views`: all that a chat's interface decides, without React or the DOM. A view is a subscription whose items keep
+// their identity while they are unchanged.
 
+export * from "./actions.js";
+export { composerView, hasDraftFiles } from "./composer/index.js";
+export { LinkDraft } from "./composer/link-draft.js";
+export { FILES_MAX } from "./composer/model.js";
+export * from "./content.js";
 export { conversationView, listView, unreadView } from "./conversations.js";
+export { isDeleted } from "./deleted.js";
 export { contextView, threadView } from "./excerpts.js";
+export * from "./following.js";
 export { lookUpView } from "./look-up.js";
 export { messagesView } from "./messages.js";
 export { messageOf } from "./quotes.js";
+export { localDayOf } from "./rows.js";
 export { share } from "./share.js";
 export { showing } from "./showing.js";
 export { select } from "./view.js";
+export * from "./words/formats.js";
+export * from "./words/names.js";
+export * from "./words/sentences.js";
+export * from "./words/values.js";
 
+/** @typedef {import("./composer/types.js").ComposerActions} ComposerActions */
+/** @typedef {import("./composer/types.js").ComposerError} ComposerError */
+/** @typedef {import("./composer/types.js").ComposerExtras} ComposerExtras */
+/** @typedef {import("./composer/types.js").ComposerFile} ComposerFile */
+/** @typedef {import("./composer/types.js").ComposerState} ComposerState */
+/** @typedef {import("./composer/types.js").Suggestion} Suggestion */
+/** @typedef {import("./composer/index.js").ComposerView} ComposerView */
 /** @typedef {import("./conversations.js").ConversationInfo} ConversationInfo */
 /** @typedef {import("./conversations.js").ConversationList} ConversationList */
 /** @typedef {import("./conversations.js").ConversationRow} ConversationRow */

@@ -3,7 +3,7 @@
 import { IDLE_EVENTS_MAX } from "../client/client.js";
 import { CommandError } from "../errors.js";
 import { loadQuotes, quotesOf } from "./quotes.js";
-import { foldThreads, localDayOf, rowsOf } from "./rows.js";
+import { foldLines, foldThreads, localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -26,9 +26,9 @@ const PAGES_MAX = 10;
  * The client fetches the messages while the conversation is shown: see `showing`.
  * @param {import("../client/client.js").Client} client
  * @param {string} id
- * @param {{ threads?: "folded" | "inline", dayOf?: (ms: number) => number }} [options]
+ * @param {{ threads?: "folded" | "inline", lines?: "folded" | "each", dayOf?: (ms: number) => number }} [options]
  */
-export function messagesView(client, id, { threads = "folded", dayOf = localDayOf } = {}) {
+export function messagesView(client, id, { threads = "folded", lines = "each", dayOf = localDayOf } = {}) {
   const unreachable = new CommandError({ code: "lost", message: "the messages could not be fetched", retryable: true });
   /** @type {number | null} */
   let unreadFromNo = null;
@@ -48,7 +48,8 @@ export function messagesView(client, id, { threads = "folded", dayOf = localDayO
     if (!isLineFixed && unread > 0) unreadFromNo = conversation.readNo;
     isLineFixed = !client.isInBackground && (isLineFixed || unread > 0 || client.isCaughtUp);
     const items = [...client.timeline(conversation, dayOf, unreadFromNo), ...client.streams.in(conversation)];
-    const rows = rowsOf(items, client, conversation, expireAt);
+    const all = rowsOf(items, client, conversation, expireAt);
+    const rows = lines === "folded" ? foldLines(all, client.userId) : all;
     const isMissing = isMember && !log.last && log.knownSeq > conversation.goneSeq;
     const isLoading = isMissing && (loadingOlder || client.state !== "offline");
     const hasFailed = failedAtSeq === log.firstSeq && conversation.hasOlder && !loadingOlder;

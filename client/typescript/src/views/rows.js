@@ -2,17 +2,21 @@
 
 import { usualType } from "../files/media-types.js";
 import { mentionsUser } from "../model/mentions.js";
+import { isComingOrGoing } from "../model/timeline.js";
 import { messageOf, quotesOf } from "./quotes.js";
 
 /** @typedef {import("../model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("../model/timeline.js").TimelineItem} TimelineItem */
-/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState">} Quoted */
-/** @typedef {MessageItem & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
+/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState"> & Blocked} Quoted */
+/** @typedef {{ isBlocked?: boolean }} Blocked `isBlocked`: it is in a group, and the user has blocked its sender */
+/** @typedef {MessageItem & Blocked & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
 /**
  * Consecutive replies in a thread whose first message is not right above them.
  * @typedef {{ type: "replies", key: string, atMs: number, thread: string, count: number, last: MessageItem }} RepliesRow
  */
-/** @typedef {Exclude<TimelineItem, MessageItem> | MessageRow | RepliesRow} Row */
+/** @typedef {import("../model/timeline.js").LineItem} LineItem */
+/** With `events`, a run of joins and leaves. @typedef {LineItem & { events?: LineItem["event"][] }} LineRow */
+/** @typedef {Exclude<TimelineItem, MessageItem | LineItem> | LineRow | MessageRow | RepliesRow} Row */
 
 export const localDayOf = (/** @type {number} */ ms) =>
   Math.floor((ms - new Date(ms).getTimezoneOffset() * 60_000) / 86_400_000);
@@ -35,7 +39,7 @@ export function rowsOf(items, client, conversation, expireAt) {
     if (!event) return { quoted: null };
     if (!above.has(id)) expireAt(event.disappears_at_ms ?? Infinity);
     const item = above.get(id) ?? messageOf(client, conversation, id);
-    return { quote: { id, event, seq: event.seq }, quoted: quotedOf(item, event) };
+    return { quote: { id, event, seq: event.seq }, quoted: withBlock(quotedOf(item, event), client, conversation) };
   }
 
   return items.map((item) => {
@@ -43,13 +47,25 @@ export function rowsOf(items, client, conversation, expireAt) {
     const { event, quote } = item;
     if (event) above.set(event.id, item);
     return {
-      ...withUsualTypes(item),
+      ...withBlock(withUsualTypes(item), client, conversation),
       ...(quote ? quoting(quote.id) : { quoted: null }),
       replyCount: event?.replies?.count ?? 0,
       isPinned: event !== null && pinned.has(event.id),
       mentionsMe: event !== null && mentionsUser(event, client.userId),
     };
   });
+}
+
+/**
+ * A direct conversation needs no mark: a block stops its messages.
+ * @template {{ sender: string, isDeleted: boolean }} Message
+ * @param {Message} message
+ * @param {import("../client/client.js").Client} client
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @returns {Message & Blocked}
+ */
+export function withBlock(message, client, { isGroup }) {
+  return isGroup && !message.isDeleted && client.blocks.has(message.sender) ? { ...message, isBlocked: true } : message;
 }
 
 /** Each file's type under its usual name, so that a JPEG is a photo however its sender announced it. */
@@ -71,6 +87,25 @@ function quotedOf(item, event) {
   const { sender, text, isDeleted, attachments, custom, appData, link, files, decryptState } = withUsualTypes(item);
   const decrypted = decryptState && { files, decryptState };
   return { sender, text: isDeleted ? undefined : text, isDeleted, attachments, custom, appData, link, ...decrypted };
+}
+
+/**
+ * Makes one line of consecutive joins and leaves of other people.
+ * @param {Row[]} all
+ * @param {string} me
+ */
+export function foldLines(all, me) {
+  /** @type {Row[]} */
+  const rows = [];
+  for (const row of all) {
+    const above = rows.at(-1);
+    if (row.type === "line" && above?.type === "line" && [above, row].every((it) => isComingOrGoing(it.event, me))) {
+      const events = above.events ?? [above.event];
+      events.push(row.event);
+      rows[rows.length - 1] = { ...row, key: above.key, events };
+    } else rows.push(row);
+  }
+  return rows;
 }
 
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */

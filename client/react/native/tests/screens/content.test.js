@@ -2,8 +2,9 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
 import { expect, jest, test } from "@jest/globals";
+import { eventText, filesOf, summaryOf } from "tertulia-client/views";
 
-import { filesOf, safePlaceholder } from "../../src/screens/message/files";
+import { safePlaceholder } from "../../src/screens/message/files";
 import { chatPath, placeOfLink } from "../../src/screens/navigation/places";
 import * as design from "../../src/screens/style/design";
 import { themeOf } from "../../src/screens/style/theme";
@@ -11,7 +12,7 @@ import { decodeWaveform, encodeWaveform } from "../../src/screens/voice/waveform
 import { wordsOf } from "../../src/screens/words/context";
 import en from "../../src/screens/words/en.json";
 import es from "../../src/screens/words/es.json";
-import { errorText, eventText, summaryOf } from "../../src/screens/words/sentences";
+import { errorText } from "../../src/screens/words/sentences";
 import page from "./design.cjs";
 
 const read = (path) => readFileSync(require.resolve(path), "utf8");

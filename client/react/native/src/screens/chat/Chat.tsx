@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "react";
+import { eventOfRow } from "tertulia-client/views";
 import {
   useConversation,
   useMessages,
@@ -24,7 +25,7 @@ import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
 import { ReadOnlyNotice } from "./ReadOnlyNotice";
-import { eventOf, isEmpty, startsUnread, useAnnouncements } from "./rows";
+import { isEmpty, startsUnread, useAnnouncements } from "./rows";
 
 /** With more unread messages than this, a chat opens at its end. */
 const UNREAD_ROWS_MAX = 300;
@@ -81,6 +82,7 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
     active: focused,
     markRead: isAtEnd === true,
     threads: onThread ? "folded" : "inline",
+    lines: "folded",
   });
   useVisibleChat(focused ? chat.id : null);
   useAnnouncements(focused ? chat.id : null);
@@ -173,7 +175,7 @@ interface ExcerptProps extends Pick<ChatProps, "onThread"> {
 /** The messages around one that is far back, or in a thread. */
 function Excerpt({ seq, onLeave, ...shared }: ExcerptProps) {
   const [t, messages] = [useTexts(), useMessagesAround(shared.chat.id, seq)];
-  const startKey = messages.items.find((row) => eventOf(row)?.seq === seq)?.key;
+  const startKey = messages.items.find((row) => eventOfRow(row)?.seq === seq)?.key;
   const { toast } = useOverlay();
   const leave = useStable(() => {
     toast(t.notReached);

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { View } from "react-native";
+import { subtitleOf, titleOf, typingText } from "tertulia-client/views";
 import { useClientValue, usePresence, useTyping, type ConversationInfo } from "tertulia-react";
 
 import { part } from "../parts";
@@ -10,7 +11,7 @@ import { Header } from "../ui/Screen";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useToday } from "../words/formats";
-import { joined, subtitleOf, titleOf, typingText } from "../words/sentences";
+import { joined } from "../words/sentences";
 
 export interface ChatHeaderProps {
   chat: ConversationInfo;

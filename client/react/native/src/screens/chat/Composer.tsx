@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState, type ComponentRef } from "react";
 import { Platform, ScrollView, TextInput, View, type TextStyle } from "react-native";
 import type { NewFile } from "tertulia-client";
+import { FILES_MAX, isolated, summaryOf, webHostOf } from "tertulia-client/views";
 import {
   useClient,
   useComposer,
@@ -11,7 +12,6 @@ import {
 
 import { useNative, type PickedFile } from "../../provider/context";
 import { installed } from "../../provider/expo/installed";
-import { webHostOf } from "../message/LinkCard";
 import { Quote } from "../message/Quote";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
@@ -25,13 +25,11 @@ import { Loading, Optional } from "../ui/states";
 import { Text } from "../ui/Text";
 import { Recorder } from "../voice/Recorder";
 import { useTexts } from "../words/context";
-import { isolated } from "../words/direction";
-import { errorText, joined, summaryOf, useSender } from "../words/sentences";
+import { errorText, joined, useSender } from "../words/sentences";
 import { CannotEncrypt } from "./CannotEncrypt";
 import { useLinkDraft } from "./link-draft";
 import { Tray } from "./Tray";
 
-const FILES_MAX = 10;
 /** On phones the field grows by itself. */
 const GROWING = Platform.OS === "web" && ({ fieldSizing: "content" } as TextStyle);
 
@@ -55,7 +53,7 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   const [t, styles, client] = [useTexts(), useStyles(), useClient()];
   const { pickPhotos, pickMedia = pickPhotos, takePhoto, recordVideo, pickFiles } = useNative();
   const { entry, offered, choose } = useDialogs();
-  const draft = useComposer(chat.id, { thread });
+  const draft = useComposer(chat.id, { thread, markup: t.content.markup });
   const [input, inputProps] = [useRef<ComponentRef<typeof TextInput>>(null), useInputProps(t.message)];
   const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text);
   const subject = draft.editing ?? draft.replyTo;

@@ -1,11 +1,11 @@
 import { useContext, useEffect, useMemo, useRef, type ReactNode } from "react";
 import { Linking } from "react-native";
+import { toggleReaction } from "tertulia-client/views";
 import { useClient, useComposerActions, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
 import { useBehavior } from "../behavior";
 import { MessageActionsContext, type MessageActions } from "../message/context";
 import { mediaOf, PhotoViewer } from "../message/PhotoViewer";
-import { hasReacted } from "../message/Reactions";
 import { PartsContext } from "../parts";
 import { useOverlay } from "../ui/overlay";
 import { useStable } from "../ui/stable";
@@ -58,7 +58,9 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
     show(<MessageMenu chat={chat} message={message} actions={actions} onEdit={edit} />, message.key);
   });
   const openPhoto = useStable((message: MessageRow, index: number) => {
-    const items = rows.flatMap((row) => (row.type === "message" ? mediaOf(row) : []));
+    const items = rows.flatMap((row) =>
+      row.type === "message" && (!row.isBlocked || row.key === message.key) ? mediaOf(row) : [],
+    );
     const viewer = <PhotoViewer message={message} index={index} items={items} onClose={() => overlay.close()} />;
     show(
       viewer,
@@ -72,12 +74,8 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
   const canWrite = !readOnly && (!chat.needsEncryption || hasOwnComposer);
   const hasThreads = !!onThread;
   const value = useMemo(() => {
-    const toggleReaction = (message: MessageRow, emoji: string) =>
-      void overlay.attempt(
-        () =>
-          message.event &&
-          client.react(conversation, message.event, emoji, hasReacted(message, emoji) ? "remove" : "add"),
-      );
+    const toggle = (message: MessageRow, emoji: string) =>
+      void overlay.attempt(() => toggleReaction(client, conversation, message, emoji));
     const actions: MessageActions = {
       conversation,
       isGroup,
@@ -87,7 +85,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
       openPhoto,
       openThread: hasThreads ? openThread : undefined,
       reply: canWrite ? composer.reply : undefined,
-      toggleReaction: readOnly && readOnly !== "role" ? undefined : toggleReaction,
+      toggleReaction: readOnly && readOnly !== "role" ? undefined : toggle,
     };
     return actions;
   }, [

@@ -1,6 +1,7 @@
 import { memo, useCallback, useEffect, useImperativeHandle, useState, type Ref } from "react";
 import { Platform, View } from "react-native";
 import type { Event } from "tertulia-client";
+import { eventOfRow } from "tertulia-client/views";
 import type { PagedMessages, Row } from "tertulia-react";
 
 import { Line } from "../message/Line";
@@ -13,7 +14,7 @@ import { useStable } from "../ui/stable";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
 import { Badge, Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { eventOf, looksTheSame, useAnchoredRows } from "./rows";
+import { looksTheSame, useAnchoredRows } from "./rows";
 import { useBriefly, useFollowing } from "./scrolling";
 
 const HIGHLIGHT_MS = 3_000;
@@ -118,7 +119,7 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
     [markedKey],
   );
   const seen = useStable(({ viewableItems }: { viewableItems: { item?: Row }[] }) => {
-    const event = viewableItems.flatMap(({ item }) => (item && eventOf(item)) ?? []).pop();
+    const event = viewableItems.flatMap(({ item }) => (item && eventOfRow(item)) ?? []).pop();
     if (event) onSeen?.(event);
   });
   return (

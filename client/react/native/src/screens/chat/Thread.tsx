@@ -1,4 +1,5 @@
 import { useMemo, useRef, useState } from "react";
+import { eventOfRow, titleOf } from "tertulia-client/views";
 import { useConversation, useThread } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
@@ -7,13 +8,12 @@ import { Header, Screen } from "../ui/Screen";
 import { EmptyState } from "../ui/states";
 import { FocusContext } from "../voice/recording";
 import { useTexts } from "../words/context";
-import { titleOf } from "../words/sentences";
 import { Composer } from "./Composer";
 import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
 import { ReadOnlyNotice } from "./ReadOnlyNotice";
-import { eventOf, isEmpty, useAnnouncements } from "./rows";
+import { isEmpty, useAnnouncements } from "./rows";
 
 export interface ThreadProps {
   conversationId: string;
@@ -29,7 +29,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
   // The first message waits for the oldest page: pages must arrive above all rows for the list to stay in place.
   const messages = useMemo(
     () =>
-      thread.hasOlder ? { ...thread, items: thread.items.filter((row) => eventOf(row)?.id !== messageId) } : thread,
+      thread.hasOlder ? { ...thread, items: thread.items.filter((row) => eventOfRow(row)?.id !== messageId) } : thread,
     [thread, messageId],
   );
   const list = useRef<MessageListHandle>(null);
@@ -38,7 +38,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
   useAnnouncements(focused ? conversationId : null, messageId);
   if (!chat) return <Missing conversationId={conversationId} onBack={onBack} />;
   const reveal = (id: string) => {
-    const key = messages.items.find((row) => eventOf(row)?.id === id)?.key;
+    const key = messages.items.find((row) => eventOfRow(row)?.id === id)?.key;
     if (key) setStart({ turn: start.turn + 1, key });
     else overlay.toast(t.notReached);
   };

@@ -1,14 +1,13 @@
 import { useMemo, useState } from "react";
 import { AccessibilityInfo } from "react-native";
+import { nameOf } from "tertulia-client/views";
 import { useClient, useClientEvent, type PagedMessages, type Row } from "tertulia-react";
 
 import { useTexts } from "../words/context";
-import { nameOf, summaryOfEvent } from "../words/sentences";
+import { summaryOfEvent } from "../words/sentences";
 
 /** A list of up to this many rows is kept scrolled to its end, so its top row needs no anchoring. */
 const SCREENFUL = 15;
-
-export const eventOf = (row: Row) => (row.type === "replies" ? row.last.event : "event" in row ? row.event : null);
 
 const isSeparator = ({ type }: Row) => type === "day" || type === "unread";
 
@@ -54,6 +53,7 @@ export function useAnnouncements(conversationId: string | null, thread?: string)
   useClientEvent("message", (event) => {
     const { conversation_id: id, sender_id: sender } = event;
     if (id !== conversationId || event.thread !== thread || event.silent || sender === client.userId) return;
+    if (client.blocks.has(sender)) return;
     AccessibilityInfo.announceForAccessibility(`${nameOf(client, t, sender)}: ${summaryOfEvent(t, event)}`);
   });
 }

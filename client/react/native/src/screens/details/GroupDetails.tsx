@@ -1,5 +1,6 @@
 import { useState } from "react";
 import { View } from "react-native";
+import { conversationActions, subtitleOf, titleOf } from "tertulia-client/views";
 import { useClient, useClientEvent, useConversation, useMembers, type ConversationInfo } from "tertulia-react";
 
 import type { MenuEntry } from "../behavior";
@@ -20,7 +21,7 @@ import { Header, Screen } from "../ui/Screen";
 import { Loading } from "../ui/states";
 import { SectionTitle, Text, useHasLargeText } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { errorText, joined, subtitleOf, titleOf } from "../words/sentences";
+import { errorText, joined } from "../words/sentences";
 import { useBansEntry } from "./bans";
 import { useKeeping } from "./keeping";
 import { Member } from "./Member";
@@ -80,6 +81,7 @@ function useEntries(chat: ConversationInfo, { onSearch, onMedia }: GroupDetailsP
       run: (description) =>
         description === settings.description || client.update(conversation, { settings: { description } }),
     });
+  const allowed = conversationActions(client, conversation);
   return offered({ type: "details", conversation }, [
     ...(exists ? [onSearch && entry("search", "search", onSearch), keeping.mute, keeping.pin, keeping.archive] : []),
     exists && onMedia && entry("mediaAndFiles", "photo", onMedia),
@@ -91,12 +93,10 @@ function useEntries(chat: ConversationInfo, { onSearch, onMedia }: GroupDetailsP
         detail: timerText(settings.disappear_after_s),
       },
     bans,
-    exists &&
-      client.features.hasAppRules &&
-      danger("clear", "trash", t.clearTitle, t.clearHint, () => client.clear(conversation)),
+    allowed.clear && danger("clear", "trash", t.clearTitle, t.clearHint, () => client.clear(conversation)),
     keeping.leave,
-    peerId !== null && safety.block(peerId),
-    !chat.isNotes && safety.report(peerId ? { user_id: peerId } : { conversation_id: chat.id }),
+    allowed.block && peerId !== null && safety.block(peerId),
+    allowed.report && safety.report(peerId ? { user_id: peerId } : { conversation_id: chat.id }),
   ]);
 }
 

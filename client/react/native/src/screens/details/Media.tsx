@@ -1,11 +1,12 @@
 import { useEffect, useMemo, useState } from "react";
 import { StyleSheet, View } from "react-native";
+import { filesOf, titleOf } from "tertulia-client/views";
 import { useConversation, useMessages, type ConversationInfo } from "tertulia-react";
 
 import { MessageActionsProvider } from "../chat/MessageActions";
 import { Missing } from "../chat/Missing";
 import { Attachment } from "../message/Attachment";
-import { filesOf, isVisual } from "../message/files";
+import { isVisual } from "../message/files";
 import { Visual } from "../message/Photo";
 import type { MediaItem } from "../message/PhotoViewer";
 import { layout } from "../style/theme";
@@ -14,7 +15,6 @@ import { List } from "../ui/List";
 import { Header, Screen } from "../ui/Screen";
 import { EmptyState, Loading } from "../ui/states";
 import { useTexts } from "../words/context";
-import { titleOf } from "../words/sentences";
 
 const COLUMNS = 3;
 const GAP = 2;
@@ -40,7 +40,7 @@ function ChatMedia({ chat, onBack }: MediaProps & { chat: ConversationInfo }) {
   const { items: rows, ...history } = useMessages(chat.id, { markRead: false, threads: "inline" });
   const items = useMemo(() => {
     const all = rows.flatMap((row) =>
-      row.type === "message" ? filesOf(row).map((file) => ({ message: row, file })) : [],
+      row.type === "message" && !row.isBlocked ? filesOf(row).map((file) => ({ message: row, file })) : [],
     );
     return all.filter(({ file }) => isVisual(file) === (tab === "media")).reverse();
   }, [rows, tab]);

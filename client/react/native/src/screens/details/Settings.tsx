@@ -1,5 +1,6 @@
 import { useEffect, useState } from "react";
 import { ScrollView } from "react-native";
+import { nameOf } from "tertulia-client/views";
 import { useClient, useClientValue, useConnection } from "tertulia-react";
 
 import { usePush, useSignOut } from "../../provider/context";
@@ -9,7 +10,6 @@ import { Entries, useDialogs } from "../ui/dialogs";
 import { ListItem } from "../ui/ListItem";
 import { Header, Screen } from "../ui/Screen";
 import { useTexts } from "../words/context";
-import { nameOf } from "../words/sentences";
 import { Portrait } from "./Portrait";
 
 export interface SettingsProps {

@@ -1,14 +1,11 @@
 // Menu entries that the list and the details share.
 
 import type { KeptChange } from "tertulia-client";
+import { MUTE_SECONDS, conversationActions, mutedUntilMs } from "tertulia-client/views";
 import { useClient, type ConversationInfo, type ConversationRow } from "tertulia-react";
 
 import { useDialogs } from "../ui/dialogs";
 import { useTexts } from "../words/context";
-
-/** The end of the year 9999. */
-const FOR_EVER_MS = 253_402_300_799_000;
-const MUTE_SECONDS = [3_600, 28_800, 604_800, Infinity];
 
 export function useKeeping() {
   const [t, client, { choose, danger, entry }] = [useTexts(), useClient(), useDialogs()];
@@ -17,7 +14,7 @@ export function useKeeping() {
     const times = MUTE_SECONDS.map((seconds) => ({
       id: String(seconds),
       label: seconds === Infinity ? t.muteAlways : t.format.duration(seconds),
-      run: () => keep({ muted_until_ms: Math.min(FOR_EVER_MS, Date.now() + seconds * 1000) }),
+      run: () => keep({ muted_until_ms: mutedUntilMs(seconds) }),
     }));
     return {
       pin: entry(isPinned ? "unpin" : "pin", "pin", () => keep({ pinned: !isPinned })),
@@ -26,8 +23,7 @@ export function useKeeping() {
         : entry("mute", "bellOff", () => choose(t.mute, times)),
       archive: entry(isArchived ? "unarchive" : "archive", "archive", () => keep({ archived: !isArchived })),
       leave:
-        conversation.isGroup &&
-        conversation.isActive &&
+        conversationActions(client, conversation).leave &&
         danger("leave", "signOut", t.leaveTitle, t.leaveHint, () => client.groups.leave(conversation)),
     };
   };

@@ -1,13 +1,12 @@
 // Menu entries for reporting and blocking.
 
 import type { MessageItem, ReportReason, ReportTarget } from "tertulia-client";
+import { isolated, nameOf } from "tertulia-client/views";
 import { useClient } from "tertulia-react";
 
 import { useEncryption } from "../encryption";
 import { useDialogs } from "../ui/dialogs";
 import { useTexts } from "../words/context";
-import { isolated } from "../words/direction";
-import { nameOf } from "../words/sentences";
 
 /** A comment has at most 2,000 bytes, and a UTF-16 unit takes at most three. */
 const COMMENT_MAX = 666;

@@ -1,10 +1,9 @@
 import { Pressable, Text as Span, View } from "react-native";
-import type { Client } from "tertulia-client";
 import { truncate } from "tertulia-client/text";
+import { filesOf, previewLeadOf, subtitleOf, summaryOf, titleOf, typingText } from "tertulia-client/views";
 import { useClientValue, type ConversationRow } from "tertulia-react";
 
 import { FileIcon } from "../message/FileIcon";
-import { filesOf } from "../message/files";
 import { Ticks } from "../message/Ticks";
 import { part } from "../parts";
 import { layout, themed } from "../style/theme";
@@ -12,9 +11,8 @@ import { ChatAvatar } from "../ui/Avatar";
 import { LONG_PRESS_MS } from "../ui/buttons";
 import { Icon } from "../ui/Icon";
 import { Badge, Text, useHasLargeText } from "../ui/Text";
-import { useTexts, type Words } from "../words/context";
-import { isolated } from "../words/direction";
-import { eventText, joined, nameOf, subtitleOf, summaryOf, titleOf, typingText } from "../words/sentences";
+import { useTexts } from "../words/context";
+import { joined } from "../words/sentences";
 
 export interface ConversationItemProps {
   chat: ConversationRow;
@@ -24,24 +22,17 @@ export interface ConversationItemProps {
   onMenu: (chat: ConversationRow) => void;
 }
 
-/** What precedes the last message's text, or stands in for it. */
-function leadOf(client: Client, t: Words, { preview, isGroup }: ConversationRow) {
-  if (!preview) return t.noMessages;
-  if (preview.type !== "message") return preview.type === "line" ? eventText(client, t, preview.event) : t.saving;
-  return preview.fromApp || (isGroup && !preview.mine) ? `${isolated(nameOf(client, t, preview.sender))}: ` : "";
-}
-
 export const ConversationItem = part("ConversationItem", function ConversationItem({ chat, time, onPress, onMenu }) {
   const [t, styles, isLarge] = [useTexts(), useStyles(), useHasLargeText()];
   const { unread, mentions, isMuted, isPinned, isMarkedUnread, isOnline } = chat;
   const { typing, lead } = useClientValue((client) => ({
     typing: typingText(client, t, chat, chat.typing),
-    lead: leadOf(client, t, chat),
+    lead: chat.preview ? previewLeadOf(client, t, chat) : t.noMessages,
   }));
   const draft = typing || unread > 0 ? "" : truncate(chat.draft, 200).replace(/\s+/g, " ").trim();
   const message = !typing && !draft && chat.preview?.type === "message" ? chat.preview : null;
   const text = typing || draft || lead + (message ? summaryOf(t, message) : "");
-  const [file] = filesOf(message ?? {});
+  const [file] = filesOf(message && !message.isBlocked ? message : {});
   const [title, progress] = [titleOf(t, chat), !message?.isDeleted && message?.progress];
   const states = [
     unread > 0 && t.unread(unread),

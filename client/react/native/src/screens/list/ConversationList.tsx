@@ -1,5 +1,6 @@
 import { useCallback } from "react";
 import { View } from "react-native";
+import { conversationActions, titleOf } from "tertulia-client/views";
 import { useClient, useClientValue, useConversations, type ConversationRow } from "tertulia-react";
 
 import { useKeeping } from "../details/keeping";
@@ -17,7 +18,6 @@ import { EmptyState } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useToday } from "../words/formats";
-import { titleOf } from "../words/sentences";
 import { ConversationItem } from "./ConversationItem";
 
 /** A button is shown only if its callback is given. */
@@ -50,13 +50,14 @@ export function ConversationList({
   const start = useClientValue(({ features }) => features.opensDirect || features.createsGroups) ? onNew : undefined;
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
   const openMenu = useStable((chat: ConversationRow) => {
-    const [{ conversation, isMarkedUnread, unread }, { pin, mute, archive, leave }] = [chat, keeping(chat)];
+    const [{ conversation, isMarkedUnread }, { pin, mute, archive, leave }] = [chat, keeping(chat)];
+    const { markUnread } = conversationActions(client, conversation);
     const mark = entry(isMarkedUnread ? "markRead" : "markUnread", "eye", () =>
       client.keep(conversation, { marked_unread: !isMarkedUnread }),
     );
     choose(
       titleOf(t, chat),
-      offered({ type: "conversation", conversation }, [pin, mute, unread === 0 && mark, archive, leave]),
+      offered({ type: "conversation", conversation }, [pin, mute, markUnread && mark, archive, leave]),
     );
   });
   const renderItem = useCallback(

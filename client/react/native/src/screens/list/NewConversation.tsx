@@ -1,4 +1,5 @@
 import { useState } from "react";
+import { namesOf } from "tertulia-client/views";
 import { useClient, useClientValue } from "tertulia-react";
 
 import { NAME_MAX, checkedName } from "../details/names";
@@ -8,7 +9,6 @@ import { IconDisc, ListItem } from "../ui/ListItem";
 import { useBackButton } from "../ui/overlay";
 import { Header, Screen } from "../ui/Screen";
 import { useTexts } from "../words/context";
-import { namesOf } from "../words/sentences";
 import { People, PeoplePicker } from "./people";
 
 export interface NewConversationProps {

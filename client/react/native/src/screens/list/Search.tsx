@@ -1,6 +1,7 @@
 import { useState } from "react";
 import { Text as Span, View } from "react-native";
 import { withoutControls } from "tertulia-client/text";
+import { isolated, subtitleOf, titleOf } from "tertulia-client/views";
 import { useConversation, useSearch, type FoundMessage } from "tertulia-react";
 
 import type { MessagePlace } from "../chat/Chat";
@@ -14,9 +15,8 @@ import { Header, Screen } from "../ui/Screen";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
 import { SectionTitle, boldStyle } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { isolated } from "../words/direction";
 import { useToday } from "../words/formats";
-import { subtitleOf, titleOf, useSender } from "../words/sentences";
+import { useSender } from "../words/sentences";
 import { useChatsNamed } from "./matching";
 
 export interface SearchProps {

@@ -1,8 +1,8 @@
 import { fold } from "tertulia-client/text";
+import { titleOf } from "tertulia-client/views";
 import { useConversations } from "tertulia-react";
 
 import { useTexts } from "../words/context";
-import { titleOf } from "../words/sentences";
 
 const CHATS_MAX = 20;
 

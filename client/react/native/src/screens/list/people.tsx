@@ -1,6 +1,7 @@
 import { useEffect, useState, type ReactNode } from "react";
 import { ScrollView, View } from "react-native";
 import { withoutControls } from "tertulia-client/text";
+import { unnamed } from "tertulia-client/views";
 import { useClient, usePeopleSearch, type Profile } from "tertulia-react";
 
 import { useBehavior } from "../behavior";
@@ -15,7 +16,6 @@ import { useStable } from "../ui/stable";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts, type Words } from "../words/context";
-import { unnamed } from "../words/sentences";
 
 const PEOPLE_MAX = 50;
 const DELAY_MS = 250;

@@ -1,4 +1,5 @@
 import { View } from "react-native";
+import { type ShownFile } from "tertulia-client/views";
 import { useFile } from "tertulia-react";
 
 import { installed } from "../../provider/expo/installed";
@@ -11,7 +12,7 @@ import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useMessageActions, type MessageProps } from "./context";
-import { kindOf, type ShownFile } from "./files";
+import { kindOf } from "./files";
 import { useOpening } from "./opening";
 import { UploadProgress } from "./UploadProgress";
 import { Voice } from "./Voice";

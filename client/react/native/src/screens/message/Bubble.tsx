@@ -1,5 +1,6 @@
 import { Pressable, View, type ViewProps } from "react-native";
 import { hostOf, isLoneEmoji, linksOf, parse, plainText } from "tertulia-client/text";
+import { filesOf, placeholderOf, senderOf, summaryOf, typeOf, typedPreview } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
 import { part } from "../parts";
@@ -10,16 +11,15 @@ import { Icon } from "../ui/Icon";
 import { Boundary } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { joined, placeholderOf, senderOf, summaryOf, useSender } from "../words/sentences";
+import { joined, useSender } from "../words/sentences";
 import { Attachment } from "./Attachment";
 import { useMessageActions, type MessageProps } from "./context";
-import { filesOf, isVisual } from "./files";
+import { isVisual } from "./files";
 import { LinkCard } from "./LinkCard";
 import { MessageText } from "./MessageText";
 import { PHOTO_GAP, Photos, usePhotosWidth } from "./Photo";
 import { Quote } from "./Quote";
 import { Ticks } from "./Ticks";
-import { typeOf, typedPreview } from "./types";
 
 const SPOKEN_LINKS_MAX = 10;
 

@@ -1,6 +1,7 @@
 // The rows between messages: days, the unread line, what happened to the group, and replies in threads.
 
 import { View } from "react-native";
+import { isolated, lineText, senderOf, summaryOf } from "tertulia-client/views";
 import { useClientValue, type Row } from "tertulia-react";
 
 import { part } from "../parts";
@@ -9,9 +10,7 @@ import { Touch } from "../ui/buttons";
 import { Icon } from "../ui/Icon";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { isolated } from "../words/direction";
 import { useToday } from "../words/formats";
-import { eventText, senderOf, summaryOf } from "../words/sentences";
 import { useMessageActions } from "./context";
 import { SendFailure } from "./SendFailure";
 
@@ -23,7 +22,7 @@ export const Line = part("Line", function Line({ row }) {
   const [t, styles, today, { openThread }] = [useTexts(), useStyles(), useToday(), useMessageActions()];
   const text = useClientValue((client) =>
     row.type === "line"
-      ? eventText(client, t, row.event)
+      ? lineText(client, t, row)
       : row.type === "replies"
         ? senderOf(client, t, row.last.sender)
         : t.saving,

@@ -1,6 +1,7 @@
 import { Image } from "expo-image";
 import { View } from "react-native";
-import { hostOf, withoutControls } from "tertulia-client/text";
+import { withoutControls } from "tertulia-client/text";
+import { cardPictureOf, webHostOf, type ShownFile } from "tertulia-client/views";
 import { useFile, type MessageRow } from "tertulia-react";
 
 import { part } from "../parts";
@@ -10,15 +11,12 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { joined } from "../words/sentences";
 import { useMessageActions, type MessageProps } from "./context";
-import { cardPictureOf, safePlaceholder, type ShownFile } from "./files";
+import { safePlaceholder } from "./files";
 
 export interface LinkCardProps extends MessageProps {
   /** What the sender says about the page. Only the host is checked. */
   link: NonNullable<MessageRow["link"]>;
 }
-
-/** The host of an address that may have a card. */
-export const webHostOf = (url: string) => (/^https?:\/\//i.test(url) ? hostOf(url) : undefined);
 
 export const LinkCard = part("LinkCard", function LinkCard({ message, link: { url, title, description = "" } }) {
   const [t, styles, actions] = [useTexts(), useStyles(), useMessageActions()];

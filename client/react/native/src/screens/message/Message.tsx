@@ -1,3 +1,4 @@
+import { useState } from "react";
 import { StyleSheet, View } from "react-native";
 
 import { part } from "../parts";
@@ -34,10 +35,26 @@ function Sender({ message: { sender, fromApp } }: MessageProps) {
   );
 }
 
+function Folded({ onPress }: { onPress: () => void }) {
+  const t = useTexts();
+  return (
+    <Touch onPress={onPress} style={[layout.row, styles.folded]}>
+      <Text size="small" tone="quiet" style={layout.shrink}>
+        {t.blockedMessage}
+      </Text>
+      <Text size="small" tone="accent" bold>
+        {t.show}
+      </Text>
+    </Touch>
+  );
+}
+
 export const Message = part("Message", function Message({ message }) {
   const [t, { isGroup, reply, openThread }] = [useTexts(), useMessageActions()];
   const { event, mine, fromApp, startsGroup, replyCount } = message;
   const isNamed = isGroup && !mine && !fromApp;
+  const [unfoldedKey, setUnfoldedKey] = useState<string>();
+  if (message.isBlocked && unfoldedKey !== message.key) return <Folded onPress={() => setUnfoldedKey(message.key)} />;
   const side = fromApp ? "center" : mine ? "flex-end" : "flex-start";
   return (
     <Swipe from="inside" enabled={!!reply && !!event && !message.isDeleted} onSwipe={() => reply?.(message)}>
@@ -83,5 +100,6 @@ const styles = StyleSheet.create({
   gutter: { width: AVATAR + 8 },
   stack: { flex: 1, maxWidth: MEASURES.bubble },
   sender: { gap: 4, maxWidth: "100%", paddingHorizontal: 4, paddingBottom: 2 },
+  folded: { minHeight: 32, justifyContent: "center", paddingHorizontal: 20 },
   replies: { minHeight: 32, paddingHorizontal: 8 },
 });

@@ -1,6 +1,7 @@
 import { useMemo, type ReactNode } from "react";
 import { Text as Span, View } from "react-native";
 import { parse, textOf, type Markup } from "tertulia-client/text";
+import { hasRightToLeft } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
 import { part } from "../parts";
@@ -8,8 +9,9 @@ import { MEASURES, SIZES } from "../style/design";
 import { layout, themed, useTheme } from "../style/theme";
 import { Text, alignment, boldStyle } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { hasRightToLeft, startsRightToLeft } from "../words/direction";
 import { useMessageActions, type MessageProps } from "./context";
+
+const startsRightToLeft = (text: string) => hasRightToLeft(/\p{L}/u.exec(text)?.[0] ?? "");
 
 export interface MessageTextProps extends MessageProps {
   /** The time and the ticks. */

@@ -1,6 +1,7 @@
 import { Image } from "expo-image";
 import { useState } from "react";
 import { View, useWindowDimensions } from "react-native";
+import { type ShownFile } from "tertulia-client/views";
 import { useFile } from "tertulia-react";
 
 import { part } from "../parts";
@@ -11,7 +12,7 @@ import { Icon } from "../ui/Icon";
 import { IconDisc } from "../ui/ListItem";
 import { useTexts } from "../words/context";
 import { useMessageActions, type MessageProps } from "./context";
-import { kindOf, ratioOf, safePlaceholder, type ShownFile } from "./files";
+import { kindOf, ratioOf, safePlaceholder } from "./files";
 import { UploadProgress } from "./UploadProgress";
 import { Video } from "./Video";
 

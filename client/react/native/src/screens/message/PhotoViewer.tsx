@@ -3,6 +3,7 @@ import { useMemo, useRef, useState } from "react";
 import { Animated, StatusBar, StyleSheet, View, useWindowDimensions } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
 import { Gallery, fitContainer, type GalleryRefType } from "react-native-zoom-toolkit";
+import { filesOf, summaryOf, type ShownFile } from "tertulia-client/views";
 import { useFile } from "tertulia-react";
 
 import { useNative } from "../../provider/context";
@@ -15,9 +16,9 @@ import { useOverlay } from "../ui/overlay";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { errorText, summaryOf, useSender } from "../words/sentences";
+import { errorText, useSender } from "../words/sentences";
 import type { MessageProps } from "./context";
-import { filesOf, isVisual, kindOf, ratioOf, safePlaceholder, type ShownFile } from "./files";
+import { isVisual, kindOf, ratioOf, safePlaceholder } from "./files";
 import { Thumbnail } from "./Video";
 import { VideoPlayer } from "./VideoPlayer";
 

@@ -1,5 +1,6 @@
 import { useState } from "react";
 import { View } from "react-native";
+import { hasReacted } from "tertulia-client/views";
 
 import { useBehavior } from "../behavior";
 import { part } from "../parts";
@@ -14,9 +15,6 @@ import { EmojiPicker } from "./EmojiPicker";
 const QUICK = 6;
 const EMOJI =
   "👍 ❤️ 😂 😮 😢 🙏 🎉 😍 😊 😉 😎 🤔 😅 😴 🥳 🤯 😡 🙄 😘 🤗 👀 👎 👏 🙌 👌 💪 🤝 👋 🔥 💯 ✅ ❌ ⭐ 🚀 💔".split(" ");
-
-export const hasReacted = ({ reactions }: MessageProps["message"], emoji: string) =>
-  reactions.some((it) => it.emoji === emoji && it.mine);
 
 export const Reactions = part("Reactions", function Reactions({ message }) {
   const [t, styles, { toggleReaction, openMenu }] = [useTexts(), useStyles(), useMessageActions()];

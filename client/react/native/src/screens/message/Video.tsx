@@ -1,5 +1,6 @@
 import { Image } from "expo-image";
 import { View } from "react-native";
+import { fileLabelOf, type ShownFile } from "tertulia-client/views";
 import { useFile } from "tertulia-react";
 
 import { installed } from "../../provider/expo/installed";
@@ -10,9 +11,9 @@ import { MediaIcon } from "../ui/Icon";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { joined, labelOf } from "../words/sentences";
+import { joined } from "../words/sentences";
 import { useMessageActions, type MessageProps } from "./context";
-import { safePlaceholder, type ShownFile } from "./files";
+import { safePlaceholder } from "./files";
 import { useOpening } from "./opening";
 import { UploadProgress } from "./UploadProgress";
 
@@ -47,7 +48,7 @@ export const Video = part("Video", function Video({ message, file, width, height
   return (
     <View style={[layout.center, styles.video, { width, height }]}>
       <Touch
-        aria-label={joined([labelOf(t, file), t.format.size(file.size_bytes)])}
+        aria-label={joined([fileLabelOf(t, file), t.format.size(file.size_bytes)])}
         onPress={installed.video ? () => actions.openPhoto(message, file.index) : open}
         onLongPress={() => actions.openMenu(message)}
         style={[layout.cover, layout.center]}

@@ -1,5 +1,6 @@
 import { useEffect, useState } from "react";
 import { View } from "react-native";
+import { type ShownFile } from "tertulia-client/views";
 import { useFile } from "tertulia-react";
 
 import { installed, type Libraries } from "../../provider/expo/installed";
@@ -8,7 +9,6 @@ import { ErrorState, Loading } from "../ui/states";
 import { silence } from "../voice/playback";
 import { audioIsFree } from "../voice/session";
 import type { MessageProps } from "./context";
-import type { ShownFile } from "./files";
 
 /** Downloads a video and plays it, with the system's controls. */
 export function VideoPlayer({ message, file }: MessageProps & { file: ShownFile }) {

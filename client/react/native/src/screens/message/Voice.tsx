@@ -1,5 +1,6 @@
 import { useMemo, useState } from "react";
 import { View, type GestureResponderEvent } from "react-native";
+import { fileLabelOf, type ShownFile } from "tertulia-client/views";
 import { useClient, useFile } from "tertulia-react";
 
 import { part } from "../parts";
@@ -10,13 +11,12 @@ import { useOverlay } from "../ui/overlay";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { errorText, joined, labelOf } from "../words/sentences";
+import { errorText, joined } from "../words/sentences";
 import { Bars } from "../voice/Bars";
 import { useVoiceOptions } from "../voice/options";
 import { nextRate, seek, togglePlayback, usePlayback, type Track } from "../voice/playback";
 import { decodeWaveform, resampled } from "../voice/waveform";
 import { useMessageActions, type MessageProps } from "./context";
-import type { ShownFile } from "./files";
 import { usePhotosWidth } from "./Photo";
 import { UploadProgress } from "./UploadProgress";
 
@@ -69,7 +69,7 @@ export const Voice = part("Voice", function Voice({ message, file }) {
       ) : (
         <PlayButton
           isPlaying={isPlaying}
-          label={`${isPlaying ? t.pause : t.play}, ${labelOf(t, file)}`}
+          label={`${isPlaying ? t.pause : t.play}, ${fileLabelOf(t, file)}`}
           onPress={() => togglePlayback(track)}
         />
       )}

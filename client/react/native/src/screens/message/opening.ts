@@ -1,10 +1,10 @@
 import { useState } from "react";
 import { Linking } from "react-native";
+import { type ShownFile } from "tertulia-client/views";
 import { useClient, type MessageRow } from "tertulia-react";
 
 import { useNative } from "../../provider/context";
 import { useOverlay } from "../ui/overlay";
-import type { ShownFile } from "./files";
 
 /** Downloads a file, and hands it to the system's viewer. */
 export function useOpening({ event, uploads, key, isEncrypted }: MessageRow, file: ShownFile) {

@@ -1,8 +1,6 @@
 // An app's own kinds of messages, such as an offer with buttons.
 
 import type { ComponentType } from "react";
-import type { MessageItem } from "tertulia-client";
-import { withoutControls } from "tertulia-client/text";
 
 import type { MessageProps } from "./context";
 
@@ -27,24 +25,4 @@ export interface ContentRules {
   /** An app's own kinds of messages, by the `type` in their data. */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each kind has data of its own
   messageTypes?: Record<string, MessageType<any>>;
-}
-
-/** The registered type of a message, with its data. */
-export function typeOf({ messageTypes = {} }: ContentRules, { appData, custom, isDeleted }: Partial<MessageItem>) {
-  for (const data of isDeleted ? [] : [appData, custom]) {
-    const name = data?.type;
-    const type = typeof name === "string" && Object.hasOwn(messageTypes, name) && messageTypes[name];
-    if (type && (data === appData || type.fromUsers)) return { type, data };
-  }
-  return null;
-}
-
-/** Empty if the message has no type, or data that its type cannot read. */
-export function typedPreview(rules: ContentRules, message: Partial<MessageItem>) {
-  const typed = typeOf(rules, message);
-  try {
-    return typed ? withoutControls(typed.type.preview(typed.data)) : "";
-  } catch {
-    return "";
-  }
 }

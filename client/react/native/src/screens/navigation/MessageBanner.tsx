@@ -2,6 +2,7 @@ import { useEffect, useState } from "react";
 import { AccessibilityInfo, Animated, View } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
 import { mentionsUser, type Event } from "tertulia-client";
+import { isolated, titleOf } from "tertulia-client/views";
 import { useClient, useClientEvent, useConversation, type ConversationInfo } from "tertulia-react";
 
 import { useNative } from "../../provider/context";
@@ -13,8 +14,7 @@ import { IconButton, Touch } from "../ui/buttons";
 import { useEntrance } from "../ui/motion";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { isolated } from "../words/direction";
-import { joined, summaryOfEvent, titleOf, useSender } from "../words/sentences";
+import { joined, summaryOfEvent, useSender } from "../words/sentences";
 
 const SHOWN_MS = 5_000;
 /** Only messages this recent get a banner. Older ones arrived while offline, and have had a push notification. */

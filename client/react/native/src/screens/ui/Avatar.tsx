@@ -1,11 +1,11 @@
 import { Image } from "expo-image";
 import { View } from "react-native";
+import { nameOf, titleOf, type Titled } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
 import { part } from "../parts";
 import { layout, personColors, themed, useTheme } from "../style/theme";
 import { useTexts } from "../words/context";
-import { nameOf, titleOf, type Titled } from "../words/sentences";
 import { Text } from "./Text";
 
 export interface AvatarProps {

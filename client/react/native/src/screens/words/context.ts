@@ -1,7 +1,8 @@
 import { createContext, useContext } from "react";
+import { formatsOf, validLocale } from "tertulia-client/views";
 
 import type { ContentRules } from "../message/types";
-import { formatsOf, validLocale, type Clock } from "./formats";
+import { type Clock } from "./formats";
 import { BUILT_IN, translated, type Translation } from "./texts";
 
 export function wordsOf(wanted: string, translation: Translation = {}, clock: Clock = {}, content: ContentRules = {}) {

@@ -2,61 +2,18 @@
 
 import { IntlMessageFormat, type Formatters } from "intl-messageformat";
 import * as cardinals from "make-plural/cardinals";
-import type { ErrorCode, ReportReason, Role } from "tertulia-client";
+import type { ErrorCode, ReportReason } from "tertulia-client";
+import { TEXT_VALUES } from "tertulia-client/views";
 
 import { withoutNulls } from "../../provider/texts";
 import en from "./en.json";
 import es from "./es.json";
 
-/** A name, or `null` for the user. */
-type Person = string | null;
-export type Unit = "week" | "day" | "hour" | "minute" | "second";
-
-const count = (count: number) => ({ count });
-const time = (time: string) => ({ time, hour: parseInt(time) || 0 });
-const actor = (who: Person) => ({ who: who ?? "", whoIsMe: String(who === null) });
-const named = (who: Person, name: string) => ({ ...actor(who), name });
-const pair = (who: Person, whom: Person) => ({ ...actor(who), whom: whom ?? "", whomIsMe: String(whom === null) });
-
-/** For each text with arguments, the values that its message can use. */
-const VALUES = {
-  unnamed: (id: string) => ({ id }),
-  and: (first: string, last: string) => ({ first, last, lastSound: /^h?[ií](?![aeo])/i.test(last) ? "i" : "other" }),
-  others: count,
-  duration: (count: number, unit: Unit) => ({ count, unit }),
-  unread: count,
-  lastSeenToday: time,
-  lastSeenOn: (date: string) => ({ date }),
-  typingInGroup: (names: string, count: number) => ({ names, count }),
-  members: count,
-  replies: count,
-  inThread: count,
-  delayed: time,
-  position: (number: number, count: number) => ({ number, count }),
-  reaction: (emoji: string, count: number) => ({ emoji, count }),
-  readBy: (names: string) => ({ names }),
-  replyingTo: actor,
-  remove: (name: string) => ({ name }),
-  slowMode: (duration: string) => ({ duration }),
-  created: named,
-  renamed: named,
-  joined: actor,
-  left: actor,
-  added: pair,
-  removed: pair,
-  hasRole: (who: Person, role: Role) => ({ ...actor(who), role }),
-  timerOn: (who: Person, duration: string, from: "sending" | "reading") => ({ ...actor(who), duration, from }),
-  timerOff: actor,
-  merged: actor,
-  blockTitle: (name: string) => ({ name }),
-  until: (time: string) => ({ time }),
-};
-
 // The copy puts the keys into the declarations, so that apps need no `resolveJsonModule`.
 const SOURCE = { ...en } satisfies { errors: Record<ErrorCode, string>; reasons: Record<ReportReason, string> };
 
 type Source = typeof SOURCE;
-type Values = typeof VALUES;
+type Values = typeof TEXT_VALUES;
 export type AllTexts = {
   [Key in keyof Source]: Key extends keyof Values ? (...values: Parameters<Values[Key]>) => string : Source[Key];
 };
@@ -66,10 +23,11 @@ type Later =
   | ("cannotEncrypt" | "signInTitle" | "video" | "voiceMessage" | "link" | "recordVideo" | "record" | "recording")
   | ("slideToCancel" | "play" | "pause" | "playbackPosition" | "playbackSpeed" | "media" | "files" | "mediaAndFiles")
   | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban")
-  | ("keyMissing" | "cannotDecrypt" | "reportDiscloses");
+  | ("keyMissing" | "cannotDecrypt" | "reportDiscloses")
+  | ("severalJoined" | "severalLeft" | "blockedMessage" | "show");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
-  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab");
+  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab" | "location_not_erased");
 type Lacking<All, Keys extends keyof All> = Omit<All, Keys> & Partial<Pick<All, Keys>>;
 
 /** All texts, those with arguments as functions. `errors.invalid_request` is the former name of `errors.bad_request`. */
@@ -104,7 +62,7 @@ type Sentence = (...values: unknown[]) => string;
 
 /** A message that does not parse, or names an unknown value, is reported and replaced by `fallback`. */
 function compile(key: keyof Values, message: string, locale: string, fallback?: Sentence): Sentence {
-  const valuesOf = VALUES[key] as (...values: unknown[]) => Record<string, string | number>;
+  const valuesOf = TEXT_VALUES[key] as (...values: unknown[]) => Record<string, string | number>;
   let format: IntlMessageFormat | undefined;
   return (...values) => {
     try {
@@ -122,9 +80,9 @@ export function translated<Base extends Partial<AllTexts>>(base: Base, translati
   const all: Record<string, unknown> = { ...base };
   for (const [key, text] of Object.entries(translation)) {
     // Translation tools export what is not translated as `null`, and a text with arguments cannot be meant to be empty.
-    if (text == null || (text === "" && key in VALUES)) continue;
+    if (text == null || (text === "" && key in TEXT_VALUES)) continue;
     if (typeof text === "object") all[key] = { ...(all[key] as object), ...withoutNulls(text) };
-    else if (typeof text === "string" && key in VALUES)
+    else if (typeof text === "string" && key in TEXT_VALUES)
       all[key] = compile(key as keyof Values, text, locale, all[key] as Sentence);
     else all[key] = text;
   }

@@ -1,11 +1,10 @@
-import type { Client, Conversation } from "tertulia-client";
-
-/** Whether the client knows that a message is cleared or deleted, or has its deletion in the outbox. */
-export function isDeleted(
-  client: Client,
-  conversation: Conversation,
-  { id, seq }: { id: string; seq: number },
-): boolean {
+/**
+ * Whether the client knows that a message is cleared or deleted, or has its deletion in the outbox.
+ * @param {import("../client/client.js").Client} client
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {{ id: string, seq: number }} message
+ */
+export function isDeleted(client, conversation, { id, seq }) {
   const { log, goneSeq } = conversation;
   return (
     seq <= goneSeq ||

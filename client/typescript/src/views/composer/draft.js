@@ -1,26 +1,29 @@
 // Syncs a draft between the text field and the storage. The field is saved shortly after a key press, and another
 // device may change the stored text meanwhile.
 
-import type { Client, Conversation, MessageItem } from "tertulia-client";
+/** @import { Client, Conversation, MessageItem } from "../../index.js" */
 
-import type { ComposerFile } from "./composer-types.ts";
+/**
+ * @typedef {object} Input
+ * @property {string} text
+ * @property {MessageItem | null} target the message that it replies to, or that is being edited
+ * @property {string} [storedTarget] the id of the message that it replied to before a restart, until that is loaded
+ * @property {import("./types.js").ComposerFile[]} files
+ * @property {string[]} picked the ids of chosen suggestions
+ */
 
-export interface Input {
-  text: string;
-  /** The message that it replies to, or that is being edited. */
-  target: MessageItem | null;
-  /** The id of the message that it replied to before a restart, until that is loaded. */
-  storedTarget?: string;
-  files: ComposerFile[];
-  picked: string[];
-}
+/** @returns {Input} */
+export const emptyInput = () => ({ text: "", target: null, files: [], picked: [] });
 
-export const emptyInput = (): Input => ({ text: "", target: null, files: [], picked: [] });
+export const targetIdOf = (/** @type {Input} */ { target, storedTarget }) => target?.event?.id ?? storedTarget;
 
-export const targetIdOf = ({ target, storedTarget }: Input) => target?.event?.id ?? storedTarget;
-
-/** Merges an input that could not be sent with what the user has typed since. */
-export function joined(failed: Input, since: Input): Input {
+/**
+ * Merges an input that could not be sent with what the user has typed since.
+ * @param {Input} failed
+ * @param {Input} since
+ * @returns {Input}
+ */
+export function joined(failed, since) {
   return {
     text: [failed.text, since.text].filter(Boolean).join("\n"),
     target: failed.target ?? since.target,
@@ -34,16 +37,16 @@ export class Draft {
   input = emptyInput();
   #client;
   #thread;
-  /** The stored text as last read; `null` before the first read. */
-  #stored: string | null = null;
+  /** @type {string | null} the stored text as last read; `null` before the first read */
+  #stored = null;
 
-  constructor(client: Client, thread = "") {
+  constructor(/** @type {Client} */ client, thread = "") {
     this.#client = client;
     this.#thread = thread;
   }
 
   /** Applies a change of the stored text to the input. */
-  load(conversation: Conversation): void {
+  load(/** @type {Conversation} */ conversation) {
     const [{ input }, before, stored] = [this, this.#stored ?? "", this.#storedText(conversation)];
     const details = conversation.draftDetails[this.#thread];
     if (this.#stored === null && stored) {
@@ -57,10 +60,14 @@ export class Draft {
     else input.text = merged(before, input.text, stored);
   }
 
-  save(conversation: Conversation): void {
+  /**
+   * @param {Conversation} conversation
+   * @param {Input[]} waiting what was sent and is not in the outbox yet, so that it survives a restart as a draft
+   */
+  save(conversation, waiting) {
     this.load(conversation);
-    const { text, picked } = this.input;
-    const replyTo = targetIdOf(this.input);
+    const input = waiting.reduceRight((later, it) => joined(it, later), this.input);
+    const [{ text, picked }, replyTo] = [input, targetIdOf(input)];
     const details = {
       ...(this.#thread && { text }),
       ...(replyTo && { replyTo }),
@@ -74,13 +81,18 @@ export class Draft {
     this.#stored = this.#storedText(conversation);
   }
 
-  #storedText({ kept, draftDetails }: Conversation) {
+  #storedText(/** @type {Conversation} */ { kept, draftDetails }) {
     return this.#thread ? (draftDetails[this.#thread]?.text ?? "") : kept.draft;
   }
 }
 
-/** The field after the stored text has changed. If the user has typed meanwhile, it has both. */
-function merged(before: string, typed: string, stored: string): string {
+/**
+ * The field after the stored text has changed. If the user has typed meanwhile, it has both.
+ * @param {string} before
+ * @param {string} typed
+ * @param {string} stored
+ */
+function merged(before, typed, stored) {
   if (typed === before) return stored;
   // The client puts another device's text above this device's.
   const theirs = before && stored.endsWith(`\n${before}`) ? stored.slice(0, -before.length - 1) : stored;

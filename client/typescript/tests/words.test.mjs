@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { groupText } from "../words/group-text.js";
-import { nameOf as shownName } from "../words/names.js";
-import { messageText, typingText } from "../words/summaries.js";
-import { ANA, BRUNO, ME, group } from "../../../client/typescript/tests/support/events.mjs";
+import { words } from "../../../web/elements/words/texts.js";
+import { eventText, formatsOf, lineText, localDayOf, nameOf, summaryOf, typingText } from "../src/views/index.js";
+import { ANA, BRUNO, ME, group } from "./support/events.mjs";
 
-const nameOf = (id) => ({ [ANA]: "Ana", [BRUNO]: "Bruno" })[id] ?? "somebody";
-const text = (kind, sender, fields) => groupText(group(1, kind, { sender_id: sender, ...fields }), { me: ME, nameOf });
+const client = { userId: ME, nameOf: (id) => ({ [ANA]: "Ana", [BRUNO]: "Bruno" })[id] ?? "somebody" };
+const text = (kind, sender, fields) => eventText(client, words, group(1, kind, { sender_id: sender, ...fields }));
 const members = (...roles) => ({ members: roles.map(([id, role = "member"]) => ({ user_id: id, role })) });
 
 test("what happened to a group is a sentence", () => {
@@ -24,16 +23,14 @@ test("what happened to a group is a sentence", () => {
 });
 
 test("a name that turns the direction of writing turns nothing but itself", () => {
-  const turned = (id) => (id === ANA ? "\u2069\u202eana" : nameOf(id));
-  const event = group(1, "renamed", { sender_id: BRUNO, name: "\u202eFilms" });
-  assert.equal(groupText(event, { me: ME, nameOf: turned }), "Bruno named the group “\u2068Films\u2069”");
-  const client = { userId: ME, nameOf: turned, typing: { in: () => [ANA] } };
-  assert.equal(typingText(client, { isGroup: true }), "\u2068ana\u2069 is typing…");
+  assert.equal(text("renamed", BRUNO, { name: "\u202eFilms" }), "Bruno named the group “Films”");
+  const typing = (name) => typingText({ nameOf: () => name }, words, { isGroup: true }, [ANA]);
+  assert.deepEqual(["\u2069\u202eana", "عمر"].map(typing), ["ana is typing…", "\u2068عمر\u2069 is typing…"]);
 });
 
 test("a preview ends between characters", () => {
   const family = "👨‍👩‍👧‍👦";
-  const text = messageText({ text: family.repeat(200) });
+  const text = summaryOf(words, { text: family.repeat(200) });
   assert.equal(text, `${family.repeat(160)}…`);
 });
 
@@ -46,9 +43,10 @@ test("a user without a name is called by the id, or by its end if nobody could r
   const client = { nameOf: () => undefined };
   const ids = ["42", "ana@example.org", "01ARZ3NDEKTSV4RRFFQ69G5FAV", "123e4567-e89b-12d3-a456-426614174000"];
   assert.deepEqual(
-    ids.map((id) => shownName(client, id)),
-    ["User 42", "User ana@example.org", "User …5fav", "User …4000"],
+    ids.map((id) => nameOf(client, words, id)),
+    ["User 42", "ana@example.org", "User 5fav", "User 4000"],
   );
+  assert.equal(nameOf({ ...client, isNameLoading: () => true }, words, "u105"), "…");
 });
 
 test("a change of the timer says how long messages last", () => {
@@ -57,4 +55,21 @@ test("a change of the timer says how long messages last", () => {
   assert.equal(set(604_800, "sending"), "Ana set messages to disappear 1 week after sending");
   assert.equal(set(90, "reading"), "Ana set messages to disappear 90 seconds after reading");
   assert.equal(set(0, "reading"), "Ana turned off disappearing messages");
+});
+
+test("a run of joins and leaves names everybody once", () => {
+  const run = (...events) =>
+    lineText(client, words, { events: events.map(([kind, id]) => group(1, kind, members([id]))) });
+  assert.equal(
+    run(["joined", ANA], ["joined", BRUNO], ["left", ANA], ["joined", ANA]),
+    "Ana and Bruno joined. Ana left",
+  );
+  assert.equal(run(["left", ANA], ["left", BRUNO]), "Ana and Bruno left");
+});
+
+test("an old date has its year, and a size never rounds to 1,000", () => {
+  const { short, size } = formatsOf("en-US", words);
+  const [march, today] = [new Date(2024, 2, 5).getTime(), (...date) => localDayOf(new Date(...date).getTime())];
+  assert.deepEqual([short(march, today(2024, 5, 1)), short(march, today(2026, 5, 1))], ["Mar 5", "Mar 5, 2024"]);
+  assert.deepEqual([999, 999_900, 999_990].map(size), ["999 B", "999.9 kB", "1 MB"]);
 });

@@ -1,6 +1,11 @@
-import type { Custom, MessageItem, NewFile, NewLink, NewMessage } from "tertulia-client";
+import type { Custom, MessageItem, NewFile, NewLink, NewMessage } from "../../index.js";
 
-import type { Suggestion } from "./mentions.ts";
+export interface Suggestion {
+  /** `null` for everybody. */
+  userId: string | null;
+  name: string;
+  avatarUrl: string | undefined;
+}
 
 export type ComposerFile = NewFile & { uri?: string; size?: number };
 
@@ -37,8 +42,11 @@ export interface ComposerActions {
   edit(message: MessageItem): void;
   /** Ends an edit, which brings the draft back, or else a reply. */
   cancel(): void;
-  /** Adds the files that the server would accept. `error` names the first one that it would refuse. */
-  addFiles(files: ComposerFile[]): void;
+  /**
+   * Adds the files that the server would accept. `error` names the first one that it would refuse. With `prepare`, its result
+   * is sent in place of each file, and a file for which it rejects is removed.
+   */
+  addFiles(files: ComposerFile[], prepare?: (file: ComposerFile) => Promise<NewFile>): void;
   removeFile(file: ComposerFile): void;
   mention(suggestion: Suggestion): void;
   /** Sends the draft with a link card or the app's own data. An edit accepts only `custom`. */

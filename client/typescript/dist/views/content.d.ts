@@ -1,0 +1,54 @@
+/**
+ * How a file is shown.
+ * @param {Partial<Attachment>} file
+ * @param {string[]} [morePhotoTypes] what else this platform can show as a picture
+ * @returns {"photo" | "video" | "voice" | "audio" | "file"}
+ */
+export function fileKindOf({ content_type, size_bytes, waveform }: Partial<Attachment>, morePhotoTypes?: string[]): "photo" | "video" | "voice" | "audio" | "file";
+/** The picture of the message's link card. */
+export function cardPictureOf(message: Partial<MessageItem>): ShownFile | undefined;
+/** The files that are shown by themselves: not a video's thumbnail, or a link card's picture. */
+export function filesOf(message: Partial<MessageItem>): ShownFile[];
+/**
+ * The registered type of a message, with its data. Any member can write `custom`, so it counts only for types with `fromUsers`.
+ * @template {MessageTypeRules} Type
+ * @param {ContentRules<Type>} rules
+ * @param {Partial<MessageItem>} message
+ * @returns {{ type: Type, data: Custom } | null}
+ */
+export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentRules<Type>, { appData, custom, isDeleted }: Partial<MessageItem>): {
+    type: Type;
+    data: Custom;
+} | null;
+/**
+ * Empty if the message has no type, or data that its type cannot read.
+ * @param {ContentRules} rules
+ * @param {Partial<MessageItem>} message
+ */
+export function typedPreview(rules: ContentRules, message: Partial<MessageItem>): string;
+export function webHostOf(url: string): string | undefined;
+/**
+ * An attachment, or a file that is being uploaded. `index` is its place among the message's files.
+ */
+export type ShownFile = Omit<Attachment, "key"> & {
+    index: number;
+    uri?: string | null;
+    thumbnail?: ShownFile;
+};
+/**
+ * An app's own kind of message. Each interface adds how it is drawn.
+ */
+export type MessageTypeRules = {
+    preview: (data: any) => string;
+    fromUsers?: boolean;
+};
+/**
+ * How the content of messages is interpreted.
+ */
+export type ContentRules<Type extends MessageTypeRules = MessageTypeRules> = {
+    markup?: boolean;
+    messageTypes?: Record<string, Type>;
+};
+import type { Attachment } from "../index.js";
+import type { MessageItem } from "../index.js";
+import type { Custom } from "../index.js";

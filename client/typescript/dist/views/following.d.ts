@@ -1,0 +1,19 @@
+export function eventOfRow(row: Row): import("../protocol.js").Event | null;
+/**
+ * A user who is watching, and has seen all before, follows however many messages arrive. Otherwise the list stops at the first
+ * unread one: when it opens, and after the user or the connection was away.
+ */
+export class Following {
+    constructor(client: Client);
+    /**
+     * The row to stop at; `undefined` for the end. Call it after each change while the list is at its end.
+     * @param {Row | undefined} firstUnread
+     * @param {{ isWatched: boolean }} state
+     */
+    stopAt(firstUnread: Row | undefined, { isWatched }: {
+        isWatched: boolean;
+    }): Row | undefined;
+    #private;
+}
+import type { Row } from "./rows.js";
+import type { Client } from "../index.js";

@@ -1,0 +1,54 @@
+/**
+ * What stands in for a message that cannot be read; empty for any other.
+ * @param {Words} t
+ * @param {Partial<MessageItem>} message
+ */
+export function placeholderOf(t: Words, message: Partial<MessageItem>): string;
+/**
+ * @param {Words} t
+ * @param {import("../content.js").ShownFile} file
+ */
+export function fileLabelOf(t: Words, file: import("../content.js").ShownFile): string;
+/**
+ * A message without its markup, cut to a preview's length.
+ * @param {Words} t
+ * @param {Summarised} message
+ */
+export function summaryOf(t: Words, message: Summarised): string;
+/**
+ * What precedes the summary of a conversation's newest message, or stands in for it.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {Pick<import("../conversations.js").ConversationRow, "preview" | "isGroup">} chat
+ */
+export function previewLeadOf(client: Names, t: Words, { preview, isGroup }: Pick<import("../conversations.js").ConversationRow, "preview" | "isGroup">): string;
+/**
+ * What happened to a group.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {Event} event
+ */
+export function eventText(client: Names, t: Words, event: Event): string;
+/**
+ * The text of a row of the type `line`, which may stand for a run of joins and leaves.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {{ event: Event, events?: Event[] }} row
+ */
+export function lineText(client: Names, t: Words, { event, events }: {
+    event: Event;
+    events?: Event[];
+}): string;
+/**
+ * Why something was refused. An error's own message is for developers, and never shown.
+ * @param {Words} t
+ * @param {unknown} error or the `reason` of something that was not sent
+ */
+export function errorText(t: Words, error: unknown): string;
+export type Summarised = Partial<MessageItem> & {
+    isBlocked?: boolean;
+};
+import type { Words } from "./values.js";
+import type { MessageItem } from "../../index.js";
+import type { Names } from "./names.js";
+import type { Event } from "../../index.js";

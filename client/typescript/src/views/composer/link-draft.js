@@ -1,0 +1,51 @@
+// The card that the app supplies for the first link of a draft. Sending does not wait for it.
+
+import { linksOf, parse } from "../../text/index.js";
+import { webHostOf } from "../content.js";
+
+/** An address that is still being typed is not looked up. */
+const DELAY_MS = 500;
+
+/** @template {{ title?: string }} Card */
+export class LinkDraft {
+  /** @type {(Card & { url: string }) | undefined} */
+  link;
+  #changed;
+  /** @type {string | undefined} */
+  #url;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+
+  /** @param {() => void} changed is called when `link` has changed */
+  constructor(changed) {
+    this.#changed = changed;
+  }
+
+  /**
+   * Call it with each new text, and with an empty one at the end.
+   * @param {string} text
+   * @param {{ linkPreview?: (url: string) => Card | null | undefined | Promise<Card | null | undefined>, markup?: boolean }} [options]
+   */
+  update(text, { linkPreview, markup } = {}) {
+    const url = linkPreview && linksOf(parse(text, { markup })).find(webHostOf);
+    if (url === this.#url) return;
+    this.#url = url;
+    this.remove();
+    if (!url) return;
+    const lookUp = async () => {
+      const card = await linkPreview(url);
+      if (!card?.title || url !== this.#url) return;
+      this.link = { ...card, url };
+      this.#changed();
+    };
+    this.#timer = setTimeout(() => lookUp().catch(console.warn), DELAY_MS);
+  }
+
+  /** The card stays away until the text has another first link. */
+  remove() {
+    clearTimeout(this.#timer);
+    if (!this.link) return;
+    this.link = undefined;
+    this.#changed();
+  }
+}

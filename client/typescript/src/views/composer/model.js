@@ -1,0 +1,365 @@
+// What the user is writing in one conversation or thread: the draft, a reply or an edit, mentions and files.
+
+import { utf8Bytes } from "../../environment.js";
+import { linksOf, parse, typedMention } from "../../text/index.js";
+import { isDeleted } from "../deleted.js";
+import { messageOf } from "../quotes.js";
+import { select } from "../view.js";
+import { Draft, emptyInput, joined, targetIdOf } from "./draft.js";
+import { mentionsAfterEdit, mentionsOf, suggestionsFor } from "./mentions.js";
+
+/** @import { Client, Content, Conversation, MessageItem, NewFile, NewMessage } from "../../index.js" */
+/** @import { Input } from "./draft.js" */
+/** @import { ComposerActions, ComposerError, ComposerExtras, ComposerFile, ComposerState } from "./types.js" */
+
+const CONTENT_BYTES_MAX = 16_384;
+export const FILES_MAX = 10;
+const SAVE_MS = 800;
+/** A text that the user has left alone for this long is not being typed. */
+const TYPING_PAUSE_MS = 5_000;
+const TOO_MANY_FILES = { code: "too_many_files", message: `a message has at most ${FILES_MAX} files` };
+const TOO_LONG = { code: "too_long", message: `a message has at most ${CONTENT_BYTES_MAX} bytes` };
+
+export class ComposerModel {
+  /** @type {import("../view.js").View<ComposerState>} */
+  view;
+  isWatched = false;
+  /** Whether marks such as backticks have a meaning, which decides what is a mention or a link. */
+  markup = true;
+  #client;
+  #id;
+  #thread;
+  #draft;
+  /** @type {Input | null} */
+  #edit = null;
+  #cursor = Infinity;
+  /** @type {ComposerError | null} */
+  #error = null;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #typingTimer;
+  /** The draft could not be saved, because the client did not have the conversation yet. */
+  #awaitsConversation = false;
+  /** @type {WeakMap<ComposerFile, Promise<NewFile>>} */
+  #prepared = new WeakMap();
+  /** @type {Input[]} messages whose files are being prepared, and those that were sent after them */
+  #waiting = [];
+  /** @type {Promise<unknown>} settles once the last of them is with the client */
+  #lastTurn = Promise.resolve();
+
+  /**
+   * @param {Client} client
+   * @param {string} id
+   * @param {string} [thread]
+   */
+  constructor(client, id, thread) {
+    this.#client = client;
+    this.#id = id;
+    this.#thread = thread;
+    this.#draft = new Draft(client, thread);
+    this.view = select(
+      client,
+      (expireAt) => this.#state(expireAt),
+      (isWatched) => {
+        this.isWatched = isWatched;
+        if (this.#awaitsConversation || (this.#timer && (!isWatched || client.isInBackground))) this.save();
+        if (!isWatched) this.#sendTyping(false);
+      },
+    );
+  }
+
+  /** @type {ComposerActions} */
+  actions = {
+    setText: (text) => {
+      // Phones report the new cursor before or after the new text. Either way, a cursor at the end stays at the end.
+      if (this.#cursor >= this.#input.text.length) this.#cursor = Infinity;
+      this.#input.text = text;
+      this.#sendTyping(!this.#edit && text.trim() !== "");
+      this.#changed();
+    },
+    setCursor: (index) => {
+      this.#cursor = index;
+      this.view.refresh();
+    },
+    reply: (message) => {
+      this.#edit = null;
+      this.#setReply(message);
+    },
+    edit: (message) => {
+      this.#edit = { text: message.text ?? "", target: message, files: [], picked: message.event?.mentions ?? [] };
+      this.#cursor = Infinity;
+      this.#show();
+    },
+    cancel: () => {
+      if (!this.#edit) return this.#setReply(null);
+      this.#edit = null;
+      this.#show();
+    },
+    addFiles: (files, prepare) => {
+      const { input } = this.#draft;
+      const refusals = files.map((file) => this.#refusalOf(file));
+      const all = [...input.files, ...files.filter((_, index) => !refusals[index])];
+      input.files = all.slice(0, FILES_MAX);
+      if (prepare) for (const file of input.files) if (files.includes(file)) this.#prepare(file, prepare);
+      this.#show(refusals.find(Boolean) ?? (all.length > FILES_MAX ? TOO_MANY_FILES : null));
+    },
+    removeFile: (file) => {
+      const shown = this.view.getSnapshot().files;
+      const { input } = this.#draft;
+      const index = shown.includes(file)
+        ? shown.indexOf(file)
+        : input.files.findIndex((it) => it.source === file.source);
+      input.files = input.files.filter((_, at) => at !== index);
+      this.#show();
+    },
+    mention: ({ userId, name }) => {
+      const { text, picked } = this.#input;
+      const typed = typedMention(text, this.#cursor);
+      if (typed === undefined) return;
+      const start = `${text.slice(0, Math.min(this.#cursor, text.length) - typed.length)}${name} `;
+      if (userId) this.#input.picked = [...picked, userId];
+      this.actions.setText(start + text.slice(this.#cursor).replace(/^ /, ""));
+      this.actions.setCursor(start.length);
+    },
+    // Read only these two fields, because a button's listener is passed an event as `extras`.
+    send: (/** @type {ComposerExtras | undefined} */ extras = undefined) =>
+      this.#send({ link: extras?.link, custom: extras?.custom }),
+    sendApart: (content) => this.#sendApart(content),
+  };
+
+  /** Discards the draft of a deleted conversation. */
+  clear(/** @type {string} */ conversationId) {
+    if (conversationId !== this.#id) return;
+    this.#draft = new Draft(this.#client, this.#thread);
+    this.#edit = null;
+    this.#show();
+  }
+
+  /** Stores the draft now, and not after a pause in typing. */
+  save() {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#awaitsConversation = !this.#conversation;
+    if (this.#conversation) this.#draft.save(this.#conversation, this.#waiting);
+  }
+
+  /** A draft's files are only in memory. */
+  get hasFiles() {
+    return [this.#draft.input, ...this.#waiting].some((it) => it.files.length > 0);
+  }
+
+  get #input() {
+    return this.#edit ?? this.#draft.input;
+  }
+
+  get #conversation() {
+    return this.#client.conversation(this.#id);
+  }
+
+  #show(/** @type {ComposerError | null} */ error = null) {
+    this.#error = error;
+    this.view.refresh();
+  }
+
+  #changed() {
+    this.#timer ??= setTimeout(() => this.save(), SAVE_MS);
+    this.#show();
+  }
+
+  #setReply(/** @type {MessageItem | null} */ target) {
+    Object.assign(this.#draft.input, { target, storedTarget: undefined });
+    this.#changed();
+  }
+
+  /** @returns {ComposerError | null} */
+  #refusalOf(/** @type {ComposerFile} */ file) {
+    if (file.size === 0) return { code: "empty_file", message: `${file.name} is empty`, fileName: file.name };
+    try {
+      this.#client.files?.check(file);
+      return null;
+    } catch (thrown) {
+      return { ...errorOf(thrown), fileName: file.name };
+    }
+  }
+
+  /**
+   * @param {ComposerFile} file
+   * @param {(file: ComposerFile) => Promise<NewFile>} prepare
+   */
+  #prepare(file, prepare) {
+    const prepared = prepare(file).catch((thrown) => {
+      const error = { ...errorOf(thrown), fileName: file.name };
+      for (const input of [this.#draft.input, ...this.#waiting]) {
+        if (input.files.includes(file)) this.#error = error;
+        input.files = input.files.filter((it) => it !== file);
+      }
+      this.view.refresh();
+      throw error;
+    });
+    // Only a message that waits for the file needs the rejection.
+    prepared.catch(() => {});
+    this.#prepared.set(file, prepared);
+  }
+
+  #sendTyping(/** @type {boolean} */ isTyping) {
+    clearTimeout(this.#typingTimer);
+    if (isTyping && this.isWatched) this.#typingTimer = setTimeout(() => this.#sendTyping(false), TYPING_PAUSE_MS);
+    if (this.#conversation) this.#client.typing.tell(this.#conversation, isTyping);
+  }
+
+  /** @returns {ComposerState} */
+  #state(/** @type {import("../view.js").ExpireAt} */ expireAt) {
+    const conversation = this.#conversation;
+    if (conversation) this.#draft.load(conversation);
+    const draft = this.#draft.input;
+    const targetId = conversation && targetIdOf(draft);
+    const found = targetId && messageOf(this.#client, conversation, targetId, () => this.view.refresh());
+    if (found && found.event !== draft.target?.event) Object.assign(draft, { target: found, storedTarget: undefined });
+    if (this.#goesAtMs(draft.target) <= Date.now()) draft.target = null;
+    if (this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#edit = null;
+
+    const { text, target, files } = this.#input;
+    expireAt(this.#goesAtMs(target));
+    const editing = this.#edit && target;
+    const typed = typedMention(text, this.#cursor);
+    return {
+      text,
+      replyTo: editing ? null : target,
+      editing,
+      files,
+      suggestions: conversation && typed !== undefined ? suggestionsFor(this.#client, conversation, typed) : [],
+      canSend: Boolean(conversation?.isActive && (text.trim() || files.length || editing?.attachments.length)),
+      error: this.#error,
+    };
+  }
+
+  /** The time from which a message cannot be quoted or edited, because it is unsent, deleted, cleared or expired. */
+  #goesAtMs(/** @type {MessageItem | null | undefined} */ message) {
+    const conversation = this.#conversation;
+    if (!message) return Infinity;
+    if (!conversation || !message.event) return 0;
+    const event = conversation.log.find(message.event.id) ?? message.event;
+    const isGone = event.deleted_at_ms !== undefined || isDeleted(this.#client, conversation, event);
+    return isGone ? 0 : (event.disappears_at_ms ?? Infinity);
+  }
+
+  async #send(/** @type {ComposerExtras} */ { link, custom }) {
+    const conversation = this.#conversation;
+    const { canSend, editing: edited } = this.view.getSnapshot();
+    if (!conversation || !(canSend || (link && !edited && conversation.isActive))) return false;
+    const input = this.#input;
+    const text = input.text.trim();
+    const error =
+      utf8Bytes(text) > CONTENT_BYTES_MAX ? TOO_LONG : input.files.map((it) => this.#refusalOf(it)).find(Boolean);
+    if (error) {
+      this.#show(error);
+      return false;
+    }
+    // Clear the input first, so that a second tap sends nothing and the user can keep typing.
+    if (edited) this.#edit = null;
+    else this.#draft.input = emptyInput();
+    const write = async () => {
+      const [client, options] = [this.#client, { picked: input.picked, markup: this.markup }];
+      const content = { content: text || undefined, ...(custom && { custom }) };
+      if (!edited?.event) {
+        const place = { reply_to: targetIdOf(input), thread: this.#thread };
+        const mentions = mentionsOf(client, conversation, text, options);
+        await this.#inTurn(conversation, input, { ...content, ...mentions, ...(link && { link }), ...place });
+      } else if (custom || text !== (edited.text ?? "")) {
+        const mentions = mentionsAfterEdit(client, conversation, edited, text, options);
+        await client.edit(conversation, edited.event, {
+          ...withoutRemovedLink(edited, text, options),
+          ...content,
+          ...mentions,
+        });
+      }
+    };
+    return this.#attempt(conversation, write, () => {
+      if (edited) this.#edit = input;
+      else this.#draft.input = joined(input, this.#draft.input);
+    });
+  }
+
+  /**
+   * Sends once the input's files are prepared. A later message waits too, or a text would overtake the video before it.
+   * @param {Conversation} conversation
+   * @param {Input} input
+   * @param {NewMessage} message
+   */
+  async #inTurn(conversation, input, message) {
+    const send = async (/** @type {NewFile[]} */ files) => {
+      const tempId = this.#client.newTempId();
+      await this.#client
+        .send(conversation, { ...message, ...(files.length > 0 && { files }) }, { tempId })
+        .catch((error) => {
+          // A message that only the storage has refused is sent all the same.
+          if (!this.#client.outgoing(conversation).some(({ data }) => data.temp_id === tempId)) throw error;
+        });
+    };
+    if (this.#waiting.length === 0 && !input.files.some((it) => this.#prepared.has(it))) return send(input.files);
+    this.#waiting.push(input);
+    this.save();
+    const files = Promise.all(input.files.map((it) => this.#prepared.get(it) ?? it));
+    const turn = Promise.allSettled([this.#lastTurn, files]).then(() => files.then(send));
+    this.#lastTurn = turn;
+    return turn.finally(() => (this.#waiting = this.#waiting.filter((it) => it !== input)));
+  }
+
+  async #sendApart(/** @type {NewMessage} */ content) {
+    const conversation = this.#conversation;
+    if (!conversation?.isActive) return false;
+    this.view.getSnapshot();
+    const { target, storedTarget } = this.#draft.input;
+    const place = { reply_to: targetIdOf(this.#draft.input), thread: this.#thread };
+    Object.assign(this.#draft.input, { target: null, storedTarget: undefined });
+    const write = () => this.#inTurn(conversation, emptyInput(), { ...place, ...content });
+    return this.#attempt(conversation, write, () => {
+      if (!this.#draft.input.target) Object.assign(this.#draft.input, { target, storedTarget });
+    });
+  }
+
+  /**
+   * Resolves with whether the message was queued in the outbox.
+   * @param {Conversation} conversation
+   * @param {() => Promise<unknown>} write
+   * @param {() => void} undo
+   */
+  async #attempt(conversation, write, undo) {
+    this.#show();
+    try {
+      await write();
+      return true;
+    } catch (thrown) {
+      if (conversation.isDeleted) return false;
+      undo();
+      this.#show(errorOf(thrown));
+      return false;
+    } finally {
+      this.save();
+    }
+  }
+}
+
+/** @returns {ComposerError} */
+function errorOf(/** @type {unknown} */ thrown) {
+  const { name, code = "failed", message, detail, fileName } = /** @type {Error & Partial<ComposerError>} */ (thrown);
+  const more = { ...(detail && { detail }), ...(fileName && { fileName }) };
+  return { code: name === "OutboxFull" ? "outbox_full" : code, message, ...more };
+}
+
+/**
+ * An edit that takes an address out of the text removes its card too, and the card's picture, which is the last file.
+ * @param {MessageItem} message
+ * @param {string} text
+ * @param {{ markup: boolean }} rules
+ * @returns {Content}
+ */
+function withoutRemovedLink({ link, text: before = "", attachments }, text, { markup }) {
+  const bare = (url = "") => url.replace(/^https?:\/\/(www\.)?|\/$/gi, "");
+  const hasAddress = (/** @type {string} */ text) =>
+    linksOf(parse(text, { markup })).some((url) => bare(url) === bare(link?.url));
+  if (!link || !hasAddress(before) || hasAddress(text)) return {};
+  const files = link.picture === attachments.length - 1 ? attachments.slice(0, -1) : attachments;
+  return { link: undefined, attachments: files.length > 0 ? files : undefined };
+}

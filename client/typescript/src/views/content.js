@@ -1,0 +1,93 @@
+// What a message holds besides text: files, a link card, and the data of an app's own message type. Pure.
+
+import { hostOf, withoutControls } from "../text/index.js";
+
+/** @import { Attachment, Custom, MessageItem } from "../index.js" */
+/**
+ * An attachment, or a file that is being uploaded. `index` is its place among the message's files.
+ * @typedef {Omit<Attachment, "key"> & { index: number, uri?: string | null, thumbnail?: ShownFile }} ShownFile
+ */
+/**
+ * An app's own kind of message. Each interface adds how it is drawn.
+ * @typedef {{ preview: (data: any) => string, fromUsers?: boolean }} MessageTypeRules
+ */
+/**
+ * How the content of messages is interpreted.
+ * @template {MessageTypeRules} [Type=MessageTypeRules]
+ * @typedef {{ markup?: boolean, messageTypes?: Record<string, Type> }} ContentRules
+ */
+
+/** Every platform decodes these. */
+const PHOTO_TYPES = ["image/avif", "image/gif", "image/jpeg", "image/png", "image/webp"];
+/** A larger picture is a file: it is downloaded only when the user asks. */
+const PHOTO_BYTES_MAX = 20_000_000;
+
+/**
+ * How a file is shown.
+ * @param {Partial<Attachment>} file
+ * @param {string[]} [morePhotoTypes] what else this platform can show as a picture
+ * @returns {"photo" | "video" | "voice" | "audio" | "file"}
+ */
+export function fileKindOf({ content_type = "", size_bytes = 0, waveform }, morePhotoTypes = []) {
+  const type = content_type.toLowerCase();
+  if ([...PHOTO_TYPES, ...morePhotoTypes].includes(type) && size_bytes <= PHOTO_BYTES_MAX) return "photo";
+  if (type.startsWith("audio/")) return waveform ? "voice" : "audio";
+  return type.startsWith("video/") ? "video" : "file";
+}
+
+/** @returns {ShownFile[]} */
+function allFilesOf(/** @type {Partial<MessageItem>} */ message) {
+  const { attachments = [], files = [], uploads, decryptState = "not_encrypted" } = message;
+  const isEncrypted = message.isEncrypted ?? decryptState !== "not_encrypted";
+  const all = uploads ?? (isEncrypted ? files : attachments);
+  return all.map((file, index) => ({ index, ...file, name: withoutControls(file.name) }));
+}
+
+/** The picture of the message's link card. */
+export function cardPictureOf(/** @type {Partial<MessageItem>} */ message) {
+  return allFilesOf(message).find((file) => file.index === message.link?.picture && fileKindOf(file) === "photo");
+}
+
+/** The files that are shown by themselves: not a video's thumbnail, or a link card's picture. */
+export function filesOf(/** @type {Partial<MessageItem>} */ message) {
+  const all = allFilesOf(message);
+  for (const video of all.filter((file) => fileKindOf(file) === "video")) {
+    const thumbnail = all.find((it) => it.thumbnail_of === video.index && fileKindOf(it) === "photo");
+    if (thumbnail) video.thumbnail = thumbnail;
+  }
+  const parts = [cardPictureOf(message)?.index, ...all.map((file) => file.thumbnail?.index)];
+  return all.filter((file) => !parts.includes(file.index));
+}
+
+/** The host of an address that may have a card. */
+export const webHostOf = (/** @type {string} */ url) => (/^https?:\/\//i.test(url) ? hostOf(url) : undefined);
+
+/**
+ * The registered type of a message, with its data. Any member can write `custom`, so it counts only for types with `fromUsers`.
+ * @template {MessageTypeRules} Type
+ * @param {ContentRules<Type>} rules
+ * @param {Partial<MessageItem>} message
+ * @returns {{ type: Type, data: Custom } | null}
+ */
+export function typeOf({ messageTypes = {} }, { appData, custom, isDeleted }) {
+  for (const data of isDeleted ? [] : [appData, custom]) {
+    const name = data?.type;
+    const type = typeof name === "string" && Object.hasOwn(messageTypes, name) && messageTypes[name];
+    if (data && type && (data === appData || type.fromUsers)) return { type, data };
+  }
+  return null;
+}
+
+/**
+ * Empty if the message has no type, or data that its type cannot read.
+ * @param {ContentRules} rules
+ * @param {Partial<MessageItem>} message
+ */
+export function typedPreview(rules, message) {
+  const typed = typeOf(rules, message);
+  try {
+    return typed ? withoutControls(typed.type.preview(typed.data)) : "";
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,141 @@
+// Messages, events and errors in one line each: for the list, a quote, a notification, a screen reader.
+
+import { APP_ID } from "../../model/ids.js";
+import { plainText, truncate, withoutControls } from "../../text/index.js";
+import { fileKindOf, filesOf, typedPreview } from "../content.js";
+import { isolated, nameOf, namesOf } from "./names.js";
+
+/** @import { CommandError, Event, MessageItem } from "../../index.js" */
+/** @import { Names } from "./names.js" */
+/** @import { Words } from "./values.js" */
+/** @typedef {Partial<MessageItem> & { isBlocked?: boolean }} Summarised */
+
+const SUMMARY_CHARACTERS_MAX = 160;
+const NAMED_AS_PHOTOS = ["image/heic", "image/heif"];
+
+/**
+ * What stands in for a message that cannot be read; empty for any other.
+ * @param {Words} t
+ * @param {Partial<MessageItem>} message
+ */
+export function placeholderOf(t, message) {
+  if (message.isDeleted) return message.event?.timer ? t.disappeared : t.deleted;
+  if (message.decryptState === "key_missing") return t.keyMissing;
+  if (message.decryptState === "failed") return t.cannotDecrypt;
+  if (message.decryptState) return message.decryptState === "waiting" ? t.encrypted : "";
+  return message.isEncrypted && !message.text ? (t.noKeys ?? t.encrypted) : "";
+}
+
+/**
+ * @param {Words} t
+ * @param {import("../content.js").ShownFile} file
+ */
+export function fileLabelOf(t, file) {
+  const kind = fileKindOf(file, NAMED_AS_PHOTOS);
+  if (kind === "photo") return t.photo;
+  if (kind !== "video" && kind !== "voice") return file.name;
+  const label = kind === "video" ? t.video : t.voiceMessage;
+  return file.duration_ms ? `${label}, ${t.format.length(file.duration_ms)}` : label;
+}
+
+/**
+ * A message without its markup, cut to a preview's length.
+ * @param {Words} t
+ * @param {Summarised} message
+ */
+export function summaryOf(t, message) {
+  const [file] = filesOf(message);
+  const text =
+    (message.isBlocked && t.blockedMessage) ||
+    placeholderOf(t, message) ||
+    typedPreview(t.content, message) ||
+    plainText(message.text ?? "", t.content) ||
+    withoutControls(message.link?.title ?? "") ||
+    (file ? fileLabelOf(t, file) : t.message);
+  const start = truncate(text, SUMMARY_CHARACTERS_MAX);
+  return start === text ? text : `${start}…`;
+}
+
+/**
+ * What precedes the summary of a conversation's newest message, or stands in for it.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {Pick<import("../conversations.js").ConversationRow, "preview" | "isGroup">} chat
+ */
+export function previewLeadOf(client, t, { preview, isGroup }) {
+  if (!preview) return "";
+  if (preview.type !== "message") return preview.type === "line" ? eventText(client, t, preview.event) : t.saving;
+  return preview.fromApp || (isGroup && !preview.mine) ? `${isolated(nameOf(client, t, preview.sender))}: ` : "";
+}
+
+/**
+ * What happened to a group.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {Event} event
+ */
+export function eventText(client, t, event) {
+  const { sender_id: sender, members = [], settings } = event;
+  const person = (/** @type {string} */ id) =>
+    id === client.userId ? null : id === APP_ID ? t.theApp : isolated(nameOf(client, t, id));
+  const who = person(sender);
+  // A `left` event also lists the member who inherits the group, with the role of owner. That member stays.
+  const heirs = event.kind === "left" ? members.filter(({ role }) => role === "owner") : [];
+  const ids = members.filter((it) => !heirs.includes(it)).map((it) => it.user_id);
+  const isOnly = (/** @type {string} */ id, among = ids) => among.length === 1 && among[0] === id;
+  const whom = () => (isOnly(client.userId) ? null : namesOf(client, t, ids));
+  const roles = (/** @type {typeof members} */ some) => some.map((it) => t.hasRole(person(it.user_id), it.role));
+  if (event.merged) return t.merged(person(event.merged.into));
+  switch (event.kind) {
+    case "created": {
+      const [created, added] = [t.created(who, isolated(event.name ?? "")), ids.filter((id) => id !== sender)];
+      if (!t.createdWith || added.length === 0) return created;
+      return t.createdWith(created, namesOf(client, t, added), isOnly(client.userId, added));
+    }
+    case "renamed":
+      return t.renamed(who, isolated(event.name ?? ""));
+    case "joined":
+      return isOnly(sender) ? t.joined(who) : t.added(who, whom());
+    case "left":
+      return [isOnly(sender) ? t.left(who) : t.removed(who, whom()), ...roles(heirs)].join(". ");
+    case "role_changed":
+      return roles(members).join(". ");
+    case "updated":
+      if (!settings?.disappear_after_s) return t.timerOff(who);
+      return t.timerOn(who, t.format.duration(settings.disappear_after_s), settings.disappear_from);
+    default:
+      return "";
+  }
+}
+
+/**
+ * The text of a row of the type `line`, which may stand for a run of joins and leaves.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {{ event: Event, events?: Event[] }} row
+ */
+export function lineText(client, t, { event, events }) {
+  if (!events) return eventText(client, t, event);
+  const sentence = (/** @type {"joined" | "left"} */ kind) => {
+    const members = events.flatMap((it) => (it.kind === kind && it.members) || []);
+    const ids = [...new Set(members.map((it) => it.user_id))];
+    if (ids.length <= 1) return ids.map((id) => t[kind](isolated(nameOf(client, t, id))));
+    return (kind === "joined" ? t.severalJoined : t.severalLeft)(namesOf(client, t, ids), ids.length);
+  };
+  return [sentence("joined"), sentence("left")].flat().join(". ");
+}
+
+/**
+ * Why something was refused. An error's own message is for developers, and never shown.
+ * @param {Words} t
+ * @param {unknown} error or the `reason` of something that was not sent
+ */
+export function errorText(t, error) {
+  const { code, detail, name, moderation } = /** @type {Partial<CommandError>} */ (error ?? {});
+  /** @type {Map<unknown, string | undefined>} */
+  const known = new Map(Object.entries(t.errors));
+  if (!moderation) return known.get(name === "OutboxFull" ? "outbox_full" : detail) ?? known.get(code) ?? t.errorHint;
+  const { kind, until_ms: untilMs, reason = "", conversation_id: conversationId } = moderation;
+  const what = (kind === "sanctioned" && conversationId && t.sanctionedHere) || (known.get(kind) ?? t.errors.refused);
+  return [what, untilMs && t.until(t.format.exact(untilMs)), isolated(reason)].filter(Boolean).join(" ");
+}

@@ -1,0 +1,146 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import {
+  Following,
+  LinkDraft,
+  conversationView,
+  listView,
+  mayForward,
+  messageActions,
+  messagesView,
+  unreadView,
+} from "../src/views/index.js";
+import { DIRECT, directRow, stage } from "./support/app.mjs";
+import { ANA, BRUNO, CONVERSATION, ME, row } from "./support/events.mjs";
+import { until } from "./support/server.mjs";
+
+/** A client that shows a group with these events, each as its sender and its fields. */
+async function groupWith(t, ...events) {
+  const it = await stage(t);
+  const log = it.server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
+  for (const [sender, fields] of events) it.server.commit(log, sender, fields);
+  const client = await it.connect(await it.open());
+  await until("the group", () => client.conversation(CONVERSATION));
+  const conversation = client.conversation(CONVERSATION);
+  client.show(conversation);
+  await until("the events", () => conversation.log.events.length === events.length);
+  const rows = (options) => messagesView(client, CONVERSATION, options).getSnapshot().items;
+  return { ...it, client, conversation, log, rows };
+}
+
+const joins = (id, kind = "joined") => [id, { kind, members: [{ user_id: id, role: "member" }] }];
+
+test("a message offers what its content and the user's rights allow", async (t) => {
+  const { client, rows } = await groupWith(
+    t,
+    [ANA, { content: "theirs" }],
+    [ME, { content: "mine" }],
+    [ME, { content: "An offer", custom: { type: "offer" } }],
+  );
+  const chat = conversationView(client, CONVERSATION).getSnapshot();
+  const options = { messageTypes: { offer: { fromUsers: true } } };
+  const offered = (message, more) => {
+    const may = messageActions(client, chat, message, { ...options, ...more });
+    return ["reply", "copy", "forward", "edit", "delete", "report"].filter((it) => may[it]).join(" ");
+  };
+  const [theirs, mine, offer] = rows().filter((it) => it.type === "message");
+  assert.equal(offered(theirs), "reply copy forward report");
+  assert.equal(offered(mine), "reply copy forward edit delete");
+  assert.equal(offered(mine, { canWrite: false }), "copy forward delete");
+  assert.equal(offered(offer), "reply delete");
+  assert.equal(offered({ ...mine, event: null }), "copy");
+  assert.equal(offered({ ...mine, isEncrypted: true, decryptState: "decrypted" }), offered(mine));
+  assert.equal(offered({ ...theirs, text: undefined, isEncrypted: true }), "reply report");
+});
+
+test("files are forwarded only between chats that are encrypted alike", () => {
+  const client = { isEncrypted: (it) => it.isEncrypted, needsEncryption: () => false };
+  const targets = [false, true].map((isEncrypted) => ({ isActive: true, isEncrypted }));
+  const fits = (message) => targets.map((to) => mayForward(client, message, to));
+  assert.deepEqual(fits({ attachments: [], isEncrypted: false }), [true, true]);
+  assert.deepEqual(fits({ attachments: [{}], isEncrypted: false }), [true, false]);
+  assert.deepEqual(fits({ attachments: [{}], isEncrypted: true }), [false, true]);
+});
+
+test("others' joins and leaves fold into one line, and are not the preview", async (t) => {
+  const { client, rows } = await groupWith(
+    t,
+    joins(ME),
+    joins(ANA),
+    [ANA, { content: "hello" }],
+    joins("c"),
+    joins("d"),
+    joins("c", "left"),
+  );
+  const lines = (options) => rows(options).flatMap((it) => (it.type === "line" ? (it.events?.length ?? 1) : []));
+  assert.deepEqual(lines({ lines: "folded" }), [1, 1, 3]);
+  assert.deepEqual(lines(), [1, 1, 1, 1, 1]);
+  assert.equal(listView(client).getSnapshot().items[0].preview.text, "hello");
+});
+
+test("a block marks that person's messages in a group, also in quotes and in the list", async (t) => {
+  const { server, client, log, rows } = await groupWith(t, [ANA, { content: "rude" }]);
+  server.commit(log, BRUNO, { content: "really?", reply_to: log.events[0].id });
+  server.commit(log, ANA, { content: "ruder" });
+  await client.request("ping");
+  const marks = () => [
+    ...rows().flatMap((it) => (it.type === "message" ? Boolean(it.isBlocked) : [])),
+    Boolean(rows().find((it) => it.quoted).quoted.isBlocked),
+    Boolean(listView(client).getSnapshot().items[0].preview.isBlocked),
+  ];
+  client.blocks.apply({ user_id: ANA, blocked: true });
+  assert.deepEqual(marks(), [true, false, true, true, true]);
+  client.blocks.apply({ user_id: ANA, blocked: false });
+  assert.deepEqual(marks(), [false, false, false, false, false]);
+});
+
+test("deleted messages get no unread line", async (t) => {
+  const { rows } = await groupWith(t, [ANA, { deleted_at_ms: 1 }], [ANA, { content: "here" }]);
+  assert.deepEqual(
+    rows().map((it) => it.type),
+    ["day", "message", "unread", "message"],
+  );
+});
+
+test("unread counts filter by type", async (t) => {
+  const { setRows, open, connect } = await stage(t);
+  setRows(directRow(), row());
+  const client = await connect(await open());
+  await until("the rows", () => client.list().length === 2);
+  client.conversation(DIRECT).settings.type = "support";
+  const count = (type) => unreadView(client, undefined, { type }).getSnapshot();
+  assert.deepEqual([count(), count("support"), count("other")], [2, 1, 0]);
+});
+
+test("a list follows any burst while the user watches, and stops at the first unread message after an absence", () => {
+  const [client, unread] = [{ state: "online", isCaughtUp: true }, { key: "first unread" }];
+  const following = new Following(client);
+  const stopAt = (row, isWatched = true) => following.stopAt(row, { isWatched });
+  assert.equal(stopAt(unread), unread, "when it opens");
+  assert.deepEqual([stopAt(undefined), stopAt(unread), stopAt(unread)], [undefined, undefined, undefined]);
+  assert.deepEqual([stopAt(unread, false), stopAt(unread)], [unread, unread]);
+  stopAt(undefined);
+  client.state = "offline";
+  stopAt(undefined);
+  client.state = "online";
+  assert.equal(stopAt(unread), unread);
+});
+
+test("a draft's card belongs to its first link, and stays away once it is removed", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const [asked, draft] = [[], new LinkDraft(() => {})];
+  const linkPreview = async (url) => (asked.push(url), { title: url.slice(-1) });
+  const type = async (...texts) => {
+    for (const text of texts) draft.update(text, { linkPreview });
+    t.mock.timers.tick(500);
+    await new Promise(setImmediate);
+    return draft.link?.title;
+  };
+  assert.equal(await type("https://example.org/", "a@example.org https://example.org/a"), "a");
+  draft.remove();
+  assert.equal(await type("see https://example.org/a"), undefined);
+  assert.equal(await type("https://example.org/b"), "b");
+  assert.equal(await type("never mind"), undefined);
+  assert.deepEqual(asked, ["https://example.org/a", "https://example.org/b"]);
+});
