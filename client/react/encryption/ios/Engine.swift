@@ -1,4 +1,5 @@
-// What the module does, apart from Expo. This file has never been compiled.
+// What the module does, apart from Expo.
+// tests/packages/swift-types type-checks this file. Xcode has not built it.
 
 import Foundation
 

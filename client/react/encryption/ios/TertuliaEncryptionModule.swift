@@ -1,4 +1,5 @@
-// src/native-module.ts is the other side. This file has never been compiled, because Expo's SDK needs Xcode.
+// src/native-module.ts is the other side.
+// tests/packages/swift-types type-checks this file. Xcode has not built it.
 
 import ExpoModulesCore
 

@@ -1,5 +1,5 @@
 // Background time and Quick Look, which no Expo library offers. src/provider/expo/native-module.ts is the other side.
-// This file has never been compiled: the project's tests have no Swift toolchain.
+// tests/packages/swift-types type-checks this file. Xcode has not built it.
 
 import ExpoModulesCore
 import QuickLook
