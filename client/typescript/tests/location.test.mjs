@@ -1,4 +1,5 @@
 // The files in `located` are a grey gradient, to which ExifTool added 40.41689° N, 3.70346° W and the camera "Pinhole".
+// FFmpeg wrote the two silent sounds, with that position and with 0° N, 0° W.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -22,6 +23,7 @@ const numbers = (...values) => Buffer.from(Uint32Array.from(values).buffer).swap
 const box = (type, ...parts) => joined(numbers(8 + joined(...parts).length), type, ...parts);
 const chunk = (type, ...parts) =>
   joined(numbers(joined(...parts).length), type, ...parts, numbers(crc32(joined(type, ...parts))));
+const SOUND_TRACK = box("trak", box("mdia", box("minf", box("smhd"))));
 const POSITION = box("udta", box("\xa9xyz", "+40.4169-003.7035/"));
 
 for (const name of ["photo.jpg", "photo.png", "photo.webp", "photo.heic"]) {
@@ -118,8 +120,47 @@ test("a converted WebM video and a sound recording lose their coordinates, and m
   const tag = "\x45\xa3\x88LOCATION\x44\x87\x92+40.4169-003.7035/";
   const webm = await erased(joined("\x1aE\xdf\xa3", tag, Buffer.alloc(3e6), tag));
   assert.deepEqual([locationsIn(webm), webm.includes("+00.0000-000.0000/")], [[], true]);
-  const sound = await erased(joined(box("ftyp", "M4A "), box("moov", POSITION, box("meta", "a title"))));
+  const sound = await erased(joined(box("ftyp", "isom"), box("moov", SOUND_TRACK, POSITION, box("meta", "a title"))));
   assert.deepEqual([locationsIn(sound), sound.includes("a title")], [[], true]);
+});
+
+test("coordinates of any XMP vocabulary are erased, also in a BigTIFF file", async () => {
+  const xmp = (a, b) =>
+    `<dwc:decimalLatitude>${a}</dwc:decimalLatitude><a dwc:footprintWKT='POINT(${a})' dwc:verbatimCoordinates='${b}' n='7'/>`;
+  const wide = (...values) => numbers(...values.flatMap((it) => [0, it]));
+  const directories = joined(wide(1), "\x88\x25\0\x12", wide(1, 44), wide(1), "\0\x02\0\x05", wide(2, 72), RATIONALS);
+  const tiff = joined("MM\0+\0\x08\0\0", wide(16), directories);
+  const after = await erased(joined(tiff, xmp("47.12", "47 7 N")));
+  assert.deepEqual([locationsIn(after), String(after.subarray(tiff.length))], [[], xmp("00.00", "00 0 N")]);
+});
+
+test("sound recordings and photos inside videos lose their coordinates", async () => {
+  const timelapse = box(
+    "moov",
+    box("trak", box("mdia", box("minf", box("stbl", box("stsd", numbers(0, 1), box("jpeg")))))),
+  );
+  for (const file of [
+    joined("ID3\x04", "TXXX location\0+40.4169-003.7035/"),
+    joined("RIFFsizeWAVE", Buffer.alloc(2e6), "guan", "Loc Position: +40.4169 -3.7035\n"),
+    joined("fLaC", read("photo.jpg")),
+    joined(box("ftyp", "qt  "), box("mdat", read("photo.jpg")), timelapse),
+    read("sound.opus"),
+  ]) {
+    assert.notDeepEqual(locationsIn(file), []);
+    assert.deepEqual(locationsIn(await erased(file)), [], String(file.subarray(0, 8)));
+  }
+  assert.deepEqual(
+    await erased(read("sound.opus")),
+    read("sound-at-zero.opus"),
+    "the checksums are those of an encoder",
+  );
+});
+
+test("a copy keeps its name, and what is no file is a mistake", async () => {
+  const copy = await withoutLocation(new File([read("photo.jpg")], "nest.jpg", { type: "image/jpeg" }));
+  assert.deepEqual([copy.name, copy.type], ["nest.jpg", "image/jpeg"]);
+  await assert.rejects(withoutLocation("a/path"), TypeError);
+  await assert.rejects(locationPatches({ read: assert.fail }), TypeError);
 });
 
 test("archives, texts and pixels that look like Exif stay as they are", async () => {

@@ -4,8 +4,5 @@ export function isMp4(file: EditedFile): Promise<boolean>;
  * @param {number} start where the video begins in the file
  */
 export function eraseInMp4(file: EditedFile, start: number): Promise<void>;
-/** WebM is Matroska too. */
-export function eraseInMatroska(file: EditedFile): Promise<void>;
-export function isMatroska(file: EditedFile): Promise<boolean>;
 export type Box = import("./boxes.js").Box;
 export type EditedFile = import("./edited-file.js").EditedFile;

@@ -11,7 +11,7 @@ import { asError, failure } from "../errors.js";
 
 const PAGE_BYTES = 64 * 1024;
 /** No pattern that `find` looks for is longer. */
-const MATCH_BYTES_MAX = 256;
+const MATCH_BYTES_MAX = 2_100;
 /** Engines limit the arguments of a call. */
 const ARGUMENTS_MAX = 4096;
 

@@ -6,7 +6,8 @@
 import { CommandError, asError, failure } from "../errors.js";
 import { EditedFile } from "./edited-file.js";
 import { eraseInPicture, isPicture } from "./pictures.js";
-import { eraseInMatroska, eraseInMp4, isMatroska, isMp4 } from "./videos.js";
+import { eraseInTags, hasTags } from "./tags.js";
+import { eraseInMp4, isMp4 } from "./videos.js";
 
 /** @typedef {import("./edited-file.js").ReadableFile} ReadableFile */
 /** @typedef {import("./edited-file.js").Patch} Patch */
@@ -20,11 +21,13 @@ const web = /** @type {any} */ (globalThis);
  * @returns {Promise<Patch[]>}
  */
 export async function locationPatches(source) {
+  if (!Number.isSafeInteger(source.size) || source.size < 0)
+    throw new TypeError(`the file's \`size\` must be its number of bytes, not ${source.size}`);
   const file = new EditedFile(source);
   try {
     if (await isPicture(file)) await eraseInPicture(file);
     else if (await isMp4(file)) await eraseInMp4(file, 0);
-    else if (await isMatroska(file)) await eraseInMatroska(file);
+    else if (await hasTags(file)) await eraseInTags(file);
   } catch (error) {
     if (error instanceof CommandError) throw error;
     throw failure("location_not_erased", `the file's location could not be erased: ${asError(error).message}`);
@@ -34,7 +37,7 @@ export async function locationPatches(source) {
 
 /**
  * A copy of a `Blob` or `File` without coordinates. Rejects like `locationPatches`.
- * @template {{ size: number, type: string, slice(start?: number, end?: number): any }} B
+ * @template {{ size: number, type: string, name?: string, slice(start?: number, end?: number): any }} B
  * @param {B} blob
  * @returns {Promise<ReturnType<B["slice"]>>}
  */
@@ -47,5 +50,7 @@ export async function withoutLocation(blob) {
     parts.push(blob.slice(end, offset), bytes);
     end = offset + bytes.length;
   }
-  return new web.Blob([...parts, blob.slice(end)], { type: blob.type });
+  parts.push(blob.slice(end));
+  const { name, type } = blob;
+  return name === undefined ? new web.Blob(parts, { type }) : new web.File(parts, name, { type });
 }

@@ -1,6 +1,7 @@
-// Where videos and sound recordings keep their location.
+// Where MP4, QuickTime and M4A files keep their location.
 
 import { boxesIn, eraseBox } from "./boxes.js";
+import { eraseEmbedded } from "./exif.js";
 
 /** @typedef {import("./boxes.js").Box} Box */
 /** @typedef {import("./edited-file.js").EditedFile} EditedFile */
@@ -10,15 +11,11 @@ const FIRST_BOX = /^.{4}(ftyp|moov|mdat|wide|free|skip|pnot)/s;
 const METADATA = ["meta", "udta", "uuid"];
 /** A `uuid` in a track is needed for playback. */
 const TRACK_METADATA = ["meta", "udta"];
-const SOUND_BRAND = /^M4[ABP] /;
-const LOCATION_TAG = /\xa9xyz|loci|ISO6709|GPS/g;
+const LOCATION_TAG = /\xa9xyz|loci|ISO6709|location/g;
 /** The sample formats of GPS tracks: GoPro's, Google's, DJI's and Sony's. */
 const GPS_TRACKS = ["gpmd", "camm", "djmd", "rtmd"];
-
-/** A tag whose value follows ISO 6709, as converters copy it from an MP4 file. */
-const MATROSKA_LOCATION = /LOCATION.{0,40}?[+-]\d[\d.]{1,20}[+-]\d[\d.+-]{1,40}/gis;
-/** Tags come before or after the frames. */
-const MATROSKA_TAGS_BYTES = 1024 * 1024;
+/** Frames of these formats can be photos, each with its Exif. */
+const PHOTO_TRACKS = ["jpeg", "mjpa", "mjpb", "mp4v"];
 
 export async function isMp4(/** @type {EditedFile} */ file) {
   // The size tells a box from a text such as "The free lunch".
@@ -34,18 +31,23 @@ export async function eraseInMp4(file, start) {
   const movies = boxes.filter((it) => it.type === "moov");
   if (movies.length === 0) throw new Error("the video is damaged: it has no `moov` box");
   const metadata = boxes.filter((it) => METADATA.includes(it.type));
+  let hasVideo = false;
   for (const movie of movies) {
     for (const box of await childrenOf(file, movie)) {
       if (METADATA.includes(box.type)) metadata.push(box);
       if (box.type !== "trak") continue;
       metadata.push(...(await childrenOf(file, box)).filter((it) => TRACK_METADATA.includes(it.type)));
-      await eraseGpsSamples(file, box, start);
+      const { format, named, isVideo } = await samplesOf(file, box);
+      if (GPS_TRACKS.includes(format)) await eraseSamples(file, named, start);
+      if (PHOTO_TRACKS.includes(format)) await eraseEmbedded(file, start);
+      hasVideo ||= isVideo;
     }
   }
-  // Music keeps its title and its cover.
-  const isSound = SOUND_BRAND.test(await file.text(start + 8, 4));
-  for (const box of metadata)
-    if (!isSound || (await file.find(LOCATION_TAG, box.body, box.end)).length > 0) await eraseBox(file, box);
+  for (const box of metadata) {
+    // Music keeps its title and its cover.
+    if (hasVideo || (await file.find(LOCATION_TAG, box.body, box.end)).length > 0) await eraseBox(file, box);
+    else await eraseEmbedded(file, box.body, box.end);
+  }
 }
 
 /** Fails if bytes that are no box could hide metadata. QuickTime may end a list with four zeros. */
@@ -56,21 +58,25 @@ async function childrenOf(/** @type {EditedFile} */ file, /** @type {Box} */ par
   return boxes;
 }
 
+/** A track's format, and the boxes of its sample table by type. A track of an unknown kind counts as video. */
+async function samplesOf(/** @type {EditedFile} */ file, /** @type {Box} */ track) {
+  let boxes = await boxesIn(file, track);
+  const named = (/** @type {string} */ type) => boxes.find((it) => it.type === type) ?? { body: 0, end: 0 };
+  for (const type of ["mdia", "minf"]) boxes = await boxesIn(file, named(type));
+  const isVideo = named("smhd").end === 0;
+  boxes = await boxesIn(file, named("stbl"));
+  return { format: named("stsd").end ? await file.text(named("stsd").body + 12, 4) : "", named, isVideo };
+}
+
 /**
  * @param {EditedFile} file
- * @param {Box} track
+ * @param {(type: string) => { body: number, end: number }} named
  * @param {number} start of the video, from which its chunks' offsets count
  */
-async function eraseGpsSamples(file, track, start) {
-  let boxes = await boxesIn(file, track);
-  const named = (/** @type {string} */ type) => boxes.find((it) => it.type === type);
-  for (const type of ["mdia", "minf", "stbl"]) boxes = await boxesIn(file, named(type) ?? { body: 0, end: 0 });
-  const descriptions = named("stsd");
-  if (!descriptions || !GPS_TRACKS.includes(await file.text(descriptions.body + 12, 4))) return;
-
+async function eraseSamples(file, named, start) {
   /** A table's numbers, after its version. */
   const numbersOf = async (/** @type {string} */ type) => {
-    const { body, end } = named(type) ?? { body: 0, end: 0 };
+    const { body, end } = named(type);
     const view = await file.view(body + 4, end - body - 4);
     return Array.from({ length: view.byteLength >> 2 }, (_, index) => view.getUint32(index * 4));
   };
@@ -84,18 +90,5 @@ async function eraseGpsSamples(file, track, start) {
     const count = runs[run + 1];
     const bytes = sameSize * count || sizes.slice(sample, (sample += count)).reduce((sum, it) => sum + it, 0);
     await file.zero(start + offsets[chunk], bytes);
-  }
-}
-
-export const isMatroska = async (/** @type {EditedFile} */ file) => (await file.text(0, 4)) === "\x1aE\xdf\xa3";
-
-/** WebM is Matroska too. */
-export async function eraseInMatroska(/** @type {EditedFile} */ file) {
-  for (const start of [0, Math.max(MATROSKA_TAGS_BYTES / 2, file.size - MATROSKA_TAGS_BYTES)]) {
-    for (const { offset, text } of await file.find(MATROSKA_LOCATION, start, start + MATROSKA_TAGS_BYTES))
-      await file.write(
-        offset,
-        text.replace(/[+-]\d[\d.]*/g, (number) => number.replace(/\d/g, "0")),
-      );
   }
 }
