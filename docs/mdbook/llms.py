@@ -13,7 +13,7 @@ from pathlib import Path
 from repository import CODE_OR_LINK, Json, chapters
 
 FIRST_PART_LEFT_OUT = "Contribute"
-TEST_MARKER = re.compile(r"^ *<!-- (not run|tested|file|generated)\b.*-->\n", re.MULTILINE)
+MARKER_OR_PICTURE = re.compile(r"^ *(<!-- (not run|tested|file|generated)\b.*-->|<img .*>)\n", re.MULTILINE)
 
 
 def url(page: str) -> str:
@@ -26,7 +26,8 @@ def text_of(chapter: Json) -> str:
             return match[0]
         return "](" + url(posixpath.normpath(posixpath.join(posixpath.dirname(chapter["path"]), match["path"])))
 
-    title, _, body = CODE_OR_LINK.sub(from_root, TEST_MARKER.sub("", chapter["content"])).partition("\n")
+    text = CODE_OR_LINK.sub(from_root, MARKER_OR_PICTURE.sub("", chapter["content"]))
+    title, _, body = text.replace("](#", f"]({url(chapter['path'])}#").partition("\n")
     return f"{title}\n\nSource: {url(chapter['path'])}\n{body.rstrip()}\n"
 
 
