@@ -55,6 +55,8 @@ build() {
 # The workspace without its benchmarks and other tools, which only the long tests need. scripts/check-deps checks that this leaves the
 # dependencies' features as they are.
 WITHOUT_TOOLS=(--workspace --exclude=tertulia-{bench,chaos,client-bench,peers,simulation,soak,test-conformance,test-instructions})
+# Not --all-targets, which also builds each program and library as a benchmark. With fewer, dependencies get other features.
+TEST_TARGETS=(--lib --bins --tests --examples)
 
 # Links development builds into target/release, so that paths in the docs such as target/release/tertuliactl work.
 link_programs() {
