@@ -1,6 +1,6 @@
 // What the sample people say.
 
-import { describeFile } from "../../elements/model/media.js";
+import { describeFile } from "../../elements/model/describe-file.js";
 import { paint } from "./pictures.js";
 import { until } from "./waiting.js";
 

@@ -1,7 +1,6 @@
 // The files of a message: pictures in place, players for video and sound, and a button for anything else. And its link card.
 
 import { kindOf } from "../model/content.js";
-import { placeholderUrl } from "../model/media.js";
 import { withoutControls } from "../tertulia-client/text/index.js";
 import { cardPictureOf, filesOf, webHostOf } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
@@ -9,6 +8,7 @@ import { openDialog } from "../ui/dialog.js";
 import { button, fill, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import * as mediaIcons from "../ui/media-icons.js";
+import { thumbHashToDataURL } from "../vendor/thumbhash.js";
 import { fileLabel } from "../words/summaries.js";
 import { t, words } from "../words/texts.js";
 import { voiceView } from "./voice.js";
@@ -109,6 +109,15 @@ function lazyImage(owner, shown, frame, onerror) {
   });
   if (item.event) observer.observe(frame);
   return image;
+}
+
+/** @param {string} [thumbhash] in base64, as a sender chose it */
+function placeholderUrl(thumbhash) {
+  try {
+    return thumbhash ? thumbHashToDataURL(Uint8Array.from(atob(thumbhash), (it) => it.charCodeAt(0))) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

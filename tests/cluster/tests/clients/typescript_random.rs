@@ -1,10 +1,10 @@
 //! The TypeScript client with its views and the composer, on two devices that act at random. The test is
-//! `client/react/hooks/tests/cluster/random.mjs`.
+//! `client/typescript/tests/cluster/random/random.mjs`.
 
 use tertulia_test_support::Cluster;
 use tokio::process::Command;
 
-const TEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../client/react/hooks/tests/cluster/random.mjs");
+const TEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../client/typescript/tests/cluster/random/random.mjs");
 
 async fn run_seeds(first: u32, count: u32) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).patient();

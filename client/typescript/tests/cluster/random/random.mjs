@@ -152,7 +152,7 @@ async function play(world, devices, peer, log) {
     const comesToRest = () => eventually(() => assert.ok(it.isAtRest, `${it.name} comes to rest`));
     await comesToRest();
     // Text that was typed while the device lacked a conversation is saved when its composer is next shown.
-    for (const id of world.ids) it.composerOf(id).view.subscribe(() => {})();
+    for (const id of world.ids) it.composerOf(id).subscribe(() => {})();
     await comesToRest();
     await sleep(200);
   }
@@ -184,7 +184,7 @@ async function checkRest(world, devices, peer, fresh) {
     for (const it of devices) await loadAll(it);
     await same("the chat", (it) => chatOf(it));
     for (const { conversation, chat, list, name } of devices) {
-      const [{ text }, shared] = [chat.composer.view.getSnapshot(), fresh.conversation.kept.draft];
+      const [{ text }, shared] = [chat.composer.getSnapshot(), fresh.conversation.kept.draft];
       assert.ok(conversation.localDraft ? text.includes(shared) : text === shared, `the draft of the ${name}`);
       assert.equal(list.find((row) => row.id === id).draft, text);
     }
@@ -214,7 +214,7 @@ async function checkWords(world, devices, peer) {
   for (const device of devices) {
     places.push(...device.client.unsent.map((it) => it.data.content));
     for (const [id, thread] of [...world.ids.map((id) => [id]), ...world.threads]) {
-      places.push(device.composerOf(id, thread).view.getSnapshot().text);
+      places.push(device.composerOf(id, thread).getSnapshot().text);
     }
   }
   for (const id of world.erased) world.giveUp(world.texts.get(id));

@@ -1,7 +1,7 @@
-// Measures a picture, a video or a sound before it is sent, so that recipients can lay it out before they download it.
+// Prepares a file for sending: erases its location, and measures it, so that recipients can lay it out before they download it.
 
 import { withoutLocation } from "../tertulia-client/location/index.js";
-import { rgbaToThumbHash, thumbHashToDataURL } from "../vendor/thumbhash.js";
+import { rgbaToThumbHash } from "../vendor/thumbhash.js";
 
 /** @import { NewFile } from "../tertulia-client/index.js" */
 /** @typedef {{ width: number, height: number }} Size */
@@ -19,15 +19,6 @@ export async function describeFile(file) {
   const source = await withoutLocation(file);
   const details = await detailsOf(file).catch(() => ({}));
   return { source, name: file.name, content_type: file.type || undefined, size: file.size, ...details };
-}
-
-/** @param {string} [thumbhash] in base64, as a sender chose it */
-export function placeholderUrl(thumbhash) {
-  try {
-    return thumbhash ? thumbHashToDataURL(Uint8Array.from(atob(thumbhash), (it) => it.charCodeAt(0))) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 async function detailsOf(/** @type {File} */ file) {

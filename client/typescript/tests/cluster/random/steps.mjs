@@ -4,7 +4,7 @@ const messagesOf = (device) => device.rows.filter((row) => row.type === "message
 const ownOf = (device) => messagesOf(device).filter((row) => row.mine);
 
 function type(world, composer, padding = "") {
-  const { text } = composer.view.getSnapshot();
+  const { text } = composer.getSnapshot();
   composer.actions.setText(`${text}${text && " "}${world.newWord()}${padding}`);
 }
 
@@ -20,7 +20,7 @@ export const USER_STEPS = {
   typeMuch: [
     1,
     (world, { chat }) => {
-      const isShort = chat.composer.view.getSnapshot().text.length < 1_000;
+      const isShort = chat.composer.getSnapshot().text.length < 1_000;
       type(world, chat.composer, isShort ? ` ${"ж".repeat(2_100)}` : "");
     },
   ],
@@ -44,7 +44,7 @@ export const USER_STEPS = {
       const thread = world.pick(messagesOf(device).filter((row) => !row.thread))?.event.id;
       if (!thread) return;
       const composer = device.composerOf(device.chat.id, thread);
-      const leave = composer.view.subscribe(() => {});
+      const leave = composer.subscribe(() => {});
       world.threads.push([device.chat.id, thread]);
       type(world, composer);
       if (world.random(2)) await composer.actions.send();
@@ -57,9 +57,9 @@ export const USER_STEPS = {
       const [row, { composer }] = [world.pick(ownOf(device).slice(-3)), device.chat];
       if (!row) return;
       composer.actions.edit(row);
-      if (!composer.view.getSnapshot().editing) return;
+      if (!composer.getSnapshot().editing) return;
       type(world, composer);
-      const { text } = composer.view.getSnapshot();
+      const { text } = composer.getSnapshot();
       if (await composer.actions.send()) return world.wrote(row.event.id, text);
       world.giveUp(text);
       composer.actions.cancel();

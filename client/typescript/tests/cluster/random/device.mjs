@@ -1,23 +1,13 @@
 // A device as an app uses it: a client, the list, and one open chat with its composer. Its network can be cut.
 
-import { rmSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 
-import { buildSync } from "esbuild";
-import { Client, memoryStorage } from "tertulia-client";
-import { nodeSqlite, sqliteStorage } from "tertulia-client/sqlite";
-import { listView, messagesView, showing } from "tertulia-client/views";
 import { WebSocket } from "ws";
 
 import Database from "../../../../../tests/sqlite/index.cjs";
-
-// From the source, because other tests remove and rebuild `dist` meanwhile.
-const outfile = fileURLToPath(new URL(`../../../node_modules/.cache/composer-${process.pid}.mjs`, import.meta.url));
-const entryPoints = [fileURLToPath(new URL("../../src/composer.ts", import.meta.url))];
-buildSync({ entryPoints, outfile, bundle: true, packages: "external", format: "esm" });
-const { ComposerModel } = await import(outfile);
-rmSync(outfile);
+import { Client, memoryStorage } from "../../../src/index.js";
+import { nodeSqlite, sqliteStorage } from "../../../src/sqlite/index.js";
+import { composerView, listView, messagesView, showing } from "../../../src/views/index.js";
 
 const watch = (view) => view.subscribe(() => {});
 
@@ -29,7 +19,6 @@ export class Device {
   #database;
   #entries = new Map();
   #sockets = new Set();
-  #composers = new Map();
   #unwatch = [];
 
   constructor(name, account, { sqlite = false, previews = true } = {}) {
@@ -52,7 +41,6 @@ export class Device {
     this.client = await Client.open({ ...this.#options, storage });
     this.lists = [listView(this.client), listView(this.client, { archived: true })];
     this.#unwatch = this.lists.map(watch);
-    this.#composers.clear();
     this.client.start();
     return this;
   }
@@ -82,15 +70,13 @@ export class Device {
   }
 
   composerOf(id, thread) {
-    const key = `${id} ${thread}`;
-    if (!this.#composers.has(key)) this.#composers.set(key, new ComposerModel(this.client, id, thread));
-    return this.#composers.get(key);
+    return composerView(this.client, id, { thread });
   }
 
   open(id) {
     this.close();
     const [messages, composer] = [messagesView(this.client, id, { threads: "inline" }), this.composerOf(id)];
-    const ends = [showing(this.client, id), watch(messages), watch(composer.view)];
+    const ends = [showing(this.client, id), watch(messages), watch(composer)];
     return (this.chat = { id, messages, composer, close: () => ends.forEach((end) => end()) });
   }
 
