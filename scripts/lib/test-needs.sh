@@ -22,7 +22,7 @@ NEEDS=(
     'program pgbackrest' ' (faults::recovery::|run::backups)'
     'node_tools client/typescript' ' (clients|releases|suites|edge::polling)::'
     'node_tools web' ' suites::the_web_pages'
-    'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::the_typescript| clients::typescript_random'
+    'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)'
     'react' ' (web::(mobile|screens)|clients::hermes|encryption::phones)::| suites::.*react|a_phones_keys'

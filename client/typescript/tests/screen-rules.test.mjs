@@ -105,7 +105,7 @@ test("deleted messages get no unread line", async (t) => {
 
 test("unread counts filter by type", async (t) => {
   const { setRows, open, connect } = await stage(t);
-  setRows(directRow(), row());
+  setRows(directRow({ unread: 1, last_seq: 1 }), row({ unread: 1, last_seq: 1 }));
   const client = await connect(await open());
   await until("the rows", () => client.list().length === 2);
   client.conversation(DIRECT).settings.type = "support";

@@ -12,7 +12,7 @@ fn run_in(folder: &str, command: &str) {
 
 #[test]
 fn the_typescript_client() {
-    run_in("client/typescript", "npm test");
+    run_in("client/typescript", "ls tests/*.test.mjs | grep -v -e package -e random | xargs node --test");
 }
 
 #[test]
@@ -38,6 +38,11 @@ fn the_react_native_provider_offline() {
 
 mod long {
     use super::run_in;
+
+    #[test]
+    fn the_typescript_clients_package_and_random_tests() {
+        run_in("client/typescript", "node --test tests/package.test.mjs tests/*random*.test.mjs");
+    }
 
     #[test]
     fn the_react_packages() {
