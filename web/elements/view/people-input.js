@@ -1,31 +1,14 @@
 // Chooses users from suggestions, one after the other.
 
-import { unnamed } from "../tertulia-client/views/index.js";
-import { avatar } from "../ui/avatar.js";
 import { composes, fill, h, iconButton, setText } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
-import { nameOf, pictureOf } from "../words/names.js";
-import { format, t, words } from "../words/texts.js";
+import { nameOf } from "../words/names.js";
+import { format, t } from "../words/texts.js";
+import { personContent } from "./person.js";
 
 const PAUSE_MS = 200;
-
-/**
- * A suggestion. The end of the id tells people of one name apart.
- * @param {Client} client
- * @param {Profile} user
- * @param {Profile[]} all
- */
-export function personContent(client, { user_id: id, name, avatar_url: picture }, all) {
-  const shown = name ?? nameOf(client, id);
-  const detail = id === client.userId ? t.you : all.filter((it) => it.name === name).length > 1 && unnamed(words, id);
-  return [
-    avatar(id, shown, picture ?? pictureOf(client, id)),
-    h("span", { class: "titles" }, h("span", {}, shown)),
-    detail && h("small", {}, detail),
-  ];
-}
 
 export class PeopleInput {
   #app;
