@@ -26,6 +26,7 @@ export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentR
  * @param {Partial<MessageItem>} message
  */
 export function typedPreview(rules: ContentRules, message: Partial<MessageItem>): string;
+export function isPhotoFile(file: Partial<Attachment>): boolean;
 export function webHostOf(url: string): string | undefined;
 /**
  * An attachment, or a file that is being uploaded. `index` is its place among the message's files.

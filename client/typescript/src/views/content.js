@@ -35,6 +35,10 @@ export function fileKindOf({ content_type = "", size_bytes = 0, waveform }, more
   return type.startsWith("video/") ? "video" : "file";
 }
 
+/** Whether it is a photo, also if only phones can decode it. */
+export const isPhotoFile = (/** @type {Partial<Attachment>} */ file) =>
+  fileKindOf(file, ["image/heic", "image/heif"]) === "photo";
+
 /** @returns {ShownFile[]} */
 function allFilesOf(/** @type {Partial<MessageItem>} */ message) {
   const { attachments = [], files = [], uploads, decryptState = "not_encrypted" } = message;
@@ -45,14 +49,14 @@ function allFilesOf(/** @type {Partial<MessageItem>} */ message) {
 
 /** The picture of the message's link card. */
 export function cardPictureOf(/** @type {Partial<MessageItem>} */ message) {
-  return allFilesOf(message).find((file) => file.index === message.link?.picture && fileKindOf(file) === "photo");
+  return allFilesOf(message).find((file) => file.index === message.link?.picture && isPhotoFile(file));
 }
 
 /** The files that are shown by themselves: not a video's thumbnail, or a link card's picture. */
 export function filesOf(/** @type {Partial<MessageItem>} */ message) {
   const all = allFilesOf(message);
   for (const video of all.filter((file) => fileKindOf(file) === "video")) {
-    const thumbnail = all.find((it) => it.thumbnail_of === video.index && fileKindOf(it) === "photo");
+    const thumbnail = all.find((it) => it.thumbnail_of === video.index && isPhotoFile(it));
     if (thumbnail) video.thumbnail = thumbnail;
   }
   const parts = [cardPictureOf(message)?.index, ...all.map((file) => file.thumbnail?.index)];

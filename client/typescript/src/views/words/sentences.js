@@ -2,7 +2,7 @@
 
 import { APP_ID } from "../../model/ids.js";
 import { plainText, truncate, withoutControls } from "../../text/index.js";
-import { fileKindOf, filesOf, typedPreview } from "../content.js";
+import { fileKindOf, filesOf, isPhotoFile, typedPreview } from "../content.js";
 import { isolated, nameOf, namesOf } from "./names.js";
 
 /** @import { CommandError, Event, MessageItem } from "../../index.js" */
@@ -11,7 +11,6 @@ import { isolated, nameOf, namesOf } from "./names.js";
 /** @typedef {Partial<MessageItem> & { isBlocked?: boolean }} Summarised */
 
 const SUMMARY_CHARACTERS_MAX = 160;
-const NAMED_AS_PHOTOS = ["image/heic", "image/heif"];
 
 /**
  * What stands in for a message that cannot be read; empty for any other.
@@ -31,8 +30,8 @@ export function placeholderOf(t, message) {
  * @param {import("../content.js").ShownFile} file
  */
 export function fileLabelOf(t, file) {
-  const kind = fileKindOf(file, NAMED_AS_PHOTOS);
-  if (kind === "photo") return t.photo;
+  if (isPhotoFile(file)) return t.photo;
+  const kind = fileKindOf(file);
   if (kind !== "video" && kind !== "voice") return file.name;
   const label = kind === "video" ? t.video : t.voiceMessage;
   return file.duration_ms ? `${label}, ${t.format.length(file.duration_ms)}` : label;

@@ -55,7 +55,7 @@ const client = await Client.open({
 });
 client.on("storage", assert.ifError);
 
-const conversation = client.conversations.get(SEALED);
+const conversation = client.conversation(SEALED);
 await client.loadOlder(conversation);
 const messages = () => client.timeline(conversation).filter((item) => item.type === "message");
 assert.deepEqual(

@@ -1,9 +1,9 @@
 import { Image } from "expo-image";
 import { ScrollView, View } from "react-native";
+import { isPhotoFile } from "tertulia-client/views";
 import type { Composer as Draft, ComposerFile } from "tertulia-react";
 
 import { FileIcon } from "../message/FileIcon";
-import { isPhoto } from "../message/files";
 import { layout, themed } from "../style/theme";
 import { Touch } from "../ui/buttons";
 import { Icon, MediaIcon } from "../ui/Icon";
@@ -30,7 +30,7 @@ export function Tray({ draft }: { draft: Draft }) {
 function Tile({ file }: { file: ComposerFile }) {
   const [t, styles] = [useTexts(), useStyles()];
   const picture: ComposerFile = file.thumbnail ?? file;
-  if (!picture.uri || !isPhoto(picture))
+  if (!picture.uri || !isPhotoFile(picture))
     return (
       <>
         <FileIcon file={file} tone="accent" />

@@ -1,9 +1,7 @@
 import type { Attachment } from "tertulia-client";
-import { fileKindOf, type ShownFile } from "tertulia-client/views";
+import { fileKindOf, isPhotoFile, type ShownFile } from "tertulia-client/views";
 
-export const kindOf = (file: Partial<Attachment>) => fileKindOf(file, ["image/heic", "image/heif"]);
-
-export const isPhoto = (file: Partial<Attachment>) => kindOf(file) === "photo";
+export const kindOf = (file: Partial<Attachment>) => (isPhotoFile(file) ? "photo" : fileKindOf(file));
 
 export const isVisual = (file: ShownFile) => ["photo", "video"].includes(kindOf(file));
 
