@@ -44,8 +44,7 @@ const TEXT = "tertulia-client/text/vendor";
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
   "vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
-  "vendor/thumbhash.js": bundle("thumbhash", "thumbHashToDataURL", thumbHashLicence()),
-  "vendor/thumbhash-encoder.js": bundle("thumbhash", "rgbaToThumbHash", thumbHashLicence()),
+  "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.
   [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),

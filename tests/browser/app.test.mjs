@@ -69,7 +69,7 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
     test("a match is opened, closed, deleted and opened again, beside an order that is cleared", async (context) => {
       const { ana, bruno, page, see } = await begin(context, screen, options);
       const sizes = await page.evaluate(() => performance.getEntries().map((it) => it.encodedBodySize ?? 0));
-      assert.ok(sizes.reduce((sum, size) => sum + size) < 200_000, "the first load");
+      assert.ok(sizes.reduce((sum, size) => sum + size) < 215_000, "the first load");
       assert.deepEqual(await page.getByRole("button", { name: /group|sample|somebody|start/ }).allTextContents(), []);
       await see("nothing-yet");
 

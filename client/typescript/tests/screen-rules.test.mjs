@@ -117,6 +117,7 @@ test("a list follows any burst while the user watches, and stops at the first un
   const [client, unread] = [{ state: "online", isCaughtUp: true }, { key: "first unread" }];
   const following = new Following(client);
   const stopAt = (row, isWatched = true) => following.stopAt(row, { isWatched });
+  following.stopAt(undefined, { isWatched: true, hasUnread: true });
   assert.equal(stopAt(unread), unread, "when it opens");
   assert.deepEqual([stopAt(undefined), stopAt(unread), stopAt(unread)], [undefined, undefined, undefined]);
   assert.deepEqual([stopAt(unread, false), stopAt(unread)], [unread, unread]);

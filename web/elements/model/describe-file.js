@@ -1,7 +1,7 @@
 // Prepares a file for sending: erases its location, and measures it, so that recipients can lay it out before they download it.
 
 import { withoutLocation } from "../tertulia-client/location/index.js";
-import { rgbaToThumbHash } from "../vendor/thumbhash-encoder.js";
+import { rgbaToThumbHash } from "../vendor/thumbhash.js";
 
 /** @import { NewFile } from "../tertulia-client/index.js" */
 /** @typedef {{ width: number, height: number }} Size */

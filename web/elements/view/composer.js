@@ -1,5 +1,6 @@
 // Where messages are written, in a conversation or in a thread: new ones, replies and edits.
 
+import { describeFile } from "../model/describe-file.js";
 import { infoOf } from "../model/rights.js";
 import { offersEncryption } from "../model/session.js";
 import { takeTabDraft } from "../model/tab-drafts.js";
@@ -24,8 +25,6 @@ import { DraftField } from "./draft-field.js";
 import { openEmojiPicker } from "./emoji.js";
 import { Mentions } from "./mentions.js";
 import { trayView } from "./tray.js";
-
-const loadPreparation = () => import("../model/describe-file.js");
 
 export class Composer {
   #app;
@@ -144,8 +143,6 @@ export class Composer {
       this.#view.subscribe(() => this.#drawDraft()),
     );
     addEventListener("pagehide", this.#view.save, { capture: true, signal });
-    // Now, so that files can be attached after the network is gone.
-    loadPreparation().catch(() => {});
     const earlier = takeTabDraft(app.client, conversation, options.thread);
     if (earlier) this.#view.actions.setText(earlier);
   }
@@ -293,7 +290,7 @@ export class Composer {
     if (!this.#app.client.files) return setText(this.#error, t.errors.refused);
     this.#view.actions.addFiles(
       files.map((file) => ({ source: file, name: file.name, content_type: file.type, size: file.size })),
-      async ({ source }) => (await loadPreparation()).describeFile(/** @type {File} */ (source)),
+      ({ source }) => describeFile(/** @type {File} */ (source)),
     );
     this.#field.element.focus();
   }

@@ -135,7 +135,8 @@ export class ConversationLog {
     const conversation = this.#conversation;
     const isUnread = (/** @type {Row} */ row) => (eventOfRow(row)?.message_no ?? 0) > conversation.readNo;
     const firstUnread = conversation.unread > 0 && !this.#lacksUnread ? this.#list.rows.find(isUnread) : undefined;
-    this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, { isWatched: isWatched(this.#app, this.#list) }));
+    const state = { isWatched: isWatched(this.#app, this.#list), hasUnread: conversation.unread > 0 };
+    this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, state));
     this.#follows = this.#list.isAtEnd;
     if (this.#follows || conversation.unread === 0) return;
     this.#moveLine();

@@ -8,6 +8,7 @@ import * as icons from "../ui/icons.js";
 import { nameOf, pictureOf } from "../words/names.js";
 import { format, t } from "../words/texts.js";
 import { ConversationList } from "./conversation-list.js";
+import { openGroupDialog } from "./group-dialog.js";
 import { openPalette } from "./palette.js";
 
 export class Sidebar {
@@ -45,7 +46,7 @@ export class Sidebar {
     this.#shelf = button({ class: "shelf", testid: "archive", onclick });
     this.#newGroup = iconButton(t.newGroup, icons.people, {
       testid: "new-group",
-      onclick: () => attempt(import("./group-dialog.js").then((it) => it.openGroupDialog(app))),
+      onclick: () => openGroupDialog(app),
     });
     const openSettings = async () => (await import("./settings-dialog.js")).openSettingsDialog(app);
     const bar = h(

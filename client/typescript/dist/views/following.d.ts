@@ -8,10 +8,11 @@ export class Following {
     /**
      * The row to stop at; `undefined` for the end. Call it after each change while the list is at its end.
      * @param {Row | undefined} firstUnread
-     * @param {{ isWatched: boolean }} state
+     * @param {{ isWatched: boolean, hasUnread?: boolean }} state `hasUnread` also counts messages that have no row yet
      */
-    stopAt(firstUnread: Row | undefined, { isWatched }: {
+    stopAt(firstUnread: Row | undefined, { isWatched, hasUnread }: {
         isWatched: boolean;
+        hasUnread?: boolean;
     }): Row | undefined;
     #private;
 }

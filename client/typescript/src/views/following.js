@@ -22,11 +22,11 @@ export class Following {
   /**
    * The row to stop at; `undefined` for the end. Call it after each change while the list is at its end.
    * @param {Row | undefined} firstUnread
-   * @param {{ isWatched: boolean }} state
+   * @param {{ isWatched: boolean, hasUnread?: boolean }} state `hasUnread` also counts messages that have no row yet
    */
-  stopAt(firstUnread, { isWatched }) {
+  stopAt(firstUnread, { isWatched, hasUnread = Boolean(firstUnread) }) {
     const { state, isCaughtUp } = this.#client;
-    this.#isLive = isWatched && state === "online" && isCaughtUp && (this.#isLive || !firstUnread);
+    this.#isLive = isWatched && state === "online" && isCaughtUp && (this.#isLive || !hasUnread);
     return this.#isLive ? undefined : firstUnread;
   }
 }
