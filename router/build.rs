@@ -1,4 +1,6 @@
-//! Prepares the chat page, the elements and the desk for embedding: every file, plain and compressed. It needs no npm.
+//! Prepares the chat page, the elements and the desk for embedding: every file, plain and compressed.
+//!
+//! Their scripts are in `web/bundle`, which `scripts/bundle-web` writes and which is committed, so this needs no npm.
 
 use std::{
     collections::BTreeMap,
@@ -12,38 +14,37 @@ use std::{
 use flate2::{Compression, write::GzEncoder};
 use sha2::{Digest, Sha256};
 
-const WEB: &str = "../web";
-const FOLDERS: [&str; 3] = ["chat", "desk", "elements"];
-/// The ends of paths that no browser loads.
-const NOT_SERVED: [&str; 9] = [
-    "tests",
-    "dist",
-    "node_modules",
-    "README.md",
-    "package.json",
-    "tsconfig.json",
-    "tertulia-client/files/node.js",
-    "tertulia-client/push",
-    "tertulia-client/sqlite",
+const BUNDLE: &str = "../web/bundle";
+/// Files that are served as they are, and their sources.
+const COPIED: [(&str, &str); 5] = [
+    ("index.html", "../web/chat/index.html"),
+    ("page.css", "../web/chat/page.css"),
+    ("favicon.svg", "../web/chat/favicon.svg"),
+    ("desk/index.html", "../web/desk/index.html"),
+    ("static/elements/vendor/vodozemac.wasm", "../web/elements/vendor/vodozemac.wasm"),
 ];
-/// Modules with a fixed URL, and what each re-exports from a URL that browsers may cache for good.
-const ENTRY_POINTS: [(&str, &str); 2] = [("app.js", "chat/app.js"), ("elements.js", "elements/index.js")];
+/// The URLs of the files in this folder have the version after it.
+const VERSIONED: &str = "static/";
 
-/// Contents by their path relative to `web/`. Sorted, so that builds are reproducible.
+/// Contents by their URL path, without the first slash and the version. Sorted, so that builds are reproducible.
 type Files = BTreeMap<String, Vec<u8>>;
 
 fn main() -> io::Result<()> {
     let mut files = Files::new();
-    for folder in FOLDERS {
-        // Cargo follows the links to the client and to the phone's texts.
-        println!("cargo::rerun-if-changed={WEB}/{folder}");
-        read_folder(&Path::new(WEB).join(folder), &mut files)?;
+    println!("cargo::rerun-if-changed={BUNDLE}");
+    read_folder(Path::new(BUNDLE), &mut files)?;
+    for (path, source) in COPIED {
+        println!("cargo::rerun-if-changed={source}");
+        files.insert(path.to_owned(), fs::read(source)?);
     }
-    files.insert("elements/style/sheet.js".to_owned(), style_sheet(&files).into_bytes());
     let version = version(&files);
     println!("cargo::rustc-env=WEB_VERSION={version}");
-    for (name, target) in ENTRY_POINTS {
-        files.insert(name.to_owned(), format!("export * from \"./static/{version}/{target}\";\n").into_bytes());
+    for (path, bytes) in &mut files {
+        // Versioned files import each other by relative paths, which keep the version.
+        if path.ends_with(".js") && !path.starts_with(VERSIONED) {
+            let script = String::from_utf8_lossy(bytes.as_slice()).into_owned();
+            *bytes = script.replace(&format!("./{VERSIONED}"), &format!("./{VERSIONED}{version}/")).into_bytes();
+        }
     }
     write(&files)
 }
@@ -51,49 +52,19 @@ fn main() -> io::Result<()> {
 fn read_folder(folder: &Path, files: &mut Files) -> io::Result<()> {
     for entry in folder.read_dir()? {
         let file = entry?.path();
-        let path = file.strip_prefix(WEB).expect("it was found there").to_string_lossy().into_owned();
-        if path.contains("/.") || path.ends_with(".ts") || NOT_SERVED.iter().any(|end| file.ends_with(end)) {
-            continue;
-        }
+        let path = file.strip_prefix(BUNDLE).expect("it was found there").to_string_lossy().into_owned();
         if file.is_dir() {
             read_folder(&file, files)?;
-        } else if path.ends_with(".json") {
-            // Firefox before 138 cannot import JSON.
-            let json: String = fs::read_to_string(file)?.lines().map(str::trim).collect();
-            files.insert(path + ".js", format!("export default {json};").into_bytes());
-        } else if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("elements/vendor/") {
-            let source = with_browser_imports(&path, &fs::read_to_string(file)?);
-            let source = if path.ends_with(".js") { source.lines().map(without_spaces).collect() } else { source };
-            files.insert(path, stripped(&source).into_bytes());
-        } else {
+        } else if path.ends_with(".js") || path.ends_with(".css") {
             files.insert(path, fs::read(file)?);
         }
     }
     Ok(())
 }
 
-/// The encryption imports the client by its package name, and a host page has no import map for that.
-fn with_browser_imports(path: &str, source: &str) -> String {
-    let up = "../".repeat(path.matches('/').count() - 1);
-    source
-        .replace(r#"from "tertulia-client";"#, &format!(r#"from "{up}tertulia-client/index.js";"#))
-        .replace(r#".json" with { type: "json" }"#, r#".json.js""#)
-        .replace(r#".json", { with: { type: "json" } }"#, r#".json.js""#)
-}
-
-/// A module with the text of the style sheets that `index.css` imports.
-fn style_sheet(files: &Files) -> String {
-    let text = |name: &str| {
-        let path = format!("elements/style/{}", name.trim_start_matches("./"));
-        String::from_utf8_lossy(files.get(&path).unwrap_or_else(|| panic!("there is no web/{path}")))
-    };
-    let css: String = text("index.css").split('"').skip(1).step_by(2).map(text).collect();
-    // Rust's escapes in a string are valid in JavaScript.
-    format!("export default {css:?};")
-}
-
 fn version(files: &Files) -> String {
-    let hash = files.iter().fold(Sha256::new(), |hash, (path, bytes)| hash.chain_update(path).chain_update(bytes));
+    let versioned = files.iter().filter(|(path, _)| path.starts_with(VERSIONED));
+    let hash = versioned.fold(Sha256::new(), |hash, (path, bytes)| hash.chain_update(path).chain_update(bytes));
     hash.finalize()[..6].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
@@ -112,54 +83,4 @@ fn write(files: &Files) -> io::Result<()> {
         .expect("writing to a string cannot fail");
     }
     fs::write(out.join("page.rs"), list + "]\n")
-}
-
-/// Removes indentation, most line ends, comments that begin a line, and types within a line: they are a third of the page.
-/// It does not parse, so no template literal may span lines.
-fn stripped(source: &str) -> String {
-    let mut kept = String::new();
-    let mut in_comment = false;
-    for line in source.lines() {
-        let text = line.trim();
-        if in_comment || text.starts_with("/*") {
-            let rest = text.split_once("*/").map(|(_, rest)| rest);
-            in_comment = rest.is_none();
-            push_without_types(&mut kept, rest.unwrap_or_default());
-        } else if !text.starts_with("//") {
-            push_without_types(&mut kept, text);
-        }
-        let needs_line_end = text.contains("//") || !kept.ends_with([';', ',', '{', '(']);
-        if needs_line_end && !kept.is_empty() && !kept.ends_with('\n') {
-            kept.push('\n');
-        }
-    }
-    kept
-}
-
-/// Removes the spaces around punctuation in a line of JavaScript, which saves 3% after compression. It keeps plain strings,
-/// and everything from the first character that may begin a comment, a regular expression or another kind of string.
-fn without_spaces(line: &str) -> String {
-    let is_punctuation = |it| "=,:;{}()[]?|&<>".contains(it);
-    let (code, rest) = line.split_at(line.find(['/', '\'', '`', '\\']).unwrap_or(line.len()));
-    let (mut kept, mut in_string) = (String::new(), false);
-    for (at, character) in code.char_indices() {
-        in_string ^= character == '"';
-        if character != ' '
-            || in_string
-            || !(kept.ends_with(is_punctuation) || code[at + 1..].starts_with(is_punctuation))
-        {
-            kept.push(character);
-        }
-    }
-    kept + rest + "\n"
-}
-
-fn push_without_types(kept: &mut String, mut text: &str) {
-    while let Some((before, rest)) = text.split_once("/** @")
-        && let Some((_, after)) = rest.split_once("*/")
-    {
-        kept.push_str(before);
-        text = after.trim_start();
-    }
-    kept.push_str(text);
 }

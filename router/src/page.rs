@@ -1,7 +1,7 @@
 //! Serves the chat page, the custom elements and the desk, which `build.rs` embeds from `web/`.
 //!
-//! `/app.js` and `/elements.js` only re-export modules under `/static/VERSION/`, where the version is a hash of all files.
-//! A returning browser therefore revalidates one small file, and takes the rest from its cache.
+//! `/app.js` and `/elements.js` are small, and import the rest from `/static/VERSION/`, where the version is a hash of the
+//! files there. A returning browser therefore revalidates one script, and takes the others from its cache.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -19,7 +19,7 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:;
      object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
 struct Embedded {
-    /// Relative to `web/`.
+    /// The path of its URL, without the first slash and the version.
     path: &'static str,
     plain: &'static [u8],
     gzip: &'static [u8],
@@ -32,20 +32,18 @@ impl Embedded {
 
     /// Whether pages of every origin may load it. The chat page's own files, with the development sign-in, are not shared.
     fn is_shared(&self) -> bool {
-        self.path == "elements.js" || self.path.starts_with("elements/")
+        let path = self.path.strip_prefix("static/").unwrap_or(self.path);
+        // Earlier releases served the client at `/tertulia-client/`.
+        path == "elements.js" || path.starts_with("elements/") || path.starts_with("tertulia-client/")
     }
 
     /// Its URLs without a version.
     fn urls(&self) -> Vec<String> {
-        let paths = match self.path.split_once('/') {
-            Some(("chat", "index.html")) => vec![""],
-            Some(("desk", "index.html")) => vec!["desk", "desk/"],
-            // The entry point has this URL.
-            Some(("chat", "app.js")) => vec![],
-            Some(("chat", path)) => vec![path],
-            // Earlier releases served the client at the shorter one.
-            Some(("elements", path)) if path.starts_with("tertulia-client/") => vec![self.path, path],
-            _ => vec![self.path],
+        let paths = match self.path {
+            "index.html" => vec![""],
+            "desk/index.html" => vec!["desk", "desk/"],
+            path if path.starts_with("static/") => vec![],
+            path => vec![path],
         };
         paths.into_iter().map(|path| format!("/{path}")).collect()
     }
@@ -74,7 +72,7 @@ pub fn router<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Rout
     router.route(VERSIONED_ROUTE, get(handler))
 }
 
-/// The desk's own files. It also imports modules of the elements.
+/// The desk's files. It shares only the icon with the chat page.
 pub fn desk<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router<S> {
     let files = file_origins.join(" ");
     let policy = format!(
@@ -103,7 +101,7 @@ fn unversioned<S: Clone + Send + Sync + 'static>(files: &ServedFiles) -> Router<
 
 /// During and after an upgrade, pages ask for another version. They get this router's file, which they must revalidate.
 fn versioned(files: &ServedFiles, version: &str, path: &str, request: &HeaderMap) -> Response {
-    let Some(served) = files.get(path) else {
+    let Some(served) = files.get(format!("static/{path}").as_str()) else {
         return (StatusCode::NOT_FOUND, [(header::CACHE_CONTROL, "no-store")]).into_response();
     };
     let mut response = served.respond(request);
@@ -164,6 +162,8 @@ fn accepts_gzip(request: &HeaderMap) -> bool {
 mod tests {
     use super::*;
 
+    const CLIENT: &str = "static/elements/modules/client.js";
+
     #[test]
     fn every_file_has_a_type_that_browsers_take() {
         for file in FILES {
@@ -171,19 +171,32 @@ mod tests {
         }
     }
 
-    /// The compressed sizes of a module and of all that it imports, except by `import()`.
-    fn first_load(entry_point: &str) -> HashMap<&'static str, usize> {
-        let (mut sizes, mut pending) = (HashMap::new(), vec![entry_point.to_owned()]);
-        while let Some(path) = pending.pop() {
-            let file = FILES.iter().find(|file| file.path == path).unwrap_or_else(|| panic!("{path} is not served"));
+    fn embedded(path: &str) -> &'static Embedded {
+        FILES.iter().find(|file| file.path == path).unwrap_or_else(|| panic!("{path} is not served"))
+    }
+
+    /// The compressed sizes of these files and of all that they import, except by `import()`.
+    fn first_load(paths: &[&str]) -> HashMap<&'static str, usize> {
+        let mut sizes = HashMap::new();
+        let mut pending: Vec<_> = paths.iter().copied().map(embedded).collect();
+        while let Some(file) = pending.pop() {
             if sizes.insert(file.path, file.gzip.len()).is_none() {
                 let source = String::from_utf8_lossy(file.plain);
-                let imports = ["from \"", "import \""].into_iter().flat_map(|start| source.split(start).skip(1));
+                let imports = ["from\"", "import\""].into_iter().flat_map(|start| source.split(start).skip(1));
                 let targets = imports.filter_map(|rest| rest.split('"').next()).filter(|it| it.starts_with('.'));
-                pending.extend(targets.map(|target| resolve(&path, target)));
+                pending.extend(targets.map(|target| imported(file, target)));
             }
         }
         sizes
+    }
+
+    fn imported(importer: &Embedded, target: &str) -> &'static Embedded {
+        let path = resolve(importer.path, target);
+        if importer.path.starts_with("static/") {
+            return embedded(&path);
+        }
+        let rest = path.strip_prefix(&format!("static/{VERSION}/")).unwrap_or_else(|| panic!("{path} has no version"));
+        embedded(&format!("static/{rest}"))
     }
 
     fn resolve(importer: &str, target: &str) -> String {
@@ -200,15 +213,30 @@ mod tests {
     }
 
     #[test]
-    fn the_first_load_is_below_215_kilobytes_compressed() {
-        for entry_point in ["elements/index.js", "chat/app.js"] {
-            let sizes = first_load(entry_point);
-            assert!(sizes.contains_key("elements/tertulia-client/index.js"));
-            for lazy in ["tertulia-encryption/", "vendor/emoji.js", "view/recorder.js"] {
-                assert!(!sizes.keys().any(|path| path.contains(lazy)), "{entry_point} imports {lazy}");
+    fn the_first_load_is_at_most_five_requests_and_below_200_kilobytes_compressed() {
+        for paths in [vec!["elements.js"], vec!["index.html", "page.css", "app.js"]] {
+            let sizes = first_load(&paths);
+            assert!(sizes.contains_key(CLIENT) && sizes.len() <= 5, "{sizes:?}");
+            for name in ["encryption", "emoji-picker", "recorder"] {
+                let on_demand = embedded(&format!("static/elements/modules/{name}.js"));
+                assert!(!sizes.contains_key(on_demand.path), "{sizes:?}");
             }
-            let bytes: usize = sizes.values().sum();
-            assert!(bytes < 215_000, "{entry_point}: {bytes} bytes");
+            assert!(sizes.values().sum::<usize>() < 200_000, "{sizes:?}");
+        }
+    }
+
+    #[test]
+    fn every_url_of_the_elements_and_the_client_leads_to_one_copy_of_the_client() {
+        for path in [
+            "elements.js",
+            "elements/index.js",
+            "elements/tertulia-client/index.js",
+            "elements/tertulia-client/files/index.js",
+            "tertulia-client/index.js",
+        ] {
+            let sizes = first_load(&[path]);
+            assert!(sizes.contains_key(CLIENT) && sizes[path] < 1_000, "{sizes:?}");
+            assert!(sizes.keys().all(|it| embedded(it).is_shared()), "{sizes:?}");
         }
     }
 

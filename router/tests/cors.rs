@@ -123,8 +123,8 @@ async fn a_development_origin_gets_rest_and_other_pages_keep_their_sockets() {
 #[tokio::test]
 async fn every_origin_may_load_the_elements_but_not_the_chat_page() {
     let cluster = Cluster::start(&[&format!("router.allowed_origins={APP}")]).await;
-    let shared = ["/elements.js", "/static/1/elements/index.js", "/static/1/elements/style/sheet.js"];
-    for (paths, allowed) in [(shared, Some("*")), (["/", "/app.js", "/static/1/chat/app.js"], None)] {
+    let shared = ["/elements.js", "/static/1/elements/index.js", "/static/1/elements/modules/client.js"];
+    for (paths, allowed) in [(shared, Some("*")), (["/", "/app.js", "/static/1/chat/people.js"], None)] {
         for path in paths {
             let answer = ask(&cluster, OTHER, "GET", path).await;
             assert_eq!((answer.status, answer.header(ALLOW_ORIGIN)), (200, allowed), "{path}");

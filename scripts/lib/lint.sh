@@ -5,7 +5,7 @@ FIX=no
 SETTINGS=tests/lint
 TOOLS=$ROOT/target/lint-tools
 # Generated and vendored files, and a package with its own ruff and mypy settings.
-NOT_LINTED='/(dist|vendor)/|\.generated\.|^backend/python/.*\.py$'
+NOT_LINTED='/(dist|vendor)/|^web/bundle/|\.generated\.|^backend/python/.*\.py$'
 TESTS='(^|/)tests/'
 # These packages check their types with their own tsconfig.json.
 TYPED_PACKAGES='^(web/(chat|elements|desk|console|reference)|(client/(typescript|web-encryption)|backend/node)/src)/.*\.(js|d\.ts)$'
@@ -126,6 +126,7 @@ lint_shell() {
 
 lint_generated() {
     deploy/grafana/generate.py --check
+    scripts/bundle-web --check
     if_changed check_generated scripts/generate scripts/lib/generate docs/reference crates/wire/src client/typescript \
         client/react/{native,encryption}/src backend web/desk
 }

@@ -25,6 +25,7 @@ NEEDS=(
     'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)'
+    'current_bundle' ' web::(app_rules|desk|elements|page)::'
     'react' ' (web::(mobile|screens)|clients::hermes|encryption::phones)::| suites::.*react|a_phones_keys'
     'web_encryption' ' encryption::web::| suites::long::'
     'node_tools client/web-encryption' 'a_phones_keys'
@@ -70,6 +71,8 @@ need_chart() { want pkill procps && install_wanted && install_chart_tools; }
 need_compose() { install_compose_tools; }
 need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
 need_conda_postgres() { conda_tools conda-postgres postgresql; }
+# Otherwise these tests would run the pages as they were before a change.
+need_current_bundle() { "$ROOT/scripts/bundle-web" --check; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }
 need_phone_encryption() { "$ROOT/scripts/phone-encryption" "$@"; }
 

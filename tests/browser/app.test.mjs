@@ -68,8 +68,10 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
   describe(`on a ${screen}`, { timeout: 240_000 }, () => {
     test("a match is opened, closed, deleted and opened again, beside an order that is cleared", async (context) => {
       const { ana, bruno, page, see } = await begin(context, screen, options);
-      const sizes = await page.evaluate(() => performance.getEntries().map((it) => it.encodedBodySize ?? 0));
-      assert.ok(sizes.reduce((sum, size) => sum + size) < 215_000, "the first load");
+      const loaded = await page.evaluate(() => performance.getEntries().map((it) => it.toJSON()));
+      assert.ok(loaded.reduce((sum, it) => sum + (it.encodedBodySize ?? 0), 0) < 200_000, "the first load");
+      const files = loaded.map((it) => it.name).filter((url) => url.startsWith("http") && !/\/v1\/|favicon/.test(url));
+      assert.ok(files.length <= 5, files.join(" "));
       assert.deepEqual(await page.getByRole("button", { name: /group|sample|somebody|start/ }).allTextContents(), []);
       await see("nothing-yet");
 

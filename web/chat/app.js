@@ -76,7 +76,7 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
     ({ code, ban }) => code === "forbidden" && leave(ban ? refusalText({ moderation: ban }) : REFUSED),
   );
   on("tertulia-status", ({ status }) => (status === "signed-out" ? leave(REFUSED) : getClient()?.met(account.user)));
-  if (account.login) offerSamples(messenger, end.signal);
+  if (account.login) offerSamples(messenger, devAccounts, end.signal);
   root.replaceChildren(h("main", {}, h("h1", { class: "spoken" }, "Tertulia"), messenger));
 }
 

@@ -11,13 +11,14 @@ const isSample = (/** @type {Conversation} */ { settings, isMember }) =>
 
 /**
  * @param {HTMLElement} messenger
+ * @param {import("./accounts.js").DevAccounts} accounts
  * @param {AbortSignal} end
  */
-export function offerSamples(messenger, end) {
+export function offerSamples(messenger, accounts, end) {
   let hasSamples = false;
   const start = async (/** @type {Client} */ client) => {
     hasSamples = true;
-    return (await import("./samples/people.js")).samplePeople(client, end);
+    return (await import("./samples/people.js")).samplePeople(accounts, client, end);
   };
   const onclick = () => {
     const client = getClient();

@@ -1,4 +1,4 @@
-// Builds web/elements/dist, the content of the npm package. The router embeds the sources instead: see router/build.rs.
+// Builds web/elements/dist, the content of the npm package. The router embeds web/bundle instead: see bundle.mjs.
 
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { build } from "esbuild";
 
 import { manifest, SOURCE } from "./manifest.mjs";
+import { sheet } from "./sheet.mjs";
 import { declarationFiles } from "./types.mjs";
 
 const OUT = join(SOURCE, "dist");
@@ -29,16 +30,6 @@ const imports = {
     onLoad({ filter: /encryption.*browser\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, "utf8").replace("../dist/vodozemac.wasm", `../${WASM}`),
     }));
-    onResolve({ filter: /\/sheet\.js$/ }, () => ({ path: "style/index.css", namespace: "sheet" }));
-    onLoad({ filter: /./, namespace: "sheet" }, async ({ path }) => {
-      const css = await build({
-        entryPoints: [join(SOURCE, path)],
-        bundle: true,
-        minifyWhitespace: true,
-        write: false,
-      });
-      return { contents: css.outputFiles[0].text, loader: "text" };
-    });
   },
 };
 
@@ -61,7 +52,7 @@ await build({
   format: "esm",
   target: "es2022",
   charset: "utf8",
-  plugins: [imports],
+  plugins: [imports, sheet],
 });
 cpSync(join(SOURCE, WASM), join(OUT, WASM));
 if (existsSync(LICENCES)) cpSync(LICENCES, join(OUT, "vendor/THIRD-PARTY-LICENSES"));

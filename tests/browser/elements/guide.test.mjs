@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { choose, openConversation, URL_OF_ROUTER, violations } from "../support/stage.mjs";
 import { blocksOf, sendTo, SITE, twoUsers, visit } from "./site.mjs";
 
-const [html, setup, css, extension, policy] = blocksOf("docs/build/web.md", "guide.test.mjs");
+const [html, setup, loader, css, extension, policy] = blocksOf("docs/build/web.md", "guide.test.mjs");
 
 async function asBackEnd(method, path, body) {
   const headers = { authorization: `Bearer ${process.env.TERTULIA_API_KEY}`, "content-type": "application/json" };
@@ -58,4 +58,12 @@ test("it chats, sends a photo, and shows the app's own content", async () => {
   await page.waitForURL(`${SITE}/#help`);
   assert.deepEqual([...page.errors, ...page.warnings], []);
   assert.deepEqual(await violations(page), []);
+});
+
+test("the app's module runs while the router is down", async () => {
+  const app = `${loader} document.title = "The app runs";`;
+  const files = { "/app.js": app, "/chat.js": setup.replace(URL_OF_ROUTER, `${SITE}/down`) };
+  const page = await visit(html.replace("/chat.js", "/app.js"), { files });
+  await page.getByText("The chat is not available.").waitFor();
+  assert.equal(await page.title(), "The app runs");
 });

@@ -175,7 +175,7 @@ test("encryption loads from the router only when it is asked for", async () => {
   await openConversation(page, "Bruno");
   await messageWith(page, "Hello").waitFor();
   assert.deepEqual(
-    page.urls.filter((it) => /tertulia-encryption|wasm|emoji-picker|recorder|\/v1\/dev/.test(it)),
+    page.urls.filter((it) => /encryption|wasm|emoji-picker|recorder|\/v1\/dev/.test(it)),
     [],
   );
   const registered = page.waitForResponse(

@@ -4,10 +4,10 @@
 import { files, memoryFiles } from "../../elements/tertulia-client/files/index.js";
 import { Client } from "../../elements/tertulia-client/index.js";
 import { VERSION } from "../../elements/version.js";
-import { DevAccounts } from "../accounts.js";
 import { PEOPLE, answerTo, introduce } from "./script.js";
 import { until } from "./waiting.js";
 
+/** @import { DevAccounts } from "../accounts.js" */
 /** @typedef {{ client: Client }} Person */
 
 const READING_MS = 500;
@@ -23,12 +23,13 @@ const started = new WeakMap();
 
 /**
  * Signs them in, once, and has them answer the page's user until `end`.
+ * @param {DevAccounts} accounts the page's: importing their module here would add a file to its first load
  * @param {Client} user
  * @param {AbortSignal} end
  */
-export async function samplePeople(user, end) {
+export async function samplePeople(accounts, user, end) {
   const starting =
-    started.get(user) ?? Promise.all(PEOPLE.map((person, index) => start(person, index, user.userId, end)));
+    started.get(user) ?? Promise.all(PEOPLE.map((person, index) => start(accounts, person, index, user.userId, end)));
   started.set(user, starting);
   starting.catch(() => started.delete(user));
   const people = await starting;
@@ -36,14 +37,14 @@ export async function samplePeople(user, end) {
 }
 
 /**
+ * @param {DevAccounts} accounts
  * @param {{ login: string, name: string }} person
  * @param {number} index
  * @param {string} userId whom they answer
  * @param {AbortSignal} end
  * @returns {Promise<Person>}
  */
-async function start({ login, name }, index, userId, end) {
-  const accounts = new DevAccounts();
+async function start(accounts, { login, name }, index, userId, end) {
   const account = await accounts.signIn(login);
   const token = accounts.tokensOf(account);
   const client = await Client.open({

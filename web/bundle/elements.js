@@ -1,0 +1,1 @@
+import{TertuliaChat,TertuliaConversationList,TertuliaLauncher,TertuliaMessenger,TertuliaUnread,configure,getClient,signOut}from"./static/elements/modules/elements.js";import"./static/elements/modules/client.js";export{TertuliaChat,TertuliaConversationList,TertuliaLauncher,TertuliaMessenger,TertuliaUnread,configure,getClient,signOut};

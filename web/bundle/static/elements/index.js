@@ -1,0 +1,1 @@
+import{TertuliaChat,TertuliaConversationList,TertuliaLauncher,TertuliaMessenger,TertuliaUnread,configure,getClient,signOut}from"./modules/elements.js";import"./modules/client.js";export{TertuliaChat,TertuliaConversationList,TertuliaLauncher,TertuliaMessenger,TertuliaUnread,configure,getClient,signOut};
