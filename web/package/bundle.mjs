@@ -67,10 +67,9 @@ async function findModules() {
   const onDemand = new Set(Object.keys(inputs).flatMap((key) => importsOf(key, "dynamic-import")));
   const both = [...onDemand].find((key) => first.has(key));
   if (both) throw new Error(`${both} is in the first load, so import it statically everywhere`);
-  // Files of other types import nothing, and follow the modules that import them.
-  const files = (/** @type {Set<string>} */ keys) =>
-    [...keys].filter((key) => key.endsWith(".js")).map((key) => resolve(WEB, key));
-  return { first: files(first), onDemand: files(onDemand) };
+  const files = (/** @type {Set<string>} */ keys) => [...keys].map((key) => resolve(WEB, key));
+  // Files of other types follow the modules that import them.
+  return { first: files(first).filter((file) => file.endsWith(".js")), onDemand: files(onDemand) };
 }
 
 /**
@@ -95,9 +94,11 @@ function twoChunks({ first, onDemand }) {
         const source = PUBLIC[/** @type {keyof PUBLIC} */ (path)];
         return { contents: `export * from ${JSON.stringify(source)};${importsFor(source)}`, resolveDir: WEB };
       });
-      onLoad({ filter: /\.js$/, namespace: "file" }, ({ path }) =>
-        path === PAGE || onDemand.includes(path) ? { contents: readFileSync(path, "utf8") + importsFor(path) } : null,
-      );
+      onLoad({ filter: /\.js(on)?$/, namespace: "file" }, ({ path }) => {
+        if (path !== PAGE && !onDemand.includes(path)) return null;
+        const source = readFileSync(path, "utf8");
+        return { contents: (path.endsWith(".json") ? `export default ${source};` : source) + importsFor(path) };
+      });
     },
   };
 }
@@ -110,12 +111,13 @@ function twoChunks({ first, onDemand }) {
 function withoutHashes({ outputFiles, metafile }) {
   /** @type {Map<string, string>} */
   const names = new Map();
-  for (const [path, { inputs }] of Object.entries(metafile.outputs)) {
+  for (const [path, { inputs, entryPoint }] of Object.entries(metafile.outputs)) {
     if (!basename(path).startsWith("chunk-")) continue;
     const files = Object.keys(inputs).map((key) => resolve(WEB, key));
     if (files.includes(ELEMENTS)) names.set(basename(path), "elements.js");
     else if (files.includes(join(CLIENT, "client/connection.js"))) names.set(basename(path), "client.js");
-    else names.set(basename(path), `shared-${nameOf(files[files.length - 1])}.js`);
+    else if (entryPoint) names.set(basename(path), `${nameOf(entryPoint)}.js`);
+    else names.set(basename(path), `shared-${nameOf(files.at(-1) ?? "runtime")}.js`);
   }
   const renamed = (/** @type {string} */ text) => text.replace(/chunk-\w{8}\.js/g, (name) => names.get(name) ?? name);
   return outputFiles.map(({ path, text }) => [renamed(relative(OUT, path)), renamed(text)]);
@@ -128,10 +130,13 @@ async function bundle() {
     entryPoints: [
       { in: PAGE, out: "app" },
       ...Object.keys(PUBLIC).map((url) => ({ in: `public:${url}`, out: url.replace(/\.js$/, "") })),
-      ...modules.onDemand.map((file) => ({
-        in: file,
-        out: `${isIn(CHAT, file) ? "static/chat" : MODULES}/${nameOf(file)}`,
-      })),
+      // JSON is left to esbuild, for which the import's attribute makes it another module.
+      ...modules.onDemand
+        .filter((file) => file.endsWith(".js"))
+        .map((file) => ({
+          in: file,
+          out: `${isIn(CHAT, file) ? "static/chat" : MODULES}/${nameOf(file)}`,
+        })),
     ],
     splitting: true,
     chunkNames: `${MODULES}/chunk-[hash]`,
