@@ -13,8 +13,8 @@ const LEVELS_SENT = 48;
 const LEVELS_SHOWN = 160;
 /** About 11 MB. The recording then stops, and waits to be sent or discarded. */
 const LENGTH_MAX_MS = 30 * 60_000;
-/** Plays everywhere. A browser that cannot record it chooses its own format. */
-const AAC = "audio/mp4;codecs=mp4a.40.2";
+/** The best first. AAC plays everywhere. Firefox cannot record it, and by default records Ogg, which Safari plays only from 18.4. */
+const FORMATS = ["audio/mp4;codecs=mp4a.40.2", "audio/webm;codecs=opus"];
 
 /**
  * Shows the controls in `container`. Resolves with `null` if the recording is discarded or aborted.
@@ -31,7 +31,7 @@ export async function record(container, signal) {
     stopPlayback();
     context = new AudioContext();
     const readLevel = meter(context, stream);
-    const mimeType = MediaRecorder.isTypeSupported(AAC) ? AAC : undefined;
+    const mimeType = FORMATS.find((it) => MediaRecorder.isTypeSupported(it));
     const recorder = new MediaRecorder(stream, { mimeType, audioBitsPerSecond: 48_000 });
     /** @type {Promise<BlobEvent>} */
     const stopped = new Promise((resolve) => (recorder.ondataavailable = resolve));
