@@ -25,7 +25,9 @@ NEEDS=(
     'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)'
-    'current_bundle' ' web::(app_rules|desk|elements|page)::'
+    'firefox' ' web::other_browsers::.*firefox'
+    'webkit' ' web::other_browsers::.*webkit'
+    'current_bundle' ' web::(app_rules|desk|elements|other_browsers|page)::'
     'react' ' (web::(mobile|screens)|clients::hermes|encryption::phones)::| suites::.*react|a_phones_keys'
     'web_encryption' ' encryption::web::| suites::long::'
     'node_tools client/web-encryption' 'a_phones_keys'
@@ -107,6 +109,16 @@ need_backend() {
 need_browser() {
     want_browser && want_node && install_wanted
     install_node_tools client/typescript tests/browser
+}
+
+need_firefox() {
+    want firefox-esr firefox-esr && install_wanted
+    command -v geckodriver >/dev/null || conda_tools geckodriver geckodriver
+}
+
+need_webkit() {
+    want WebKitWebDriver webkit2gtk-driver gstreamer1.0-plugins-good libgles2
+    want xvfb-run xvfb && want xauth xauth && want dbus-run-session dbus-daemon && install_wanted
 }
 
 need_faults() {

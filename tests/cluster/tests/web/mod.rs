@@ -6,6 +6,7 @@ pub mod console;
 pub mod desk;
 pub mod elements;
 pub mod mobile;
+pub mod other_browsers;
 pub mod page;
 pub mod reference;
 pub mod screens;
