@@ -82,6 +82,10 @@ test("a link ends where it was meant to", () => {
     "Www.example.org, www.shop.example/a": ["http://Www.example.org", "http://www.shop.example/a"],
     "HTTPS://example.org or example.de/a": ["https://example.org", "http://example.de/a"],
     "[docs](https://example.org/a) [me](mailto:a@example.org)": ["https://example.org/a", "mailto:a@example.org"],
+    "https://cdn_1.example.org/x, _https://example.org_": ["https://cdn_1.example.org/x", "https://example.org"],
+    "https://user:pw@example.org/a https://bank.example@evil.example https://example.org/@ana": [
+      "https://example.org/@ana",
+    ],
     "write to ana@shop.example.": ["mailto:ana@shop.example"],
     "main.py README.md ate.It react@19.1 e.g. 1.5 www. www.x ftp://a.example javascript:alert(1) `example.org`": [],
   };

@@ -68,7 +68,7 @@ function split(text, links) {
 function addresses(/** @type {string} */ text) {
   if (!/[.:][^\s.]/.test(text)) return [];
   /** @type {{ schema: string, index: number, raw: string, url: string }[]} */
-  const found = library().match(/[^\0-~]/.test(text) ? masked(text) : text) ?? [];
+  const found = library().match(withPlainHosts(/[^\0-~]/.test(text) ? masked(text) : text)) ?? [];
   return found.flatMap(({ schema, index, raw, url }) => {
     let end = index + raw.length;
     while (isOneOf(":*", text[end - 1])) end--;
@@ -80,6 +80,16 @@ function addresses(/** @type {string} */ text) {
     // Android opens a scheme only in lower case.
     return { start: index, end, url: address.replace(/^\w+:/, (scheme) => scheme.toLowerCase()) };
   });
+}
+
+/**
+ * The library would link only the start of these addresses. An underscore in a host becomes a letter, and an address with a user name,
+ * which can pass for another host, becomes spaces. Positions stay the same.
+ */
+function withPlainHosts(/** @type {string} */ text) {
+  return text
+    .replace(/https?:\/\/[^\s/?#@,]{0,255}@\S*/gi, (address) => " ".repeat(address.length))
+    .replace(/(?:https?:\/\/|www\.)[\w.-]+/gi, (host) => host.replace(/_(?=[\w-]{0,63}\.\w)/g, "x"));
 }
 
 /**

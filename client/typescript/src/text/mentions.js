@@ -10,11 +10,19 @@ import { joined, mapProse, valuesOf } from "./tree.js";
 
 /** The server's limit. */
 const MENTIONS_MAX = 50;
-const SUGGESTIONS_MAX = 6;
+export const SUGGESTIONS_MAX = 6;
 const TYPED_LENGTH_MAX = 40;
 const SIGN = /[@＠]/;
 
-const keyOf = (/** @type {string} */ name) => withoutControls(name).toLowerCase();
+/** Equal for names that differ only in case, or in the form of a letter, a space, a hyphen or an apostrophe. */
+const keyOfTyped = (/** @type {string} */ name) =>
+  name
+    .toLowerCase()
+    .normalize("NFD")
+    .replace(/[\u00a0\u2000-\u200a\u202f\u3000]/g, " ")
+    .replace(/[\u2010-\u2013]/g, "-")
+    .replace(/[‘’\u02bc´`]/g, "'");
+const keyOf = (/** @type {string} */ name) => keyOfTyped(withoutControls(name));
 
 /**
  * Calls `visit` for each `@` that is neither inside a word nor in a web address.
@@ -57,7 +65,8 @@ function isWholeName(text, start, end) {
  */
 export function withMentions(nodes, names) {
   const byKey = new Map(names.map((name) => [keyOf(name), name]));
-  const lengths = [...new Set(names.map((name) => Array.from(withoutControls(name)).length))].sort((a, b) => b - a);
+  const forms = names.map(withoutControls).flatMap((name) => [name, name.normalize("NFC"), name.normalize("NFD")]);
+  const lengths = [...new Set(forms.map((name) => Array.from(name).length))].sort((a, b) => b - a);
   const initials = new Set(Array.from(byKey.keys(), (key) => key[0]));
   return mapProse(nodes, (prose) => {
     if (names.length === 0 || !SIGN.test(prose)) return [prose];
@@ -67,11 +76,11 @@ export function withMentions(nodes, names) {
     const parts = [];
     let done = 0;
     forEachSign(text, (at) => {
-      if (!initials.has(text[at + 1]?.toLowerCase()[0])) return 0;
+      if (!initials.has(keyOfTyped(text[at + 1] ?? "")[0])) return 0;
       for (const length of lengths) {
         const end = at + 1 + length;
         if (length === 0 || end > text.length || !isWholeName(text, at, end)) continue;
-        const value = byKey.get(slice(at + 1, end).toLowerCase());
+        const value = byKey.get(keyOfTyped(slice(at + 1, end)));
         if (value === undefined) continue;
         parts.push(slice(done, at), { tag: "mention", value, children: [slice(at, end)] });
         done = end;

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use unicode_normalization::UnicodeNormalization;
+
 use super::{
     Node, Tag,
     characters::{Letters, is_space, is_spaced_word, is_unspaced, is_word, without_controls},
@@ -9,16 +11,20 @@ use super::{
 };
 
 pub struct Names<'a> {
-    by_lowercase: HashMap<String, &'a str>,
-    /// The lengths of the names, in characters.
+    by_key: HashMap<String, &'a str>,
+    /// The lengths of the names in characters: as they are, composed and decomposed.
     lengths: BTreeSet<usize>,
 }
 
 impl<'a> Names<'a> {
     pub fn new(names: &'a [String]) -> Self {
+        let lengths_of = |name: &String| {
+            let name = without_controls(name);
+            [name.chars().count(), name.nfc().count(), name.nfd().count()]
+        };
         Self {
-            by_lowercase: names.iter().map(|name| (without_controls(name).to_lowercase(), name.as_str())).collect(),
-            lengths: names.iter().map(|name| without_controls(name).chars().count()).filter(|it| *it > 0).collect(),
+            by_key: names.iter().map(|name| (key_of(&without_controls(name)), name.as_str())).collect(),
+            lengths: names.iter().flat_map(lengths_of).filter(|it| *it > 0).collect(),
         }
     }
 
@@ -65,8 +71,19 @@ impl<'a> Names<'a> {
     fn longest(&self, text: &Letters, start: usize) -> Option<(&'a str, usize)> {
         let ends = self.lengths.iter().rev().map(|length| start + 1 + length);
         ends.filter(|end| *end <= text.0.len() && is_whole_name(text, start, *end))
-            .find_map(|end| Some((*self.by_lowercase.get(&text.slice(start + 1, end).to_lowercase())?, end)))
+            .find_map(|end| Some((*self.by_key.get(&key_of(&text.slice(start + 1, end)))?, end)))
     }
+}
+
+/// Equal for names that differ only in case, or in the form of a letter, a space, a hyphen or an apostrophe.
+fn key_of(name: &str) -> String {
+    let usual_form = |letter| match letter {
+        '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{3000}' => ' ',
+        '\u{2010}'..='\u{2013}' => '-',
+        '‘' | '’' | '\u{2bc}' | '´' | '`' => '\'',
+        other => other,
+    };
+    name.to_lowercase().nfd().map(usual_form).collect()
 }
 
 fn is_whole_name(text: &Letters, start: usize, end: usize) -> bool {
