@@ -39,6 +39,7 @@ const KNOWN: &[(&str, &[&str])] = &[
     ("audio/x-caf", &["caf"]),
     ("application/pdf", &["pdf", "application/x-pdf"]),
     ("application/zip", &["zip", "application/x-zip-compressed"]),
+    ("application/json", &["json"]),
     ("text/plain", &["txt", "log"]),
     ("text/csv", &["csv", "application/csv", "text/comma-separated-values", "text/x-csv"]),
     ("text/tab-separated-values", &["tsv"]),
@@ -189,7 +190,8 @@ mod tests {
     #[test]
     fn documents_without_macros_are_allowed_by_default_as_downloads() {
         let allowed = Allowed { types: AttachmentsConfig::default().content_types, max_bytes: 1 };
-        for extension in ["docx", "xlsx", "pptx", "odt", "ods", "odp", "csv", "tsv", "md", "ics", "vcf"] {
+        for extension in ["docx", "xlsx", "pptx", "odt", "ods", "odp", "csv", "tsv", "md", "ics", "vcf", "zip", "json"]
+        {
             assert!(!allowed.check(&format!("a.{extension}"), "", 1).unwrap().is_shown(), "{extension}");
         }
         assert_eq!(allowed.check("a.csv", "application/vnd.ms-excel", 1).unwrap().as_str(), "text/csv");

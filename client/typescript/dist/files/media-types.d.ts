@@ -47,6 +47,7 @@ export const KNOWN_TYPES: {
     "audio/x-caf": string[];
     "application/pdf": string[];
     "application/zip": string[];
+    "application/json": string[];
     "text/plain": string[];
     "text/csv": string[];
     "text/tab-separated-values": string[];

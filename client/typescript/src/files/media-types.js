@@ -36,6 +36,7 @@ export const KNOWN_TYPES = {
   "audio/x-caf": ["caf"],
   "application/pdf": ["pdf", "application/x-pdf"],
   "application/zip": ["zip", "application/x-zip-compressed"],
+  "application/json": ["json"],
   "text/plain": ["txt", "log"],
   "text/csv": ["csv", "application/csv", "text/comma-separated-values", "text/x-csv"],
   "text/tab-separated-values": ["tsv"],

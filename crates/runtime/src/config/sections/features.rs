@@ -93,6 +93,8 @@ impl Default for AttachmentsConfig {
                 "video/*",
                 "audio/*",
                 "application/pdf",
+                "application/zip",
+                "application/json",
                 "text/plain",
                 "text/csv",
                 "text/tab-separated-values",
