@@ -43,7 +43,7 @@ const TEXT = "tertulia-client/text/vendor";
 /** Path in `elements` → content. */
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
-  "vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
+  "tertulia-client/texts/vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
   "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.

@@ -19,7 +19,7 @@ SOURCE_ENDINGS = {".rs", ".c", ".h", ".go", ".py", ".sh", ".toml"}
 NOT_LINKED = {"tests", "test", "benches", "examples", "docs", "doc"}
 # Compiled into the router. Each begins with its licence, in a comment.
 VENDORED = {
-    "@messageformat/parser": "web/elements/vendor/messageformat.js",
+    "@messageformat/parser": "client/typescript/src/texts/vendor/messageformat.js",
     "linkify-it": "client/typescript/src/text/vendor/linkify-it.js",
     "thumbhash": "web/elements/vendor/thumbhash.js",
     "uc.micro": "client/typescript/src/text/vendor/uc.micro.js",

@@ -145,3 +145,30 @@ test("a draft's card belongs to its first link, and stays away once it is remove
   assert.equal(await type("never mind"), undefined);
   assert.deepEqual(asked, ["https://example.org/a", "https://example.org/b"]);
 });
+
+test("a block still folds messages after a start without a network", async (t) => {
+  const { client, open, push } = await groupWith(t, [ANA, { content: "rude" }]);
+  await push(client, "block:changed", { user_id: ANA, blocked: true });
+  await client.stop();
+  assert.ok((await open()).blocks.has(ANA));
+});
+
+test("the unread line is above the first unread message, although the back end has written in the user's name since", async (t) => {
+  const { server, setRows, open, connect } = await stage(t);
+  const log = server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
+  server.commit(log, ANA, { content: "first" });
+  server.commit(log, ME, { content: "by the back end", on_behalf: true });
+  const { id } = server.commit(log, ANA, { content: "second" });
+  const preview = { unread_visible: 2, unread_mentions: 0 };
+  setRows(row({ last_seq: 3, last_event_id: id, last_message_no: 3, unread: 2, preview }));
+  const client = await connect(await open());
+  await until("the group", () => client.conversation(CONVERSATION));
+  const view = messagesView(client, CONVERSATION);
+  t.after(view.subscribe(() => {}));
+  client.show(client.conversation(CONVERSATION));
+  await until("the messages", () => view.getSnapshot().items.length > 3);
+  assert.deepEqual(
+    view.getSnapshot().items.map((it) => it.text ?? it.type),
+    ["day", "unread", "first", "by the back end", "second"],
+  );
+});

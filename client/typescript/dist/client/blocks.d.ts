@@ -1,11 +1,16 @@
 export class Blocks {
     /**
-     * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void }} parts
+     * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void,
+     *   store?: import("../storage/store.js").Store, userKey?: string }} parts
      */
-    constructor({ connection, changed }: {
+    constructor({ connection, changed, store, userKey }: {
         connection: Pick<import("./connection.js").Connection, "request">;
         changed: () => void;
+        store?: import("../storage/store.js").Store;
+        userKey?: string;
     });
+    /** What cannot be read comes with the next connection. */
+    restore(): Promise<void>;
     has(userId: string | number): boolean;
     apply({ user_id: userId, blocked }: {
         user_id: string;

@@ -39,6 +39,7 @@ export function typedMention(text: string, cursor: number): string | undefined;
 export function suggestMentions<Person extends {
     name: string;
 }>(people: Person[], typed: string): Person[];
+export const SUGGESTIONS_MAX: 6;
 export type Markup = import("./tree.js").Markup;
 /**
  * `userId` is `null` for everybody, named "all"

@@ -2,14 +2,18 @@
  * Which actions a message allows.
  * @param {Client} client
  * @param {ConversationInfo} chat
- * @param {MessageItem} message
+ * @param {MessageItem & { poll?: import("./polls/index.js").Poll }} message
  * @param {ContentRules & { canWrite?: boolean }} [options] `canWrite` tells whether the screen has a composer that can send here
  */
-export function messageActions(client: Client, chat: ConversationInfo, message: MessageItem, options?: ContentRules & {
+export function messageActions(client: Client, chat: ConversationInfo, message: MessageItem & {
+    poll?: import("./polls/index.js").Poll;
+}, options?: ContentRules & {
     canWrite?: boolean;
 }): {
     reply: boolean;
     react: boolean;
+    vote: boolean;
+    closePoll: boolean;
     copy: boolean;
     forward: boolean;
     whoReacted: boolean;
@@ -18,6 +22,15 @@ export function messageActions(client: Client, chat: ConversationInfo, message: 
     delete: boolean;
     report: boolean;
 };
+/** @typedef {(typeof COMPOSER_FEATURES)[number]} ComposerFeature */
+/**
+ * What the composer offers besides text. An encrypted chat has no polls and places, because the server would see their `custom`.
+ * @param {Client} client
+ * @param {Pick<ConversationInfo, "isGroup" | "isEncrypted">} chat
+ * @param {readonly string[]} [without] what the app has turned off
+ * @returns {Record<ComposerFeature, boolean>}
+ */
+export function composerOffers(client: Client, { isGroup, isEncrypted }: Pick<ConversationInfo, "isGroup" | "isEncrypted">, without?: readonly string[]): Record<ComposerFeature, boolean>;
 /**
  * Whether a message can be forwarded to a conversation. Files are not uploaded again, so they stay as encrypted or as plain as
  * they are.
@@ -50,13 +63,27 @@ export function conversationActions(client: Client, conversation: Conversation):
     markUnread: boolean;
     clear: boolean;
     leave: boolean;
+    remove: boolean;
     block: boolean;
     report: boolean;
 };
+/**
+ * Takes a group that the user is no longer in off the list, with its messages, on all of the user's devices.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function removeConversation(client: Client, conversation: Conversation): Promise<void>;
 /** The choices for muting a conversation. */
 export const MUTE_SECONDS: number[];
+export function mayReact({ readOnly }: Pick<ConversationInfo, "readOnly">): boolean;
+export function mayVote(chat: Pick<ConversationInfo, "readOnly">, { event, poll }: MessageItem & {
+    poll?: import("./polls/index.js").Poll;
+}): boolean;
+/** What an app can take out of the composer. */
+export const COMPOSER_FEATURES: readonly ["files", "voice", "emoji", "polls", "places"];
 export function hasReacted({ reactions }: MessageItem, emoji: string): boolean;
 export function mutedUntilMs(seconds: number): number;
+export type ComposerFeature = (typeof COMPOSER_FEATURES)[number];
 import type { Client } from "../index.js";
 import type { ConversationInfo } from "./conversations.js";
 import type { MessageItem } from "../index.js";

@@ -21,6 +21,13 @@ export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentR
     data: Custom;
 } | null;
 /**
+ * The data of one of the built-in types, which users and the back end can send. A message with files or a card is none, because
+ * they would be hidden.
+ * @param {Partial<MessageItem>} message
+ * @param {string} type
+ */
+export function dataOf({ appData, custom, isDeleted, attachments, uploads, link }: Partial<MessageItem>, type: string): import("../schemas.generated.js").Custom | undefined;
+/**
  * Empty if the message has no type, or data that its type cannot read.
  * @param {ContentRules} rules
  * @param {Partial<MessageItem>} message
@@ -28,6 +35,7 @@ export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentR
 export function typedPreview(rules: ContentRules, message: Partial<MessageItem>): string;
 export function isPhotoFile(file: Partial<Attachment>): boolean;
 export function webHostOf(url: string): string | undefined;
+export function oneLine(text: string): string;
 /**
  * An attachment, or a file that is being uploaded. `index` is its place among the message's files.
  */
@@ -40,7 +48,7 @@ export type ShownFile = Omit<Attachment, "key"> & {
  * An app's own kind of message. Each interface adds how it is drawn.
  */
 export type MessageTypeRules = {
-    preview: (data: any) => string;
+    preview: (data: any, message: Partial<MessageItem>) => string;
     fromUsers?: boolean;
 };
 /**

@@ -5,6 +5,8 @@
  * @param {string} thread id of the first message
  */
 export function threadView(client: Client, id: string, thread: string): {
+    readSeq: () => number;
+    markRead: (upTo?: import("../index.js").Event | undefined) => void;
     loadOlder: () => Promise<void>;
     /**
      * the listener is called when there is a new snapshot

@@ -1,3 +1,13 @@
+/**
+ * The rows to draw, for a list that does not recycle its rows.
+ * @param {Row[]} rows
+ * @param {number} index of the first row in view
+ */
+export function rowsAround(rows: Row[], index: number): Row[];
+/** @import { Client } from "../index.js" */
+/** @import { Row } from "./rows.js" */
+/** So many rows are drawn at once. */
+export const ROWS_MAX: 300;
 export function eventOfRow(row: Row): import("../protocol.js").Event | null;
 /**
  * A user who is watching, and has seen all before, follows however many messages arrive. Otherwise the list stops at the first

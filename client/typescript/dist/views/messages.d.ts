@@ -12,6 +12,7 @@ export function messagesView(client: import("../client/client.js").Client, id: s
     loadOlder: () => Promise<void>;
     locate: (messageId: string) => Promise<number | null>;
     reach: (messageId: string, knownSeq?: number, eventsMax?: number) => Promise<string | null>;
+    trim: () => void;
     /**
      * the listener is called when there is a new snapshot
      */

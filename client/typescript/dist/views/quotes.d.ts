@@ -7,14 +7,6 @@ export function quotesOf(client: Client, conversation: Conversation): Quotes;
  * @param {() => void} [loaded] with this, a missing message is fetched, and it is called then
  */
 export function messageOf(client: Client, conversation: Conversation, id: string, loaded?: () => void): import("../model/timeline.js").MessageItem | null;
-/**
- * Fetches what these rows quote.
- * @param {Client} client
- * @param {Conversation} conversation
- * @param {import("./rows.js").Row[]} rows
- * @param {() => void} loaded
- */
-export function loadQuotes(client: Client, conversation: Conversation, rows: import("./rows.js").Row[], loaded: () => void): void;
 export type Client = import("../client/client.js").Client;
 export type Conversation = import("../model/conversation.js").Conversation;
 export type Event = import("../protocol.js").Event;
@@ -36,6 +28,8 @@ declare class Quotes {
     constructor(client: Client, conversation: Conversation);
     /** The message as it is now, if it is in the window or was fetched. */
     find(id: string): import("../protocol.js").Event | null;
+    /** Whether the server has answered that the user cannot read it. */
+    isUnreadable(id: string): boolean;
     /**
      * Fetches a batch of the missing messages, and then calls `loaded`, which should request the rest.
      * @param {string[]} ids

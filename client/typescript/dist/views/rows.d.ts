@@ -7,6 +7,14 @@
  */
 export function rowsOf(items: TimelineItem[], client: import("../client/client.js").Client, conversation: import("../model/conversation.js").Conversation, expireAt: import("./view.js").ExpireAt): Row[];
 /**
+ * Fetches what these rows quote, and the votes of their polls.
+ * @param {import("../client/client.js").Client} client
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {Row[]} rows
+ * @param {() => void} loaded
+ */
+export function loadMissing(client: import("../client/client.js").Client, conversation: import("../model/conversation.js").Conversation, rows: Row[], loaded: () => void): void;
+/**
  * A direct conversation needs no mark: a block stops its messages.
  * @template {{ sender: string, isDeleted: boolean }} Message
  * @param {Message} message
@@ -38,7 +46,11 @@ export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attach
 export type Blocked = {
     isBlocked?: boolean;
 };
-export type MessageRow = MessageItem & Blocked & {
+export type BuiltInTypes = {
+    poll?: import("./polls/index.js").Poll;
+    place?: import("./places.js").Place;
+};
+export type MessageRow = MessageItem & Blocked & BuiltInTypes & {
     quoted: Quoted | null;
     replyCount: number;
     isPinned: boolean;

@@ -1,4 +1,5 @@
-// Whom this user has blocked. Who has blocked this user is not told.
+// Whom this user has blocked. They are stored, so that their messages stay folded after a start without a network.
+// Who has blocked this user is not told.
 
 import { userText } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
@@ -10,15 +11,36 @@ const PAGES_MAX = 20;
 export class Blocks {
   #connection;
   #changed;
+  #store;
+  #key;
   /** @type {Set<string>} */
   #blocked = new Set();
 
   /**
-   * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void }} parts
+   * @param {{ connection: Pick<import("./connection.js").Connection, "request">, changed: () => void,
+   *   store?: import("../storage/store.js").Store, userKey?: string }} parts
    */
-  constructor({ connection, changed }) {
+  constructor({ connection, changed, store, userKey }) {
     this.#connection = connection;
     this.#changed = changed;
+    this.#store = store;
+    this.#key = `tertulia.blocks.${userKey}`;
+  }
+
+  /** What cannot be read comes with the next connection. */
+  async restore() {
+    try {
+      this.#blocked = new Set(JSON.parse((await this.#store?.get(this.#key)) ?? "[]"));
+    } catch {
+      this.#blocked = new Set();
+    }
+  }
+
+  #replace(/** @type {Set<string>} */ blocked) {
+    const text = JSON.stringify([...blocked]);
+    if (text !== JSON.stringify([...this.#blocked])) void this.#store?.set(this.#key, text);
+    this.#blocked = blocked;
+    this.#changed();
   }
 
   has(/** @type {string | number} */ userId) {
@@ -26,9 +48,8 @@ export class Blocks {
   }
 
   apply(/** @type {{ user_id: string, blocked: boolean }} */ { user_id: userId, blocked }) {
-    if (blocked) this.#blocked.add(userId);
-    else this.#blocked.delete(userId);
-    this.#changed();
+    const all = [...this.#blocked];
+    this.#replace(new Set(blocked ? [...all, userId] : all.filter((it) => it !== userId)));
   }
 
   /**
@@ -53,8 +74,7 @@ export class Blocks {
         if (!page.has_more) break;
         after = page.user_ids.at(-1);
       }
-      this.#blocked = all;
-      this.#changed();
+      this.#replace(all);
     } catch (error) {
       report("block:list", error);
     }

@@ -176,7 +176,7 @@ export class Core {
     /** Who is online: `presence.of(userId)`. */
     this.presence = new Presence({ connection, changed });
     /** Whom this user has blocked: `blocks.has(userId)`. */
-    this.blocks = new Blocks({ connection, changed });
+    this.blocks = new Blocks({ connection, changed, store, userKey: key });
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
     this.typing = new Typing({ connection, changed });
     this.sender = new Sender({
@@ -251,6 +251,7 @@ export class Core {
     for (const store of new Set(this.stores)) await store.extension?.prepare(userKey(this.userId));
     await this.outbox.load();
     await this.names.load();
+    await this.blocks.restore();
     await this.features.load();
     await this.plaintext.load();
     const { rev, snapshots } = (await this.cache?.load()) ?? { rev: 0, snapshots: [] };

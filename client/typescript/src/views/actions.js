@@ -2,6 +2,8 @@
 
 import { readersOf } from "../model/progress.js";
 import { typeOf } from "./content.js";
+import { placeOf } from "./places.js";
+import { pollFormOf } from "./polls/format.js";
 
 /** @import { Client, Conversation, MessageItem } from "../index.js" */
 /** @import { ContentRules } from "./content.js" */
@@ -16,7 +18,7 @@ export const MUTE_SECONDS = [3_600, 28_800, 604_800, Infinity];
  * Which actions a message allows.
  * @param {Client} client
  * @param {ConversationInfo} chat
- * @param {MessageItem} message
+ * @param {MessageItem & { poll?: import("./polls/index.js").Poll }} message
  * @param {ContentRules & { canWrite?: boolean }} [options] `canWrite` tells whether the screen has a composer that can send here
  */
 export function messageActions(client, chat, message, options = {}) {
@@ -27,16 +29,54 @@ export function messageActions(client, chat, message, options = {}) {
   // A custom message type does not show its text, and its data means nothing in another chat.
   const isPlain = !isDeleted && !typeOf(options, message);
   const isReadable = !isEncrypted || decryptState === "decrypted";
+  const vote = mayVote(chat, message);
   return {
     reply: isSent && canWrite,
-    react: isSent && (!readOnly || readOnly === "role"),
+    react: isSent && mayReact(chat),
+    vote,
+    closePoll: vote && mine,
     copy: isPlain && Boolean(message.text),
-    forward: isSent && isPlain && isReadable,
+    // A copy of a poll would have none of its votes.
+    forward: isSent && isPlain && isReadable && !pollFormOf(message),
     whoReacted: isSent && isMember && client.features.hasAppRules && message.reactions.length > 0,
     pin: isSent && (may.pin ?? may.change),
-    edit: isSent && canWrite && mine && isPlain && isReadable && message.text !== undefined,
+    edit: isSent && canWrite && mine && isPlain && isReadable && message.text !== undefined && !hasForm(message),
     delete: isSent && (mine ? conversation.isActive : may.moderate),
     report: isSent && !mine && !message.fromApp,
+  };
+}
+
+/** Those who may not write in a group can still react. */
+export const mayReact = (/** @type {Pick<ConversationInfo, "readOnly">} */ { readOnly }) =>
+  !readOnly || readOnly === "role";
+
+/**
+ * @param {Pick<ConversationInfo, "readOnly">} chat
+ * @param {MessageItem & { poll?: import("./polls/index.js").Poll }} message
+ */
+export const mayVote = (chat, { event, poll }) => event !== null && poll?.isClosed === false && mayReact(chat);
+
+const hasForm = (/** @type {MessageItem} */ message) => Boolean(pollFormOf(message) ?? placeOf(message));
+
+/** What an app can take out of the composer. */
+export const COMPOSER_FEATURES = /** @type {const} */ (["files", "voice", "emoji", "polls", "places"]);
+/** @typedef {(typeof COMPOSER_FEATURES)[number]} ComposerFeature */
+
+/**
+ * What the composer offers besides text. An encrypted chat has no polls and places, because the server would see their `custom`.
+ * @param {Client} client
+ * @param {Pick<ConversationInfo, "isGroup" | "isEncrypted">} chat
+ * @param {readonly string[]} [without] what the app has turned off
+ * @returns {Record<ComposerFeature, boolean>}
+ */
+export function composerOffers(client, { isGroup, isEncrypted }, without = []) {
+  const isOn = (/** @type {ComposerFeature} */ feature) => !without.includes(feature);
+  return {
+    files: isOn("files") && Boolean(client.files),
+    voice: isOn("voice") && Boolean(client.files),
+    emoji: isOn("emoji"),
+    polls: isOn("polls") && isGroup && !isEncrypted,
+    places: isOn("places") && !isEncrypted,
   };
 }
 
@@ -49,7 +89,7 @@ export function messageActions(client, chat, message, options = {}) {
  */
 export function mayForward(client, message, to) {
   const fits = message.attachments.length === 0 || client.isEncrypted(to) === message.isEncrypted;
-  return fits && to.isActive && !client.needsEncryption(to);
+  return fits && !(hasForm(message) && client.isEncrypted(to)) && to.isActive && !client.needsEncryption(to);
 }
 
 /**
@@ -86,14 +126,25 @@ export async function toggleReaction(client, conversation, message, emoji) {
  * @param {Conversation} conversation
  */
 export function conversationActions(client, conversation) {
-  const { exists, isGroup, isActive, isNotes, peerId, log } = conversation;
+  const { exists, isGroup, isActive, isMember, isNotes, peerId, log } = conversation;
   return {
     markUnread: conversation.unreadVisible === 0,
     clear: exists && client.features.hasAppRules && log.knownSeq > conversation.goneSeq,
     leave: isGroup && isActive,
+    remove: isGroup && !isMember,
     block: peerId !== null && !isNotes,
     report: !isNotes,
   };
+}
+
+/**
+ * Takes a group that the user is no longer in off the list, with its messages, on all of the user's devices.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export async function removeConversation(client, conversation) {
+  const seq = conversation.log.knownSeq;
+  await client.keep(conversation, { hidden_seq: seq, ...(client.features.hasAppRules && { cleared_seq: seq }) });
 }
 
 /** The value of `muted_until_ms` for one of `MUTE_SECONDS`. */

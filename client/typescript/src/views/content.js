@@ -9,7 +9,7 @@ import { hostOf, withoutControls } from "../text/index.js";
  */
 /**
  * An app's own kind of message. Each interface adds how it is drawn.
- * @typedef {{ preview: (data: any) => string, fromUsers?: boolean }} MessageTypeRules
+ * @typedef {{ preview: (data: any, message: Partial<MessageItem>) => string, fromUsers?: boolean }} MessageTypeRules
  */
 /**
  * How the content of messages is interpreted.
@@ -83,6 +83,20 @@ export function typeOf({ messageTypes = {} }, { appData, custom, isDeleted }) {
 }
 
 /**
+ * The data of one of the built-in types, which users and the back end can send. A message with files or a card is none, because
+ * they would be hidden.
+ * @param {Partial<MessageItem>} message
+ * @param {string} type
+ */
+export function dataOf({ appData, custom, isDeleted, attachments = [], uploads = [], link }, type) {
+  const hasMore = isDeleted || link || attachments.length + uploads.length > 0;
+  return hasMore ? undefined : [appData, custom].find((it) => it?.type === type);
+}
+
+/** What was typed or pasted into a field of one line. */
+export const oneLine = (/** @type {string} */ text) => text.replace(/[\s\p{Cc}]+/gu, " ").trim();
+
+/**
  * Empty if the message has no type, or data that its type cannot read.
  * @param {ContentRules} rules
  * @param {Partial<MessageItem>} message
@@ -90,7 +104,7 @@ export function typeOf({ messageTypes = {} }, { appData, custom, isDeleted }) {
 export function typedPreview(rules, message) {
   const typed = typeOf(rules, message);
   try {
-    return typed ? withoutControls(typed.type.preview(typed.data)) : "";
+    return typed ? withoutControls(typed.type.preview(typed.data, message)) : "";
   } catch {
     return "";
   }

@@ -3,8 +3,8 @@
 import { asError } from "../errors.js";
 import { revise } from "../model/revise.js";
 import { NO_MESSAGES } from "./messages.js";
-import { loadQuotes } from "./quotes.js";
-import { localDayOf, rowsOf } from "./rows.js";
+import { loadMissing, localDayOf, rowsOf } from "./rows.js";
+import { ThreadMarks } from "./seen.js";
 import { select } from "./view.js";
 
 /** @typedef {import("../client/client.js").Client} Client */
@@ -29,7 +29,7 @@ const CONTEXT_EVENTS = 25;
  * @param {string} thread id of the first message
  */
 export function threadView(client, id, thread) {
-  return excerptView(client, id, {
+  const view = excerptView(client, id, {
     thread,
     belongs: (event) => event.kind === "message" && (event.id === thread || event.thread === thread),
     isInWindow: ({ log }) => log.find(thread) !== null,
@@ -44,6 +44,8 @@ export function threadView(client, id, thread) {
       return { events: [...oldest.messages.filter((event) => event.id === thread), ...messages], nextSeq };
     },
   });
+  const { readSeq, markRead } = new ThreadMarks(client, id, () => view.getSnapshot().items);
+  return { ...view, readSeq, markRead };
 }
 
 /**
@@ -139,7 +141,7 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     const isOnline = client.state === "online";
     fetched.isLive &&= isOnline;
     if (!isWatched || !conversation) return;
-    loadQuotes(client, conversation, view.getSnapshot().items, view.refresh);
+    loadMissing(client, conversation, view.getSnapshot().items, view.refresh);
     if (isInWindow(conversation)) return;
     if ((isOnline && !fetched.isLive) || (!fetched.error && fetched.isOutdated)) void load("all");
   });

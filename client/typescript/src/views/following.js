@@ -1,7 +1,22 @@
-// Where a list of messages goes while the user has not scrolled away from its end.
+// Where a list of messages goes while the user has not scrolled away from its end, and which of its rows are drawn.
 
 /** @import { Client } from "../index.js" */
 /** @import { Row } from "./rows.js" */
+
+/** So many rows are drawn at once. */
+export const ROWS_MAX = 300;
+/** The drawn rows begin at a multiple of this, and at least so far above the first one in view. */
+const ROWS_STEP = 50;
+
+/**
+ * The rows to draw, for a list that does not recycle its rows.
+ * @param {Row[]} rows
+ * @param {number} index of the first row in view
+ */
+export function rowsAround(rows, index) {
+  const start = Math.max(0, Math.min(rows.length - ROWS_MAX, (Math.floor(index / ROWS_STEP) - 1) * ROWS_STEP));
+  return rows.slice(start, start + ROWS_MAX);
+}
 
 /** The newest event that a row stands for. */
 export const eventOfRow = (/** @type {Row} */ row) =>

@@ -5,13 +5,17 @@ export * from "./actions.js";
 export { composerView, hasDraftFiles } from "./composer/index.js";
 export { LinkDraft } from "./composer/link-draft.js";
 export { FILES_MAX } from "./composer/model.js";
-export * from "./content.js";
+export { cardPictureOf, fileKindOf, filesOf, isPhotoFile, typeOf, typedPreview, webHostOf } from "./content.js";
 export { conversationView, listView, unreadView } from "./conversations.js";
 export { isDeleted } from "./deleted.js";
 export { contextView, threadView } from "./excerpts.js";
 export * from "./following.js";
 export { lookUpView } from "./look-up.js";
 export { messagesView } from "./messages.js";
+export { pinnedBarView, pinsView } from "./pins.js";
+export { PLACE_NAME_LENGTH_MAX, mapsLinkOf, placeMessage } from "./places.js";
+export { POLL_LIMITS, pollMessage } from "./polls/format.js";
+export { closePoll, vote } from "./polls/index.js";
 export { messageOf } from "./quotes.js";
 export { localDayOf } from "./rows.js";
 export { share } from "./share.js";
@@ -29,11 +33,21 @@ export * from "./words/values.js";
 /** @typedef {import("./composer/types.js").ComposerState} ComposerState */
 /** @typedef {import("./composer/types.js").Suggestion} Suggestion */
 /** @typedef {import("./composer/index.js").ComposerView} ComposerView */
+/**
+ * @template {import("./content.js").MessageTypeRules} [Type=import("./content.js").MessageTypeRules]
+ * @typedef {import("./content.js").ContentRules<Type>} ContentRules
+ */
+/** @typedef {import("./content.js").ShownFile} ShownFile */
 /** @typedef {import("./conversations.js").ConversationInfo} ConversationInfo */
 /** @typedef {import("./conversations.js").ConversationList} ConversationList */
 /** @typedef {import("./conversations.js").ConversationRow} ConversationRow */
 /** @typedef {import("./look-up.js").LookUpState} LookUpState */
 /** @typedef {import("./messages.js").Messages} Messages */
+/** @typedef {import("./pins.js").PinnedBar} PinnedBar */
+/** @typedef {import("./places.js").Place} Place */
+/** @typedef {import("./places.js").Position} Position */
+/** @typedef {import("./polls/count.js").PollOption} PollOption */
+/** @typedef {import("./polls/index.js").Poll} Poll */
 /** @typedef {import("./rows.js").MessageRow} MessageRow */
 /** @typedef {import("./rows.js").Quoted} Quoted */
 /** @typedef {import("./rows.js").RepliesRow} RepliesRow */

@@ -2,8 +2,10 @@
 
 import { IDLE_EVENTS_MAX } from "../client/client.js";
 import { CommandError } from "../errors.js";
-import { loadQuotes, quotesOf } from "./quotes.js";
-import { foldLines, foldThreads, localDayOf, rowsOf } from "./rows.js";
+import { isCounted } from "../model/summary.js";
+import { ROWS_MAX, eventOfRow } from "./following.js";
+import { quotesOf } from "./quotes.js";
+import { foldLines, foldThreads, loadMissing, localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -30,8 +32,8 @@ const PAGES_MAX = 10;
  */
 export function messagesView(client, id, { threads = "folded", lines = "each", dayOf = localDayOf } = {}) {
   const unreachable = new CommandError({ code: "lost", message: "the messages could not be fetched", retryable: true });
-  /** @type {number | null} */
-  let unreadFromNo = null;
+  /** @type {number | null} the read mark at which the unread line is */
+  let lineSeq = null;
   /** The unread line goes above the messages that arrived while the user was away, and then stays there. */
   let isLineFixed = false;
   /** @type {number | null} the start of the window when the page before it failed */
@@ -45,8 +47,9 @@ export function messagesView(client, id, { threads = "folded", lines = "each", d
     const conversation = client.conversation(id);
     if (!conversation) return { ...NO_MESSAGES, isLoading: !client.isSynced && !client.stoppedBy };
     const { unread, isMember, log, loadingOlder } = conversation;
-    if (!isLineFixed && unread > 0) unreadFromNo = conversation.readNo;
+    if (!isLineFixed && unread > 0) lineSeq = conversation.readSeq;
     isLineFixed = !client.isInBackground && (isLineFixed || unread > 0 || client.isCaughtUp);
+    const unreadFromNo = lineSeq === null ? null : messageNoAt(log, lineSeq);
     const items = [...client.timeline(conversation, dayOf, unreadFromNo), ...client.streams.in(conversation)];
     const all = rowsOf(items, client, conversation, expireAt);
     const rows = lines === "folded" ? foldLines(all, client.userId) : all;
@@ -71,7 +74,7 @@ export function messagesView(client, id, { threads = "folded", lines = "each", d
     const isBack = !wasOnline && client.state === "online";
     wasOnline = client.state === "online";
     if (isBack && failedAtSeq === conversation?.log.firstSeq) void loadOlder();
-    if (conversation) loadQuotes(client, conversation, view.getSnapshot().items, view.refresh);
+    if (conversation) loadMissing(client, conversation, view.getSnapshot().items, view.refresh);
   });
 
   async function loadOlder() {
@@ -109,5 +112,26 @@ export function messagesView(client, id, { threads = "folded", lines = "each", d
     return view.getSnapshot().items.find((row) => row.type === "message" && row.event?.id === messageId)?.key ?? null;
   }
 
-  return { ...view, loadOlder, locate, reach };
+  /** Forgets the oldest messages if there are many, and they are read. Call it while the list is at its end. */
+  function trim() {
+    const [conversation, { items }] = [client.conversation(id), view.getSnapshot()];
+    if (!conversation || conversation.viewers > 1 || items.length <= 2 * ROWS_MAX) return;
+    const [first] = items.slice(-ROWS_MAX).flatMap((row) => (row.type === "message" && eventOfRow(row)) || []);
+    if (!first || first.message_no > conversation.readNo) return;
+    conversation.log.trim(conversation.log.lastSeq + 1 - first.seq);
+    view.refresh();
+  }
+
+  return { ...view, loadOlder, locate, reach, trim };
+}
+
+/**
+ * The `message_no` at an event, as far as the window shows it. The count of read messages is no substitute: it includes later ones
+ * that were sent in the user's name.
+ * @param {Conversation["log"]} log
+ * @param {number} seq
+ */
+function messageNoAt({ events, firstSeq }, seq) {
+  const next = events[Math.max(0, seq + 1 - firstSeq)];
+  return next ? next.message_no - Number(isCounted(next)) : (events.at(-1)?.message_no ?? 0);
 }

@@ -1,4 +1,4 @@
-// Single messages before the client's window of the log, by id: those that are quoted, or that a draft answers.
+// Single messages before the client's window of the log, by id: those that are quoted or pinned, or that a draft answers.
 
 import { asError } from "../errors.js";
 import { timed } from "../model/disappear.js";
@@ -52,10 +52,16 @@ class Quotes {
     const entry = held ? undefined : this.#entry(id);
     if (!entry?.event || entry.event.seq <= Math.max(goneSeq, joinedSeq - 1)) return held;
     for (const event of this.#log.events.slice(Math.max(0, entry.asOf + 1 - this.#log.firstSeq))) {
-      if (event.message_id === id && event.kind !== "reaction") entry.event = revise(entry.event, event, "");
+      if (event.message_id === id) entry.event = revise(entry.event, event, this.#client.userId);
     }
     entry.asOf = Math.max(entry.asOf, this.#log.lastSeq);
     return (entry.event = timed(entry.event, { me: this.#client.userId, readNo, nowMs: Date.now() }));
+  }
+
+  /** Whether the server has answered that the user cannot read it. */
+  isUnreadable(/** @type {string} */ id) {
+    const entry = this.#entry(id);
+    return Boolean(entry?.isConfirmed && !entry.event);
   }
 
   /**
@@ -122,16 +128,4 @@ export function messageOf(client, conversation, id, loaded) {
   if (loaded) quotes.want([id], loaded);
   const event = quotes.find(id);
   return (event && client.excerpt(conversation, [event]).find((item) => item.type === "message")) ?? null;
-}
-
-/**
- * Fetches what these rows quote.
- * @param {Client} client
- * @param {Conversation} conversation
- * @param {import("./rows.js").Row[]} rows
- * @param {() => void} loaded
- */
-export function loadQuotes(client, conversation, rows, loaded) {
-  const ids = rows.flatMap((row) => (row.type === "message" && row.quote ? row.quote.id : []));
-  quotesOf(client, conversation).want(ids, loaded);
 }

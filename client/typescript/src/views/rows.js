@@ -3,13 +3,17 @@
 import { usualType } from "../files/media-types.js";
 import { mentionsUser } from "../model/mentions.js";
 import { isComingOrGoing } from "../model/timeline.js";
+import { placeOf } from "./places.js";
+import { pollFields } from "./polls/index.js";
+import { votesOf } from "./polls/votes.js";
 import { messageOf, quotesOf } from "./quotes.js";
 
 /** @typedef {import("../model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("../model/timeline.js").TimelineItem} TimelineItem */
 /** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState"> & Blocked} Quoted */
 /** @typedef {{ isBlocked?: boolean }} Blocked `isBlocked`: it is in a group, and the user has blocked its sender */
-/** @typedef {MessageItem & Blocked & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
+/** @typedef {{ poll?: import("./polls/index.js").Poll, place?: import("./places.js").Place }} BuiltInTypes */
+/** @typedef {MessageItem & Blocked & BuiltInTypes & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
 /**
  * Consecutive replies in a thread whose first message is not right above them.
  * @typedef {{ type: "replies", key: string, atMs: number, thread: string, count: number, last: MessageItem }} RepliesRow
@@ -44,16 +48,37 @@ export function rowsOf(items, client, conversation, expireAt) {
 
   return items.map((item) => {
     if (item.type !== "message") return item;
-    const { event, quote } = item;
+    const [{ event, quote }, place] = [item, placeOf(item)];
     if (event) above.set(event.id, item);
     return {
       ...withBlock(withUsualTypes(item), client, conversation),
       ...(quote ? quoting(quote.id) : { quoted: null }),
+      ...pollFields(client, conversation, item),
+      ...(place && { place }),
       replyCount: event?.replies?.count ?? 0,
       isPinned: event !== null && pinned.has(event.id),
       mentionsMe: event !== null && mentionsUser(event, client.userId),
     };
   });
+}
+
+/**
+ * Fetches what these rows quote, and the votes of their polls.
+ * @param {import("../client/client.js").Client} client
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {Row[]} rows
+ * @param {() => void} loaded
+ */
+export function loadMissing(client, conversation, rows, loaded) {
+  const messages = rows.filter((row) => row.type === "message");
+  quotesOf(client, conversation).want(
+    messages.flatMap((it) => it.quote?.id ?? []),
+    loaded,
+  );
+  votesOf(client, conversation).want(
+    messages.flatMap((it) => (it.poll?.isProvisional && it.seq) || []),
+    loaded,
+  );
 }
 
 /**

@@ -5,6 +5,23 @@
  */
 export function suggestionsFor(client: Client, group: Conversation, typed: string): import("./types.js").Suggestion[];
 /**
+ * Fetches more names of a large group if there are few suggestions. Resolves with whether there are more names now.
+ * @param {Client} client
+ * @param {Conversation} group
+ * @param {string} typed
+ * @param {string[]} picked
+ */
+export function searchFurther(client: Client, group: Conversation, typed: string, picked: string[]): Promise<boolean>;
+/**
+ * Looks for the names in a text that are not known yet in a large group, for a moment. `undefined` if there are none.
+ * @param {Client} client
+ * @param {Conversation} group
+ * @param {string} text
+ * @param {MentionOptions} options
+ * @returns {Promise<unknown> | undefined}
+ */
+export function searchNames(client: Client, group: Conversation, text: string, options: MentionOptions): Promise<unknown> | undefined;
+/**
  * "@Ana María" does not mention Ana. Of members with the same name, it means those that the user has picked.
  * @param {Client} client
  * @param {Conversation} group

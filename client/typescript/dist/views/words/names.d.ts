@@ -9,8 +9,9 @@ export function nameOf(client: Names, t: Words, id: string): string;
  * @param {Names} client
  * @param {Words} t
  * @param {readonly string[]} ids
+ * @param {number} [max] more names than this become a number
  */
-export function namesOf(client: Names, t: Words, ids: readonly string[]): string;
+export function namesOf(client: Names, t: Words, ids: readonly string[], max?: number): string;
 /**
  * @param {Words} t
  * @param {Titled} chat

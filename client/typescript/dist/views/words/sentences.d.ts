@@ -16,6 +16,15 @@ export function fileLabelOf(t: Words, file: import("../content.js").ShownFile): 
  */
 export function summaryOf(t: Words, message: Summarised): string;
 /**
+ * The line below a poll's question, and what else the user must know about it.
+ * @param {Words} t
+ * @param {import("../polls/index.js").Poll} poll
+ */
+export function pollTexts(t: Words, { multiple, isClosed, voterCount, isProvisional, isLate, hasPlainVotes }: import("../polls/index.js").Poll): {
+    status: string;
+    note: string;
+};
+/**
  * What precedes the summary of a conversation's newest message, or stands in for it.
  * @param {Names} client
  * @param {Words} t
@@ -45,6 +54,11 @@ export function lineText(client: Names, t: Words, { event, events }: {
  * @param {unknown} error or the `reason` of something that was not sent
  */
 export function errorText(t: Words, error: unknown): string;
+export function votersText(client: Names, t: Words, { voters }: import("../polls/count.js").PollOption): string;
+export function pinnedTexts(t: Words, { message, number, count }: import("../pins.js").PinnedBar): {
+    title: string;
+    text: string;
+};
 export type Summarised = Partial<MessageItem> & {
     isBlocked?: boolean;
 };

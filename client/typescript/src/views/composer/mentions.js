@@ -1,7 +1,10 @@
 // Supplies a group's members to the mention rules of `tertulia-client/text`.
 
+import { sleep } from "../../client/patience.js";
 import { APP_ID } from "../../model/ids.js";
-import { findMentions, suggestMentions } from "../../text/index.js";
+import { findMentions, fold, suggestMentions } from "../../text/index.js";
+import { SUGGESTIONS_MAX } from "../../text/mentions.js";
+import { directoryOf } from "./directory.js";
 
 /** @import { Client, Content, Conversation, MessageItem } from "../../index.js" */
 /** @typedef {{ picked: string[], markup: boolean }} MentionOptions */
@@ -10,16 +13,24 @@ import { findMentions, suggestMentions } from "../../text/index.js";
 /** A sign with the word after it, which may be the start of a longer name. */
 const TYPED = /[@＠][\p{L}\p{M}\p{N}]+/gu;
 
+/** More words after an `@` are not looked for in a large group. */
+const NAME_WORDS_MAX = 3;
+/** A message waits so long for a name in a large group. */
+const SEARCH_MS = 3_000;
+
 /**
  * @param {Client} client
  * @param {Conversation} group
+ * @param {import("./directory.js").Person[]} [found] in a large group's directory
  * @param {string[]} [picked] may be members that are not loaded
  * @returns {import("./types.js").Suggestion[]}
  */
-function mentionable(client, group, picked = []) {
-  const people = [...new Set([...picked, ...membersOf(group)])].map((userId) => {
+function mentionable(client, group, found = [], picked = []) {
+  const listed = new Map(found.map((it) => [it.userId, it]));
+  const people = [...new Set([...picked, ...membersOf(group), ...listed.keys()])].map((userId) => {
     const profile = client.profileOf(userId);
-    return { userId, name: profile?.name ?? userId, avatarUrl: profile?.avatar_url };
+    if (profile?.name) return { userId, name: profile.name, avatarUrl: profile.avatar_url };
+    return listed.get(userId) ?? { userId, name: userId, avatarUrl: profile?.avatar_url };
   });
   const mayMentionAll = group.mayAs(group.settings.who_mentions_all);
   return mayMentionAll ? [...people, { userId: null, name: "all", avatarUrl: undefined }] : people;
@@ -38,8 +49,50 @@ function membersOf(/** @type {Conversation} */ { isGroup, members, hasMoreMember
  * @param {string} typed
  */
 export function suggestionsFor(client, group, typed) {
-  const others = mentionable(client, group).filter(({ userId }) => userId !== client.userId);
-  return suggestMentions(others, typed);
+  const people = mentionable(client, group, directoryOf(client, group)?.suggest(typed));
+  return suggestMentions(
+    people.filter(({ userId }) => userId !== client.userId),
+    typed,
+  );
+}
+
+/**
+ * Fetches more names of a large group if there are few suggestions. Resolves with whether there are more names now.
+ * @param {Client} client
+ * @param {Conversation} group
+ * @param {string} typed
+ * @param {string[]} picked
+ */
+export async function searchFurther(client, group, typed, picked) {
+  const directory = directoryOf(client, group);
+  if (!directory?.hasMore || !typed || typed.split(/\s+/).length > NAME_WORDS_MAX) return false;
+  const isChosen = picked.some((id) => fold(typed).startsWith(`${fold(client.nameOf(id) ?? id)} `));
+  return !isChosen && suggestionsFor(client, group, typed).length < SUGGESTIONS_MAX && directory.load();
+}
+
+/**
+ * Looks for the names in a text that are not known yet in a large group, for a moment. `undefined` if there are none.
+ * @param {Client} client
+ * @param {Conversation} group
+ * @param {string} text
+ * @param {MentionOptions} options
+ * @returns {Promise<unknown> | undefined}
+ */
+export function searchNames(client, group, text, options) {
+  const words = text.match(/(?:^|[\s(])[@＠][\p{L}\p{M}\p{N}]+/gu)?.map((it) => fold(it).split("@")[1]) ?? [];
+  const directory = words.length > 0 ? directoryOf(client, group) : undefined;
+  if (!directory) return undefined;
+  const lacksName = () => {
+    const people = mentionable(client, group, directory.namedIn(text), options.picked);
+    const names = people.map((it) => fold(it.name)).filter((name) => fold(text).includes(`@${name}`));
+    return directory.hasMore && words.some((word) => word !== "all" && !names.some((name) => name.startsWith(word)));
+  };
+  if (!lacksName()) return undefined;
+  const endMs = Date.now() + SEARCH_MS;
+  const search = async () => {
+    while ((await directory.load()) && Date.now() < endMs && lacksName());
+  };
+  return Promise.race([search(), sleep(SEARCH_MS)]);
 }
 
 /**
@@ -52,7 +105,8 @@ export function suggestionsFor(client, group, typed) {
  */
 export function mentionsOf(client, group, text, options) {
   if (!/[@＠]/.test(text)) return {};
-  return findMentions(text, mentionable(client, group, options.picked), { ...options, sender: client.userId });
+  const people = mentionable(client, group, directoryOf(client, group)?.namedIn(text), options.picked);
+  return findMentions(text, people, { ...options, sender: client.userId });
 }
 
 /**

@@ -6,7 +6,7 @@ import { isDeleted } from "../deleted.js";
 import { messageOf } from "../quotes.js";
 import { select } from "../view.js";
 import { Draft, emptyInput, joined, targetIdOf } from "./draft.js";
-import { mentionsAfterEdit, mentionsOf, suggestionsFor } from "./mentions.js";
+import { mentionsAfterEdit, mentionsOf, searchFurther, searchNames, suggestionsFor } from "./mentions.js";
 
 /** @import { Client, Content, Conversation, MessageItem, NewFile, NewMessage } from "../../index.js" */
 /** @import { Input } from "./draft.js" */
@@ -41,9 +41,10 @@ export class ComposerModel {
   #typingTimer;
   /** The draft could not be saved, because the client did not have the conversation yet. */
   #awaitsConversation = false;
+  #isSearching = false;
   /** @type {WeakMap<ComposerFile, Promise<NewFile>>} */
   #prepared = new WeakMap();
-  /** @type {Input[]} messages whose files are being prepared, and those that were sent after them */
+  /** @type {Input[]} messages whose files or mentions are being prepared, and those that were sent after them */
   #waiting = [];
   /** @type {Promise<unknown>} settles once the last of them is with the client */
   #lastTurn = Promise.resolve();
@@ -64,7 +65,8 @@ export class ComposerModel {
       (isWatched) => {
         this.isWatched = isWatched;
         if (this.#awaitsConversation || (this.#timer && (!isWatched || client.isInBackground))) this.save();
-        if (!isWatched) this.#sendTyping(false);
+        if (isWatched) void this.#searchNames();
+        else this.#sendTyping(false);
       },
     );
   }
@@ -202,6 +204,19 @@ export class ComposerModel {
     this.#prepared.set(file, prepared);
   }
 
+  /** In a large group, names are fetched while a mention is being typed. */
+  async #searchNames() {
+    if (this.#isSearching) return;
+    this.#isSearching = true;
+    for (let conversation; (conversation = this.#conversation) && this.isWatched; this.view.refresh()) {
+      const { text, picked } = this.#input;
+      const typed = typedMention(text, this.#cursor);
+      if (!typed || !conversation.hasMoreMembers) break;
+      if (!(await searchFurther(this.#client, conversation, typed, picked))) break;
+    }
+    this.#isSearching = false;
+  }
+
   #sendTyping(/** @type {boolean} */ isTyping) {
     clearTimeout(this.#typingTimer);
     if (isTyping && this.isWatched) this.#typingTimer = setTimeout(() => this.#sendTyping(false), TYPING_PAUSE_MS);
@@ -264,8 +279,9 @@ export class ComposerModel {
       const content = { content: text || undefined, ...(custom && { custom }) };
       if (!edited?.event) {
         const place = { reply_to: targetIdOf(input), thread: this.#thread };
-        const mentions = mentionsOf(client, conversation, text, options);
-        await this.#inTurn(conversation, input, { ...content, ...mentions, ...(link && { link }), ...place });
+        const mentions = () => mentionsOf(client, conversation, text, options);
+        const message = () => ({ ...content, ...mentions(), ...(link && { link }), ...place });
+        await this.#inTurn(conversation, input, message, searchNames(client, conversation, text, options));
       } else if (custom || text !== (edited.text ?? "")) {
         const mentions = mentionsAfterEdit(client, conversation, edited, text, options);
         await client.edit(conversation, edited.event, {
@@ -282,26 +298,28 @@ export class ComposerModel {
   }
 
   /**
-   * Sends once the input's files are prepared. A later message waits too, or a text would overtake the video before it.
+   * Sends once the input's files are prepared, and `search` has ended. A later message waits too, or a text would overtake the video before it.
    * @param {Conversation} conversation
    * @param {Input} input
-   * @param {NewMessage} message
+   * @param {() => NewMessage} message
+   * @param {Promise<unknown>} [search]
    */
-  async #inTurn(conversation, input, message) {
+  async #inTurn(conversation, input, message, search) {
     const send = async (/** @type {NewFile[]} */ files) => {
       const tempId = this.#client.newTempId();
       await this.#client
-        .send(conversation, { ...message, ...(files.length > 0 && { files }) }, { tempId })
+        .send(conversation, { ...message(), ...(files.length > 0 && { files }) }, { tempId })
         .catch((error) => {
           // A message that only the storage has refused is sent all the same.
           if (!this.#client.outgoing(conversation).some(({ data }) => data.temp_id === tempId)) throw error;
         });
     };
-    if (this.#waiting.length === 0 && !input.files.some((it) => this.#prepared.has(it))) return send(input.files);
+    const isReady = !search && !input.files.some((it) => this.#prepared.has(it));
+    if (isReady && this.#waiting.length === 0) return send(input.files);
     this.#waiting.push(input);
     this.save();
     const files = Promise.all(input.files.map((it) => this.#prepared.get(it) ?? it));
-    const turn = Promise.allSettled([this.#lastTurn, files]).then(() => files.then(send));
+    const turn = Promise.allSettled([this.#lastTurn, files, search]).then(() => files.then(send));
     this.#lastTurn = turn;
     return turn.finally(() => (this.#waiting = this.#waiting.filter((it) => it !== input)));
   }
@@ -313,7 +331,7 @@ export class ComposerModel {
     const { target, storedTarget } = this.#draft.input;
     const place = { reply_to: targetIdOf(this.#draft.input), thread: this.#thread };
     Object.assign(this.#draft.input, { target: null, storedTarget: undefined });
-    const write = () => this.#inTurn(conversation, emptyInput(), { ...place, ...content });
+    const write = () => this.#inTurn(conversation, emptyInput(), () => ({ ...place, ...content }));
     return this.#attempt(conversation, write, () => {
       if (!this.#draft.input.target) Object.assign(this.#draft.input, { target, storedTarget });
     });

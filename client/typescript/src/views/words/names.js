@@ -10,8 +10,6 @@ import { withoutControls } from "../../text/index.js";
  *   "id" | "title" | "subtitle" | "isTitleLoading" | "isNotes" | "isGroup" | "peerId" | "avatarUrl">} Titled
  */
 
-/** More names than this become a number. */
-const NAMES_MAX = 4;
 /** Stands for a name that is on its way, so that the app's ids do not show meanwhile. */
 const LOADING = "…";
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\ufb1d-\ufdff\ufe70-\ufefc]/;
@@ -52,10 +50,11 @@ export const senderOf = (client, t, id) => (id === client.userId ? t.you : nameO
  * @param {Names} client
  * @param {Words} t
  * @param {readonly string[]} ids
+ * @param {number} [max] more names than this become a number
  */
-export function namesOf(client, t, ids) {
+export function namesOf(client, t, ids, max = 4) {
   const sorted = [...ids.filter((id) => id !== client.userId), ...ids.filter((id) => id === client.userId)];
-  const shown = sorted.length > NAMES_MAX ? sorted.slice(0, NAMES_MAX - 1) : sorted;
+  const shown = sorted.length > max ? sorted.slice(0, max - 1) : sorted;
   // Only English has one form of "you" for every place in a sentence.
   const names = shown.map((id) => (id === client.userId && t.you === "You" ? "you" : isolated(nameOf(client, t, id))));
   const last = sorted.length > shown.length ? t.others(sorted.length - shown.length) : (names.pop() ?? "");

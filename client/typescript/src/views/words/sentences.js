@@ -3,7 +3,9 @@
 import { APP_ID } from "../../model/ids.js";
 import { plainText, truncate, withoutControls } from "../../text/index.js";
 import { fileKindOf, filesOf, isPhotoFile, typedPreview } from "../content.js";
-import { isolated, nameOf, namesOf } from "./names.js";
+import { placeOf } from "../places.js";
+import { pollFormOf } from "../polls/format.js";
+import { isolated, nameOf, namesOf, senderOf } from "./names.js";
 
 /** @import { CommandError, Event, MessageItem } from "../../index.js" */
 /** @import { Names } from "./names.js" */
@@ -11,6 +13,7 @@ import { isolated, nameOf, namesOf } from "./names.js";
 /** @typedef {Partial<MessageItem> & { isBlocked?: boolean }} Summarised */
 
 const SUMMARY_CHARACTERS_MAX = 160;
+const VOTERS_MAX = 200;
 
 /**
  * What stands in for a message that cannot be read; empty for any other.
@@ -43,17 +46,49 @@ export function fileLabelOf(t, file) {
  * @param {Summarised} message
  */
 export function summaryOf(t, message) {
-  const [file] = filesOf(message);
+  const [[file], poll, place] = [filesOf(message), pollFormOf(message), placeOf(message)];
   const text =
     (message.isBlocked && t.blockedMessage) ||
     placeholderOf(t, message) ||
     typedPreview(t.content, message) ||
+    (poll && `📊 ${poll.question}`) ||
+    (place && `📍 ${place.name || t.place}`) ||
     plainText(message.text ?? "", t.content) ||
     withoutControls(message.link?.title ?? "") ||
     (file ? fileLabelOf(t, file) : t.message);
   const start = truncate(text, SUMMARY_CHARACTERS_MAX);
   return start === text ? text : `${start}…`;
 }
+
+/**
+ * The line below a poll's question, and what else the user must know about it.
+ * @param {Words} t
+ * @param {import("../polls/index.js").Poll} poll
+ */
+export function pollTexts(t, { multiple, isClosed, voterCount, isProvisional, isLate, hasPlainVotes }) {
+  const state = isClosed ? t.pollClosed : multiple ? t.chooseSeveral : t.chooseOne;
+  const notes = [isProvisional && t.provisionalResult, isLate && t.lateVote, hasPlainVotes && t.plainVotes];
+  return { status: `${state} · ${t.voters(voterCount)}`, note: notes.filter(Boolean).join(" ") };
+}
+
+/**
+ * Who has chosen an option.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {import("../polls/count.js").PollOption} option
+ */
+export const votersText = (client, t, { voters }) =>
+  voters.length === 1 ? isolated(senderOf(client, t, voters[0])) : namesOf(client, t, voters, VOTERS_MAX);
+
+/**
+ * The two lines of the bar with a pinned message.
+ * @param {Words} t
+ * @param {import("../pins.js").PinnedBar} bar
+ */
+export const pinnedTexts = (t, { message, number, count }) => ({
+  title: count > 1 ? `${t.pinned} · ${t.position(number, count)}` : t.pinned,
+  text: message ? summaryOf(t, message) : t.earlierMessage,
+});
 
 /**
  * What precedes the summary of a conversation's newest message, or stands in for it.

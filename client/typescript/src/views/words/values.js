@@ -34,6 +34,9 @@ export const TEXT_VALUES = {
   delayed: time,
   position: (/** @type {number} */ number, /** @type {number} */ count) => ({ number, count }),
   reaction: (/** @type {string} */ emoji, /** @type {number} */ count) => ({ emoji, count }),
+  voters: count,
+  votes: count,
+  pollOption: (/** @type {number} */ number) => ({ number }),
   readBy: (/** @type {string} */ names) => ({ names }),
   replyingTo: actor,
   remove: (/** @type {string} */ name) => ({ name }),
@@ -61,7 +64,8 @@ export const TEXT_VALUES = {
 /** @typedef {{ [Key in keyof typeof TEXT_VALUES]: (...values: Parameters<(typeof TEXT_VALUES)[Key]>) => string }} Sentences */
 /**
  * @typedef {"you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage"
- *   | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint"} Label
+ *   | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint"
+ *   | "earlierMessage" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "plainVotes"} Label
  */
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.

@@ -1,0 +1,87 @@
+// A poll's result, from its reactions in the order of the log. Pure.
+//
+// The server's counts of reactions cannot give it: they include a person's replaced vote until it is removed, and votes after the close.
+
+import { CLOSING, reactionKey } from "./format.js";
+
+/** @import { Event, Reaction } from "../../index.js" */
+/** @import { PollForm } from "./format.js" */
+/** A reaction to the poll, or a merge of two accounts. @typedef {Pick<Event, "sender_id" | "emoji" | "change" | "merged">} VoteEvent */
+/**
+ * @typedef {object} PollOption
+ * @property {string} text
+ * @property {number} count
+ * @property {number} share of the voters, from 0 to 1
+ * @property {string[]} voters their ids; empty while the result is provisional
+ * @property {boolean} isChosen by the user
+ * @property {string} reaction what a vote for it is sent as
+ * @property {boolean} hasReacted the user has that reaction, whether it counts or not
+ */
+/**
+ * @typedef {object} PollResult
+ * @property {string} question
+ * @property {boolean} multiple
+ * @property {PollOption[]} options
+ * @property {number} voterCount
+ * @property {boolean} isClosed
+ * @property {boolean} isLate the user has voted after the close
+ * @property {boolean} isProvisional these are the server's counts of reactions, because the events are not here
+ */
+
+/**
+ * @param {PollForm} form
+ * @param {VoteEvent[]} events all since the poll
+ * @param {{ author: string, me: string }} people
+ * @returns {PollResult}
+ */
+export function countVotes(form, events, { author, me }) {
+  /** @type {Map<string, number[]>} each person's options, the last one at the end */
+  const votes = new Map();
+  /** @type {Map<string, string>} an account → the one that it was merged into */
+  const mergedInto = new Map();
+  let [isClosed, isLate] = [false, false];
+  for (const { sender_id: person, emoji = "", change, merged } of events) {
+    const [isAdded, key] = [change !== "remove", reactionKey(emoji)];
+    const index = form.options.findIndex((it) => it.reaction === key);
+    if (merged) {
+      for (const [from, into] of mergedInto) if (into === merged.from) mergedInto.set(from, merged.into);
+      mergedInto.set(merged.from, merged.into);
+    } else if (isClosed) {
+      isLate ||= person === me && isAdded && index >= 0;
+    } else if (index >= 0) {
+      const others = votes.get(person)?.filter((it) => it !== index) ?? [];
+      votes.set(person, isAdded ? [...others, index] : others);
+    } else {
+      isClosed = key === CLOSING && isAdded && (person === author || person === mergedInto.get(author));
+    }
+  }
+  // One person has one vote: that of the account that remains, if it has any.
+  for (const [from, into] of mergedInto) if (votes.has(into)) votes.delete(from);
+
+  const voters = form.options.map(() => /** @type {string[]} */ ([]));
+  const cast = [...votes].filter(([, indexes]) => indexes.length > 0);
+  for (const [person, indexes] of cast) for (const it of indexes.slice(form.multiple ? 0 : -1)) voters[it].push(person);
+  const options = form.options.map((option, index) => ({
+    ...{ ...option, voters: voters[index], count: voters[index].length },
+    share: voters[index].length / (cast.length || 1),
+    isChosen: voters[index].includes(me),
+    hasReacted: votes.get(me)?.includes(index) ?? false,
+  }));
+  return { ...form, options, voterCount: cast.length, isClosed, isLate, isProvisional: false };
+}
+
+/**
+ * @param {PollForm} form
+ * @param {Reaction[]} reactions
+ * @returns {PollResult}
+ */
+export function estimateVotes(form, reactions) {
+  const find = (/** @type {string} */ key) => reactions.find((it) => reactionKey(it.emoji) === key);
+  const counts = form.options.map((it) => find(it.reaction)?.count ?? 0);
+  const voterCount = form.multiple ? Math.max(...counts) : counts.reduce((sum, it) => sum + it);
+  const options = form.options.map((option, index) => {
+    const [count, mine] = [counts[index], find(option.reaction)?.mine ?? false];
+    return { ...option, voters: [], count, share: count / (voterCount || 1), isChosen: mine, hasReacted: mine };
+  });
+  return { ...form, options, voterCount, isClosed: Boolean(find(CLOSING)), isLate: false, isProvisional: true };
+}

@@ -1,0 +1,229 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import {
+  closePoll,
+  composerOffers,
+  conversationView,
+  mapsLinkOf,
+  messageActions,
+  messagesView,
+  pinnedBarView,
+  pinsView,
+  placeMessage,
+  pollMessage,
+  vote,
+} from "../src/views/index.js";
+import { placeOf } from "../src/views/places.js";
+import { countVotes } from "../src/views/polls/count.js";
+import { CLOSING, pollFormOf } from "../src/views/polls/format.js";
+import { ok, stage } from "./support/app.mjs";
+import { ANA, BRUNO, CONVERSATION, ME } from "./support/events.mjs";
+import { until } from "./support/server.mjs";
+
+const itemOf = ({ content, custom }) => ({ text: content, custom });
+const lunch = (multiple) => pollMessage({ question: "Lunch?", options: ["Pizza", "Salad", "Soup"], multiple });
+const votersOf = (poll) => poll.options.map((it) => it.voters);
+
+/** A group with Ana's poll. `open` gives a client that shows it. */
+async function withPoll(t, multiple = false) {
+  const it = await stage(t);
+  const log = it.server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
+  const { id, seq } = it.server.commit(log, ANA, lunch(multiple));
+  const about = { kind: "reaction", message_id: id, message_seq: seq };
+  const react = (user, emoji, change = "add") => it.server.commit(log, user, { ...about, emoji, change });
+  it.answers["thread:get"] = ({ message_id }) => ok({ messages: log.events.filter((it) => it.id === message_id) });
+  const open = async () => {
+    const client = await it.connect(await it.open({ cache: null }));
+    await until("the group", () => client.conversation(CONVERSATION));
+    const conversation = client.conversation(CONVERSATION);
+    client.show(conversation);
+    await until("the events", () => conversation.log.lastSeq === log.events.length);
+    const row = () =>
+      messagesView(client, CONVERSATION)
+        .getSnapshot()
+        .items.find((it) => it.poll);
+    const settled = async () => {
+      await until("the outbox", () => client.unsent.length === 0);
+      await client.request("ping");
+    };
+    return { client, conversation, row, settled };
+  };
+  const pin = (...messages) => {
+    const pinned = messages.map((it) => ({ message_id: it.id, message_seq: it.seq }));
+    it.server.commit(log, ANA, { kind: "updated", settings: { seq: log.events.length + 1, pinned } });
+  };
+  return { ...it, log, react, open, pin };
+}
+
+test("a poll's words are its text, and what was typed comes back", () => {
+  const options = [" *a*\tb ", "", "2. ❤️", "語".repeat(100)];
+  const message = pollMessage({ question: "One\r\ntwo?", options, multiple: true });
+  assert.deepEqual(message.custom, { type: "tertulia.poll", multiple: true });
+  const form = pollFormOf(itemOf(message));
+  assert.deepEqual([form.question, ...form.options.map((it) => it.text)], ["One two?", "*a* b", "2. ❤️", options[3]]);
+  assert.deepEqual(
+    form.options.map((it) => it.reaction),
+    ["1. *a* b", "2. 2. ❤", `3. ${"語".repeat(20)}`],
+  );
+  const secret = pollFormOf({ ...itemOf(message), isEncrypted: true });
+  assert.equal(secret.options[0].reaction, "1.");
+});
+
+test("a poll that cannot be asked is refused by cause, and a text of another form stays a text", () => {
+  const many = Array.from({ length: 13 }, (_, number) => `option ${number}`);
+  for (const [code, question, options] of [
+    ["poll_incomplete", " ", ["a", "b"]],
+    ["poll_incomplete", "q", ["a", " "]],
+    ["poll_duplicate", "q", ["é", "e\u0301"]],
+    ["too_long", "q", many],
+  ])
+    assert.throws(() => pollMessage({ question, options }), { code });
+  const poll = itemOf(lunch());
+  const others = [
+    ...["", "q\n1. a", "q\n1. a\n3. b", `${poll.text}\nand more`].map((text) => ({ text })),
+    ...[{ custom: { type: "poll" } }, { attachments: [{}] }, { isDeleted: true }],
+  ];
+  for (const other of others) assert.equal(pollFormOf({ ...poll, ...other }), undefined);
+});
+
+test("random votes give what each person chose last before the author's close", () => {
+  for (let seed = 1; seed <= 300; seed++) {
+    let state = seed;
+    const pick = (all) => all[((state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0) >>> 16) % all.length];
+    const form = pollFormOf(itemOf(lunch(seed % 2 === 0)));
+    const emojis = [...form.options, ...form.options, ...form.options].map((it) => it.reaction);
+    const events = Array.from({ length: 30 }, () => ({
+      sender_id: pick([ME, ANA, BRUNO]),
+      emoji: pick([...emojis, "👍", "1. Another", CLOSING]),
+      change: pick(["add", "add", "remove"]),
+    }));
+    const end = events.findIndex((it) => it.sender_id === ANA && it.emoji === CLOSING && it.change === "add");
+    const lastAdded = (person, { reaction }) => {
+      const at = events.findLastIndex(
+        (it, n) => (end < 0 || n < end) && it.sender_id === person && it.emoji === reaction,
+      );
+      return events[at]?.change === "add" ? at : -1;
+    };
+    const chose = (person, option) =>
+      lastAdded(person, option) >=
+      Math.max(0, ...(form.multiple ? [] : form.options.map((it) => lastAdded(person, it))));
+    const result = countVotes(form, events, { author: ANA, me: ME });
+    const expected = form.options.map((option) => [ME, ANA, BRUNO].filter((person) => chose(person, option)));
+    assert.deepEqual(
+      [votersOf(result).map((it) => it.toSorted()), result.isClosed],
+      [expected, end >= 0],
+      `seed ${seed}`,
+    );
+  }
+});
+
+test("merged accounts have one vote, and the author's new account can close", () => {
+  const by = (sender_id, emoji) => ({ sender_id, emoji });
+  const merges = [{ merged: { from: "old", into: "new" } }, { merged: { from: ANA, into: BRUNO } }];
+  const events = [by("old", "1. Pizza"), by(ANA, "3. Soup"), ...merges, by("new", "2. Salad"), by(BRUNO, CLOSING)];
+  const result = countVotes(pollFormOf(itemOf(lunch())), events, { author: ANA, me: ME });
+  assert.deepEqual([votersOf(result), result.isClosed], [[[], ["new"], [ANA]], true]);
+});
+
+for (const multiple of [false, true]) {
+  test(`votes are changed and taken back, with ${multiple ? "several choices" : "one choice"}`, async (t) => {
+    const { react, open, log } = await withPoll(t, multiple);
+    const { client, conversation, row, settled } = await open();
+    react(BRUNO, "👍");
+    const tap = async (index) => {
+      await vote(client, conversation, row(), index);
+      const atOnce = votersOf(row().poll);
+      await settled();
+      assert.deepEqual(votersOf(row().poll), atOnce);
+      return row().poll.options.flatMap((it) => (it.isChosen ? it.text : []));
+    };
+    assert.deepEqual(await tap(0), ["Pizza"]);
+    assert.deepEqual(await tap(1), multiple ? ["Pizza", "Salad"] : ["Salad"]);
+    // Another device of the user has voted without knowing of this one.
+    react(ME, "3. Soup");
+    await settled();
+    assert.deepEqual(await tap(2), multiple ? ["Pizza", "Salad"] : []);
+    assert.deepEqual(row().reactions, [{ emoji: "👍", count: 1, mine: false }]);
+
+    const may = () => messageActions(client, conversationView(client, CONVERSATION).getSnapshot(), row());
+    assert.deepEqual([may().vote, may().closePoll, may().forward], [true, false, false]);
+    await closePoll(client, conversation, row());
+    await settled();
+    assert.equal(row().poll.isClosed, false);
+    react(ANA, CLOSING);
+    await settled();
+    const count = log.events.length;
+    await tap(2);
+    assert.deepEqual([may().vote, log.events.length], [false, count]);
+  });
+}
+
+test("a pinned poll before the window is provisional until its votes are fetched", async (t) => {
+  const { server, log, react, open, pin } = await withPoll(t);
+  react(BRUNO, "1. Pizza");
+  for (let count = 0; count < 450; count++) server.commit(log, BRUNO, { content: "filler" });
+  react(BRUNO, "2. Salad");
+  const { client, settled } = await open();
+  pin(log.events[0]);
+  await settled();
+  const [view, states] = [pinsView(client, CONVERSATION), new Set()];
+  const poll = () => view.getSnapshot().items.find((it) => it.poll)?.poll;
+  t.after(view.subscribe(() => states.add(poll()?.isProvisional)));
+  await until("the count", () => poll()?.isProvisional === false);
+  assert.ok(states.has(true));
+  assert.deepEqual(votersOf(poll()), [[], [BRUNO], []]);
+  react(BRUNO, "2. Salad", "remove");
+  await settled();
+  assert.deepEqual(votersOf(poll()), [[BRUNO], [], []]);
+});
+
+test("the bar goes through the readable pins, and returns to a new one", async (t) => {
+  const { server, log, open, pin } = await withPoll(t);
+  const [a, b, c] = ["a", "b", "c"].map((content) => server.commit(log, ANA, { content }));
+  const { client, settled } = await open();
+  const bar = pinnedBarView(client, CONVERSATION);
+  t.after(bar.subscribe(() => {}));
+  const shown = () => `${bar.getSnapshot().message?.text} ${bar.getSnapshot().number}/${bar.getSnapshot().count}`;
+  assert.equal(bar.getSnapshot(), null);
+  pin(b, a, { id: "expired", seq: 1 });
+  await until("the pins", () => bar.getSnapshot() && shown() === "a 1/2");
+  bar.next();
+  assert.equal(shown(), "b 2/2");
+  pin(b, a, c);
+  await settled();
+  assert.equal(shown(), "c 1/3");
+  server.commit(log, ANA, { kind: "delete", message_id: c.id, message_seq: c.seq });
+  await settled();
+  assert.equal(bar.getSnapshot().count, 2);
+});
+
+test("a place has a name, a position or both, and opens in the device's maps", () => {
+  const position = { latitude: 1e-7, longitude: -3.703791 };
+  const place = placeOf(itemOf(placeMessage({ name: " Bar (A&B)\n#1", position })));
+  assert.deepEqual(place, { name: "Bar (A&B) #1", position: { latitude: 0, longitude: -3.70379 } });
+  assert.deepEqual(
+    ["ios", "android", "web"].map((it) => mapsLinkOf(place, it)),
+    [
+      "https://maps.apple.com/?ll=0.00000,-3.70379&q=Bar%20%28A%26B%29%20%231",
+      "geo:0.00000,-3.70379?q=0.00000,-3.70379(Bar%20%28A%26B%29%20%231)",
+      "https://www.openstreetmap.org/?mlat=0.00000&mlon=-3.70379",
+    ],
+  );
+  assert.equal(mapsLinkOf(placeOf(itemOf(placeMessage({ name: "Sol 1" }))), "android"), "geo:0,0?q=Sol%201");
+  assert.equal(placeOf(itemOf(placeMessage({ position }))).name, "");
+  assert.throws(() => placeMessage({ name: " " }), { code: "place_incomplete" });
+  for (const latitude of [91, NaN, "40", null])
+    assert.throws(() => placeMessage({ position: { latitude, longitude: 0 } }), { code: "bad_request" });
+  const custom = { type: "tertulia.place" };
+  for (const text of ["📍", "📍 a\nhttps://evil.example/", "📍 a\nhttps://www.openstreetmap.org/?mlat=99&mlon=1.2.3"])
+    assert.equal(placeOf({ text, custom }), undefined);
+});
+
+test("the composer offers polls only in groups, and neither polls nor places with encryption", () => {
+  const offered = (chat, without) =>
+    Object.entries(composerOffers({ files: {} }, chat, without)).flatMap(([name, isOn]) => (isOn ? name : []));
+  assert.deepEqual(offered({ isGroup: true }, ["voice"]), ["files", "emoji", "polls", "places"]);
+  assert.deepEqual(offered({ isGroup: false }, ["files", "emoji"]), ["voice", "places"]);
+  assert.deepEqual(offered({ isGroup: true, isEncrypted: true }), ["files", "voice", "emoji"]);
+});
