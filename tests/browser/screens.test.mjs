@@ -5,6 +5,7 @@ import { after, test } from "node:test";
 
 import * as chatting from "./screens/chatting.mjs";
 import * as encrypting from "./screens/encrypting.mjs";
+import * as groups from "./screens/groups.mjs";
 import * as managing from "./screens/managing.mjs";
 import * as media from "./screens/media.mjs";
 import { samplePeople, samplePhotos, sampleVideo } from "./screens/people.mjs";
@@ -16,7 +17,7 @@ const browser = await launch(MICROPHONE);
 after(() => browser.close());
 const [photos, video] = await Promise.all([samplePhotos(browser), sampleVideo(browser)]);
 
-const scenes = { ...chatting.scenes, ...managing.scenes, ...media.scenes, ...encrypting.scenes };
+const scenes = { ...chatting.scenes, ...groups.scenes, ...managing.scenes, ...media.scenes, ...encrypting.scenes };
 for (const [name, scene] of Object.entries(scenes)) {
   test(name, { timeout: 240_000 }, async (t) => {
     const people = await samplePeople();

@@ -56,7 +56,7 @@ export const scenes = {
     assert.deepEqual((await lucia.event(weekend, (it) => it.reply_to)).mentions, [mei.id]);
     const boots = phone.message(/New boots.*(Sent|Delivered|Read)/);
     await phone.menu(boots, "Pin");
-    await phone.button("Go to a pinned message").waitFor();
+    await phone.button(/^Go to a pinned message: .*New boots/).waitFor();
     await phone.menu(phone.message("with cake"), "Delete");
     await phone.see("confirm");
     await phone.tap("Delete");

@@ -3,7 +3,7 @@
 export { ClientProvider, type ClientProviderProps, useClient, useClientEvent } from "./client.ts";
 export { useConversation, useConversations, useLookUp, useTyping, useUnread } from "./conversations.ts";
 export { type FileState, useFile } from "./files.ts";
-export { useMessages, useMessagesAround, useThread } from "./messages.ts";
+export { useMessages, useMessagesAround, usePinnedBar, usePins, useThread } from "./messages.ts";
 export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";
 export { type OpenedClient, useOpenClient } from "./open.ts";
 export { type MemberRow, type Members, useMembers, usePresence, useProfile } from "./people.ts";
@@ -23,6 +23,9 @@ export type {
   ConversationRow,
   LookUpState,
   MessageRow,
+  PinnedBar,
+  Place,
+  Poll,
   Quoted,
   RepliesRow,
   Row,

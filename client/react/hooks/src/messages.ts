@@ -1,6 +1,15 @@
 import { useCallback, useEffect, useMemo } from "react";
-import type { Conversation, Event } from "tertulia-client";
-import { type Messages, contextView, messagesView, showing, threadView } from "tertulia-client/views";
+import type { Event } from "tertulia-client";
+import {
+  type Messages,
+  type PinnedBar,
+  contextView,
+  messagesView,
+  pinnedBarView,
+  pinsView,
+  showing,
+  threadView,
+} from "tertulia-client/views";
 
 import { useClient } from "./client.ts";
 import { useView } from "./values.ts";
@@ -81,59 +90,29 @@ export function useThread(
   const view = useMemo(() => threadView(client, id, messageId), [client, id, messageId]);
   const messages = useView(view);
   const visible = useScreen(id, active);
-  const newest = messages.items
-    .flatMap((row) => (row.type === "message" && row.event?.thread ? [row.event] : []))
-    .at(-1);
-
-  useEffect(() => {
-    if (!markRead || !newest) return;
-    const mark = () => {
-      const conversation = visible();
-      if (!conversation) return;
-      // Mark only once: the server keeps only the newest threads' marks, so it may never confirm an old thread's.
-      unsubscribe();
-      const isRead = conversation.kept.threads_read.some(
-        (it) => it.thread_seq === newest.thread_seq && it.read_seq >= newest.seq,
-      );
-      if (!isRead) void client.threads.markRead(conversation, newest);
-    };
-    const unsubscribe = client.on("change", mark);
-    mark();
-    return unsubscribe;
-  }, [client, markRead, newest, visible]);
 
   useEffect(() => {
     if (!markRead) return;
-    const shown = new Set(messages.items.flatMap((row) => (row.type === "message" && row.event ? row.event.id : [])));
-    const mark = () => {
-      const conversation = visible();
-      const last = conversation && lastSeen(conversation, client.userId, shown);
-      if (last) client.markRead(last);
-    };
+    // Only what was rendered counts as read.
+    const mark = () => view.getSnapshot() === messages && visible() && view.markRead();
     mark();
     return client.on("change", mark);
-  }, [client, markRead, messages, visible]);
+  }, [client, view, messages, markRead, visible]);
 
   return useMemo(() => ({ ...messages, loadOlder: view.loadOlder }), [messages, view]);
 }
 
-/**
- * Finds how far the conversation's read mark can advance: over the messages seen in threads, to the first unseen one.
- */
-function lastSeen({ log, kept, readNo, unread }: Conversation, me: string, shown: Set<string>): Event | undefined {
-  if (unread === 0) return undefined;
-  let last: Event | undefined;
-  for (const event of log.events) {
-    if (event.kind !== "message" || event.silent || event.message_no <= readNo) continue;
-    const isSeen =
-      shown.has(event.id) ||
-      event.sender_id === me ||
-      event.deleted_at_ms !== undefined ||
-      kept.threads_read.some((it) => it.thread_seq === event.thread_seq && it.read_seq >= event.seq);
-    if (!isSeen || event.message_no !== (last?.message_no ?? readNo) + 1) break;
-    last = event;
-  }
-  return last;
+/** The pinned message to show above a chat, or `null`. `next` moves on to the one that was pinned before it. */
+export function usePinnedBar(id: string): { pin: PinnedBar | null; next(): void } {
+  const client = useClient();
+  const view = useMemo(() => pinnedBarView(client, id), [client, id]);
+  return { pin: useView(view), next: view.next };
+}
+
+/** All pinned messages, the oldest first. */
+export function usePins(id: string): Messages {
+  const client = useClient();
+  return useView(useMemo(() => pinsView(client, id), [client, id]));
 }
 
 /** The messages around one that is too far back for `reach`, such as a search hit. */

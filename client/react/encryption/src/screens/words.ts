@@ -1,7 +1,9 @@
+import english from "tertulia-client/texts/en.json";
+import spanish from "tertulia-client/texts/es.json";
 import { errorText, useTexts } from "tertulia-react-native/screens";
 
-import en from "./texts/en.json";
-import es from "./texts/es.json";
+// The copy puts the keys into the declarations, so that apps need no `resolveJsonModule`.
+const [en, es] = [{ ...english.encryption }, spanish.encryption];
 
 type KitTexts = ReturnType<typeof useTexts>;
 

@@ -76,10 +76,10 @@ function NotificationTaps({ onOpen }: { onOpen: OpenChat }) {
 
 /** What the screens need around them. It fills its parent, and draws menus, banners and the photo viewer over its children. */
 export function ScreensProvider({ children, onOpenChat, ...options }: ScreensProviderProps) {
-  const { menu, findPeople, openLink, linkPreview, reactions, onSignIn } = options;
+  const { menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, onSignIn } = options;
   const behavior = useMemo(
-    () => ({ menu, findPeople, openLink, linkPreview, reactions, onSignIn }),
-    [menu, findPeople, openLink, linkPreview, reactions, onSignIn],
+    () => ({ menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, onSignIn }),
+    [menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, onSignIn],
   );
   const voice = useStable(() => options.voice ?? {});
   const content = (

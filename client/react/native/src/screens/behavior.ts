@@ -1,5 +1,6 @@
 import { createContext, useContext } from "react";
 import type { Conversation, MessageItem, NewFile, Profile } from "tertulia-client";
+import type { ComposerFeature, Position } from "tertulia-client/views";
 
 import type { IconName } from "./ui/Icon";
 
@@ -37,6 +38,12 @@ export interface Behavior {
   openLink?: (url: string) => unknown;
   /** Describes the first link of a draft, usually by asking your back end. Without it, users send no cards. */
   linkPreview?: (url: string) => Promise<LinkPreview | null | undefined>;
+  /** What the composer does not offer: `files`, `voice`, `polls`, `places`. */
+  without?: ComposerFeature[];
+  /** The phone's position, such as from `expo-location`. Without it, a place has only a name or an address. */
+  locate?: () => Promise<Position>;
+  /** The address of a map's picture for a place. Without it, places fetch nothing. */
+  placePicture?: (position: Position) => string | undefined;
   /** The only emoji offered as reactions. The first six are shown directly. By default, any emoji can be chosen. */
   reactions?: string[];
   /** Leads to the app's sign-in. With it, guests get a button, and the settings offer to sign out. */

@@ -30,6 +30,9 @@ export interface PartProps {
   MessageText: import("./message/MessageText").MessageTextProps;
   Photo: import("./message/Photo").PhotoProps;
   PhotoViewer: import("./message/PhotoViewer").PhotoViewerProps;
+  PinnedBar: import("./chat/PinnedBar").PinnedBarProps;
+  Place: import("./message/Place").PlaceProps;
+  Poll: import("./message/Poll").PollProps;
   Quote: import("./message/Quote").QuoteProps;
   ReactionPicker: import("./message/Reactions").ReactionPickerProps;
   Reactions: import("./message/context").MessageProps;

@@ -10,8 +10,8 @@ import * as design from "../../src/screens/style/design";
 import { themeOf } from "../../src/screens/style/theme";
 import { decodeWaveform, encodeWaveform } from "../../src/screens/voice/waveform";
 import { wordsOf } from "../../src/screens/words/context";
-import en from "../../src/screens/words/en.json";
-import es from "../../src/screens/words/es.json";
+import en from "tertulia-client/texts/en.json";
+import es from "tertulia-client/texts/es.json";
 import { errorText } from "../../src/screens/words/sentences";
 import page from "./design.cjs";
 

@@ -61,7 +61,7 @@ module.exports = {
     ...each(SCREENS, "Props"),
     "## Parts\n",
     "A replacement also gets the built-in part as `Default`. A `MessageRow` is a [`MessageItem`](#messageitem) with `quoted`, `replyCount`,\n" +
-      "`isPinned` and `mentionsMe`. `ConversationRow` and `ConversationInfo` are what [the hooks](react.md#hooks) return.\n",
+      "`isPinned`, `mentionsMe`, `poll` and `place`. `ConversationRow` and `ConversationInfo` are what [the hooks](react.md#hooks) return.\n",
     ...parts,
     "## Values\n",
     ...each(VALUES, ""),

@@ -12,7 +12,7 @@ import {
 import { useVisibleChat } from "../../provider/context";
 import { useEncryption } from "../encryption";
 import { part } from "../parts";
-import { Button, IconButton } from "../ui/buttons";
+import { Button } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { Screen } from "../ui/Screen";
 import { useStable } from "../ui/stable";
@@ -24,6 +24,7 @@ import { Composer } from "./Composer";
 import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
+import { PinnedBar } from "./PinnedBar";
 import { ReadOnlyNotice } from "./ReadOnlyNotice";
 import { isEmpty, startsUnread, useAnnouncements } from "./rows";
 
@@ -120,23 +121,16 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
     if (isSeeking && !isLoadingOlder) void loadOlder();
   }, [isSeeking, isLoadingOlder, items, loadOlder]);
 
-  const { pinned } = chat.settings;
-  const pin = pinned[start.turn % pinned.length];
-  const actions = pin && (
-    <IconButton icon="pin" label={t.toPinned} onPress={() => reveal(pin.message_id, pin.message_seq)} />
-  );
   const toEnd = () => (start.seq ? jump({}) : list.current?.toEnd());
   const { screens: encryption } = useEncryption();
   const shared = { chat, onThread, onReveal: reveal };
   return (
-    <Screen
-      surface="ground"
-      header={<ChatHeader chat={chat} actions={actions} onBack={onBack} onDetails={onDetails} />}
-    >
+    <Screen surface="ground" header={<ChatHeader chat={chat} onBack={onBack} onDetails={onDetails} />}>
       {encryption && chat.isEncrypted && <encryption.Notice chat={chat} hasMissingKeys={items.some(lacksKey)} />}
       <Optional data={chat.appData}>
         <ChatCard chat={chat} />
       </Optional>
+      <PinnedBar chat={chat} onReveal={reveal} />
       {isSeeking || (at && start.turn === 0) ? (
         <Loading />
       ) : start.seq ? (

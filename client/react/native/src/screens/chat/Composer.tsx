@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState, type ComponentRef } from "react";
 import { Platform, ScrollView, TextInput, View, type TextStyle } from "react-native";
-import type { NewFile } from "tertulia-client";
-import { FILES_MAX, isolated, summaryOf, webHostOf } from "tertulia-client/views";
+import type { NewFile, NewMessage } from "tertulia-client";
+import { FILES_MAX, composerOffers, composerView, isolated, summaryOf, webHostOf } from "tertulia-client/views";
 import {
   useClient,
   useComposer,
@@ -12,6 +12,7 @@ import {
 
 import { useNative, type PickedFile } from "../../provider/context";
 import { installed } from "../../provider/expo/installed";
+import { useBehavior } from "../behavior";
 import { Quote } from "../message/Quote";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
@@ -20,6 +21,7 @@ import { UserAvatar } from "../ui/Avatar";
 import { IconButton } from "../ui/buttons";
 import { useDialogs } from "../ui/dialogs";
 import { useInputProps } from "../ui/Field";
+import { PlaceIcon, PollIcon } from "../ui/Icon";
 import { IconDisc, ListItem } from "../ui/ListItem";
 import { Loading, Optional } from "../ui/states";
 import { Text } from "../ui/Text";
@@ -27,6 +29,7 @@ import { Recorder } from "../voice/Recorder";
 import { useTexts } from "../words/context";
 import { errorText, joined, useSender } from "../words/sentences";
 import { CannotEncrypt } from "./CannotEncrypt";
+import { PlaceForm, PollForm } from "./forms";
 import { useLinkDraft } from "./link-draft";
 import { Tray } from "./Tray";
 
@@ -51,8 +54,15 @@ const ComposerButtons = part("ComposerButtons", () => null);
 
 function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   const [t, styles, client] = [useTexts(), useStyles(), useClient()];
-  const { pickPhotos, pickMedia = pickPhotos, takePhoto, recordVideo, pickFiles } = useNative();
-  const { entry, offered, choose } = useDialogs();
+  const [native, offers] = [useNative(), composerOffers(client, chat, useBehavior().without)];
+  const {
+    pickPhotos,
+    pickMedia = pickPhotos,
+    takePhoto,
+    recordVideo,
+    pickFiles,
+  }: Partial<typeof native> = offers.files ? native : {};
+  const { entry, offered, choose, open } = useDialogs();
   const draft = useComposer(chat.id, { thread, markup: t.content.markup });
   const [input, inputProps] = [useRef<ComponentRef<typeof TextInput>>(null), useInputProps(t.message)];
   const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text);
@@ -72,6 +82,11 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
       setPicking(false);
     }
   };
+  const sendForm = async (message: NewMessage) => {
+    onSend();
+    if (await draft.sendApart(message)) return;
+    throw Object.assign(new Error("it was not queued"), composerView(client, chat.id, { thread }).getSnapshot().error);
+  };
   const sources = offered({ type: "attach", conversation: chat.conversation }, [
     pickMedia &&
       entry(
@@ -82,6 +97,14 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
     takePhoto && entry("camera", "camera", adding(takePhoto)),
     recordVideo && entry("recordVideo", "camera", adding(recordVideo)),
     pickFiles && entry("file", "file", adding(pickFiles)),
+    offers.polls && {
+      ...entry("poll", "check", () => open(<PollForm send={sendForm} />)),
+      ...{ picture: <PollIcon /> },
+    },
+    offers.places && {
+      ...entry("place", "flag", () => open(<PlaceForm send={sendForm} />)),
+      ...{ picture: <PlaceIcon /> },
+    },
   ]);
   const attaches = sources.length > 0 && !draft.editing;
   const send = () => {
@@ -145,7 +168,7 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
             )}
           </View>
         </View>
-        {(isEmpty || isRecording) && installed.audio && client.files ? (
+        {(isEmpty || isRecording) && installed.audio && offers.voice ? (
           <Recorder
             audio={installed.audio}
             onActive={setRecording}

@@ -1,6 +1,6 @@
-import { useContext, useEffect, useMemo, useRef, type ReactNode } from "react";
+import { useContext, useEffect, useMemo, useRef, useState, type ReactNode } from "react";
 import { Linking } from "react-native";
-import { toggleReaction } from "tertulia-client/views";
+import { mayReact, mayVote, toggleReaction, vote } from "tertulia-client/views";
 import { useClient, useComposerActions, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
 import { useBehavior } from "../behavior";
@@ -10,7 +10,7 @@ import { PartsContext } from "../parts";
 import { useOverlay } from "../ui/overlay";
 import { useStable } from "../ui/stable";
 import { playingMessageKey, stopPlayback } from "../voice/playback";
-import { MessageMenu } from "./MessageMenu";
+import { CurrentRows, MessageMenu } from "./MessageMenu";
 
 interface Props {
   chat: ConversationInfo;
@@ -47,6 +47,10 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
     [overlay],
   );
 
+  // The menu is outside of this tree, and follows its message, as from unsent to sent.
+  const [current] = useState(() => new CurrentRows());
+  useEffect(() => current.set(rows), [current, rows]);
+
   const reveal = useStable((id: string) => onReveal?.(id));
   const openThread = useStable((id: string) => onThread?.(id));
   const openLink = useStable(
@@ -54,8 +58,10 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
   );
   const openMenu = useStable((message: MessageRow, actions: MessageActions) => {
     if (message.isDeleted || message.isStreaming) return;
-    const edit = () => composer.edit(message);
-    show(<MessageMenu chat={chat} message={message} actions={actions} onEdit={edit} />, message.key);
+    show(
+      <MessageMenu chat={chat} message={message} rows={current} actions={actions} onEdit={composer.edit} />,
+      message.key,
+    );
   });
   const openPhoto = useStable((message: MessageRow, index: number) => {
     const items = rows.flatMap((row) =>
@@ -85,7 +91,9 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
       openPhoto,
       openThread: hasThreads ? openThread : undefined,
       reply: canWrite ? composer.reply : undefined,
-      toggleReaction: readOnly && readOnly !== "role" ? undefined : toggle,
+      toggleReaction: mayReact({ readOnly }) ? toggle : undefined,
+      mayVote: (message) => mayVote({ readOnly }, message),
+      vote: (message, index) => void overlay.attempt(() => vote(client, conversation, message, index)),
     };
     return actions;
   }, [

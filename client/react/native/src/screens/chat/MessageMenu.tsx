@@ -1,8 +1,17 @@
-import { useState } from "react";
+import { useState, useSyncExternalStore } from "react";
 import { View } from "react-native";
 import type { Event } from "tertulia-client";
-import { mayForward, messageActions, namesOf, readBy, subtitleOf, summaryOf, titleOf } from "tertulia-client/views";
-import { useClient, useClientValue, type ConversationInfo } from "tertulia-react";
+import {
+  closePoll,
+  mayForward,
+  messageActions,
+  namesOf,
+  readBy,
+  subtitleOf,
+  summaryOf,
+  titleOf,
+} from "tertulia-client/views";
+import { useClient, useClientValue, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
 import { useNative } from "../../provider/context";
 import { useSafety } from "../details/safety";
@@ -20,13 +29,33 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useSender } from "../words/sentences";
 
-interface Props extends MessageProps {
-  chat: ConversationInfo;
-  actions: MessageActions;
-  onEdit: () => void;
+/** A list's rows, for the one menu that is open over it. */
+export class CurrentRows {
+  #rows: Row[] = [];
+  #listener?: () => void;
+
+  set(rows: Row[]) {
+    this.#rows = rows;
+    this.#listener?.();
+  }
+
+  find = (key: string) => this.#rows.find((row): row is MessageRow => row.type === "message" && row.key === key);
+
+  subscribe = (listener: () => void) => {
+    this.#listener = listener;
+    return () => void (this.#listener = undefined);
+  };
 }
 
-export function MessageMenu({ chat, message, actions, onEdit }: Props) {
+interface Props extends MessageProps {
+  chat: ConversationInfo;
+  rows: CurrentRows;
+  actions: MessageActions;
+  onEdit: (message: MessageRow) => void;
+}
+
+export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Props) {
+  const message = useSyncExternalStore(rows.subscribe, () => rows.find(opened.key)) ?? opened;
   const [t, client, { copyText }, safety] = [useTexts(), useClient(), useNative(), useSafety()];
   const { entry, danger, offered, open, close, toast } = useDialogs();
   const [{ conversation }, { event, isPinned, key, text = "" }] = [chat, message];
@@ -55,7 +84,9 @@ export function MessageMenu({ chat, message, actions, onEdit }: Props) {
       entry(isPinned ? "unpin" : "pin", "pin", () =>
         client.update(conversation, isPinned ? { unpin: event.id } : { pin: event.id }),
       ),
-    may.edit && entry("edit", "pencil", onEdit),
+    may.edit && entry("edit", "pencil", () => onEdit(message)),
+    may.closePoll &&
+      danger("closePoll", "lock", t.closePollTitle, t.closePollHint, () => closePoll(client, conversation, message)),
     may.delete && danger("delete", "trash", t.deleteTitle, t.deleteHint, () => client.erase(conversation, event)),
     may.report && safety.report({ conversation_id: conversation.id, message_id: event.id }, message),
   ];

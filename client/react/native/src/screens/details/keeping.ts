@@ -1,7 +1,7 @@
 // Menu entries that the list and the details share.
 
 import type { KeptChange } from "tertulia-client";
-import { MUTE_SECONDS, conversationActions, mutedUntilMs } from "tertulia-client/views";
+import { MUTE_SECONDS, conversationActions, mutedUntilMs, removeConversation } from "tertulia-client/views";
 import { useClient, type ConversationInfo, type ConversationRow } from "tertulia-react";
 
 import { useDialogs } from "../ui/dialogs";
@@ -22,6 +22,9 @@ export function useKeeping() {
         ? entry("unmute", "bell", () => keep({ muted_until_ms: 0 }))
         : entry("mute", "bellOff", () => choose(t.mute, times)),
       archive: entry(isArchived ? "unarchive" : "archive", "archive", () => keep({ archived: !isArchived })),
+      remove:
+        conversationActions(client, conversation).remove &&
+        danger("deleteChat", "trash", t.deleteChatTitle, t.clearHint, () => removeConversation(client, conversation)),
       leave:
         conversationActions(client, conversation).leave &&
         danger("leave", "signOut", t.leaveTitle, t.leaveHint, () => client.groups.leave(conversation)),

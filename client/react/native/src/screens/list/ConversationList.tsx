@@ -50,14 +50,14 @@ export function ConversationList({
   const start = useClientValue(({ features }) => features.opensDirect || features.createsGroups) ? onNew : undefined;
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
   const openMenu = useStable((chat: ConversationRow) => {
-    const [{ conversation, isMarkedUnread }, { pin, mute, archive, leave }] = [chat, keeping(chat)];
+    const [{ conversation, isMarkedUnread }, { pin, mute, archive, leave, remove }] = [chat, keeping(chat)];
     const { markUnread } = conversationActions(client, conversation);
     const mark = entry(isMarkedUnread ? "markRead" : "markUnread", "eye", () =>
       client.keep(conversation, { marked_unread: !isMarkedUnread }),
     );
     choose(
       titleOf(t, chat),
-      offered({ type: "conversation", conversation }, [pin, mute, markUnread && mark, archive, leave]),
+      offered({ type: "conversation", conversation }, [pin, mute, markUnread && mark, archive, leave, remove]),
     );
   });
   const renderItem = useCallback(

@@ -18,6 +18,8 @@ import { isVisual } from "./files";
 import { LinkCard } from "./LinkCard";
 import { MessageText } from "./MessageText";
 import { PHOTO_GAP, Photos, usePhotosWidth } from "./Photo";
+import { Place } from "./Place";
+import { Poll } from "./Poll";
 import { Quote } from "./Quote";
 import { Ticks } from "./Ticks";
 
@@ -26,7 +28,11 @@ const SPOKEN_LINKS_MAX = 10;
 /** Accessibility props: a screen reader reads the message as one sentence, and offers its gestures as actions. */
 function useSpoken({ message }: MessageProps, time: string): ViewProps {
   const [t, actions] = [useTexts(), useMessageActions()];
-  const text = placeholderOf(t, message) || typedPreview(t.content, message) || message.text || summaryOf(t, message);
+  const text =
+    placeholderOf(t, message) ||
+    typedPreview(t.content, message) ||
+    (!message.poll && !message.place && message.text) ||
+    summaryOf(t, message);
   const links = [...new Set(linksOf(parse(text, t.content)))].slice(0, SPOKEN_LINKS_MAX);
   return {
     accessible: true,
@@ -71,10 +77,12 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
   const files = filesOf(message);
   const photos = files.filter(isVisual);
   const typed = typeOf(t.content, message);
+  const { poll, place }: Partial<typeof message> = typed ? {} : message;
   const link = isDeleted ? undefined : message.link;
   const placeholder = placeholderOf(t, message);
   const isForwarded = !isDeleted && !!event?.forwarded_from;
-  const isEmoji = !placeholder && !quote && !isForwarded && !typed && !link && files.length === 0 && isLoneEmoji(text);
+  const isEmoji =
+    !placeholder && !quote && !isForwarded && !typed && !place && !link && files.length === 0 && isLoneEmoji(text);
   const isOnPhoto = !text && !typed && !link && photos.length > 0 && photos.length === files.length;
   const progress = isDeleted ? null : message.progress;
   const time = joined(
@@ -113,7 +121,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
       tabIndex={-1}
       delayLongPress={LONG_PRESS_MS}
       onLongPress={() => actions.openMenu(message)}
-      style={[styles.bubble, !isEmoji && surface, (photos.length > 0 || link) && { width }]}
+      style={[styles.bubble, !isEmoji && surface, (photos.length > 0 || link || poll || place) && { width }]}
     >
       {isForwarded && (
         <View style={[layout.row, styles.forwarded]}>
@@ -136,8 +144,14 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
           </Boundary>
         </View>
       )}
+      {(poll || place) && (
+        <View style={styles.text}>
+          {poll && <Poll message={message} poll={poll} />}
+          {place && <Place message={message} place={place} />}
+        </View>
+      )}
       <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && styles.text}>
-        {typed ? (
+        {typed || poll || place ? (
           meta
         ) : placeholder || isEmoji ? (
           <View style={styles.beside}>

@@ -20,6 +20,10 @@ export interface MessageActions {
   reply?: (message: MessageRow) => void;
   toggleReaction?: (message: MessageRow, emoji: string) => void;
   openThread?: (messageId: string) => void;
+  /** Whether the message is a poll in which the user can vote. */
+  mayVote?: (message: MessageRow) => boolean;
+  /** Chooses a poll's option by its index, or takes the vote back. */
+  vote?: (message: MessageRow, index: number) => void;
 }
 
 export const MessageActionsContext = createContext<MessageActions | null>(null);

@@ -40,6 +40,15 @@ export const Icon = part("Icon", ({ name, ...props }) => <Drawing {...ALL[name]}
 
 export const MediaIcon = part("MediaIcon", ({ name, ...props }) => <Drawing {...MEDIA[name]} {...props} />);
 
+export const PollIcon = (props: Omit<IconProps, "name">) => <Drawing path="M6 20v-8M12 20V4M18 20V9" {...props} />;
+
+export const PlaceIcon = (props: Omit<IconProps, "name">) => (
+  <Drawing
+    path="M12 21c4.3-4.2 6.5-7.8 6.5-11a6.5 6.5 0 0 0-13 0c0 3.2 2.2 6.8 6.5 11zM12 7.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5z"
+    {...props}
+  />
+);
+
 type DrawingProps = Omit<IconProps, "name"> & { path: string; isDirected?: boolean };
 
 function Drawing({ path, isDirected, size = 22, tone = "quiet" }: DrawingProps) {

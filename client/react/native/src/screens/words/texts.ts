@@ -1,16 +1,22 @@
-// The screens' texts. Each language is a JSON file; a text with arguments is in ICU MessageFormat.
+// The screens' texts. Each language is a JSON file of the client's; a text with arguments is in ICU MessageFormat.
 
 import { IntlMessageFormat, type Formatters } from "intl-messageformat";
 import * as cardinals from "make-plural/cardinals";
 import type { ErrorCode, ReportReason } from "tertulia-client";
+import en from "tertulia-client/texts/en.json";
+import es from "tertulia-client/texts/es.json";
 import { TEXT_VALUES } from "tertulia-client/views";
 
 import { withoutNulls } from "../../provider/texts";
-import en from "./en.json";
-import es from "./es.json";
+
+/** Without the sections of the other packages. */
+function ownOf<File extends { web: object; encryption: object }>(file: File) {
+  const own = Object.entries(file).filter(([key]) => key !== "web" && key !== "encryption");
+  return Object.fromEntries(own) as Omit<File, "web" | "encryption">;
+}
 
 // The copy puts the keys into the declarations, so that apps need no `resolveJsonModule`.
-const SOURCE = { ...en } satisfies { errors: Record<ErrorCode, string>; reasons: Record<ReportReason, string> };
+const SOURCE = { ...ownOf(en) } satisfies { errors: Record<ErrorCode, string>; reasons: Record<ReportReason, string> };
 
 type Source = typeof SOURCE;
 type Values = typeof TEXT_VALUES;
@@ -24,10 +30,14 @@ type Later =
   | ("slideToCancel" | "play" | "pause" | "playbackPosition" | "playbackSpeed" | "media" | "files" | "mediaAndFiles")
   | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban")
   | ("keyMissing" | "cannotDecrypt" | "reportDiscloses")
-  | ("severalJoined" | "severalLeft" | "blockedMessage" | "show");
+  | ("severalJoined" | "severalLeft" | "blockedMessage" | "show" | "pins" | "deleteChat" | "deleteChatTitle")
+  | ("poll" | "question" | "pollOption" | "multipleAnswers" | "chooseOne" | "chooseSeveral" | "pollClosed" | "voters")
+  | ("votes" | "showVotes" | "hideVotes" | "closePoll" | "closePollTitle" | "closePollHint" | "provisionalResult")
+  | ("lateVote" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
-  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab" | "location_not_erased");
+  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab" | "location_not_erased")
+  | ("poll_incomplete" | "poll_duplicate" | "place_incomplete" | "no_position");
 type Lacking<All, Keys extends keyof All> = Omit<All, Keys> & Partial<Pick<All, Keys>>;
 
 /** All texts, those with arguments as functions. `errors.invalid_request` is the former name of `errors.bad_request`. */
@@ -93,7 +103,7 @@ export function translated<Base extends Partial<AllTexts>>(base: Base, translati
   return texts;
 }
 
-export const BUILT_IN = { en: translated({}, SOURCE, "en"), es: translated({}, es satisfies Source, "es") };
+export const BUILT_IN = { en: translated({}, SOURCE, "en"), es: translated({}, ownOf(es) satisfies Source, "es") };
 
 export const english: Texts = BUILT_IN.en;
 export const spanish: Required<Texts> = BUILT_IN.es;

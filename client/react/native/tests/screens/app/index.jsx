@@ -8,6 +8,7 @@ import { Failure, Messenger, Starting } from "tertulia-react-native/screens";
 
 const onSignIn = () => (document.title = "Sign in");
 const linkPreview = async (url) => globalThis.linkPreview?.(url);
+const locate = async () => ({ latitude: 46.55, longitude: 8.56 });
 
 function App() {
   const [{ error, ...options }, setOptions] = useState(globalThis.options);
@@ -20,7 +21,7 @@ function App() {
       encryption={globalThis.encrypts && encryption()}
       fallback={<Starting />}
     >
-      <Messenger banners={false} {...options} linkPreview={linkPreview} onSignIn={onSignIn} />
+      <Messenger banners={false} {...options} linkPreview={linkPreview} locate={locate} onSignIn={onSignIn} />
     </TertuliaProvider>
   );
 }

@@ -1,0 +1,124 @@
+// The forms for a new poll and a new place.
+
+import { useEffect, useRef, useState, type ReactNode } from "react";
+import { View } from "react-native";
+import type { NewMessage } from "tertulia-client";
+import { PLACE_NAME_LENGTH_MAX, POLL_LIMITS, placeMessage, pollMessage } from "tertulia-client/views";
+
+import { useBehavior } from "../behavior";
+import { layout } from "../style/theme";
+import { Button } from "../ui/buttons";
+import { Field } from "../ui/Field";
+import { ListItem } from "../ui/ListItem";
+import { useOverlay } from "../ui/overlay";
+import { Sheet } from "../ui/Sheet";
+import { Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { errorText } from "../words/sentences";
+
+interface Sending {
+  /** Resolves once the message is in the outbox, or rejects. */
+  send: (message: NewMessage) => Promise<unknown>;
+}
+
+interface FormProps extends Sending {
+  title: string;
+  message: () => NewMessage | Promise<NewMessage>;
+  children: ReactNode;
+}
+
+/** Stays open until the message is queued, so that nothing typed is lost. */
+function Form({ title, message, send, children }: FormProps) {
+  const [t, overlay] = [useTexts(), useOverlay()];
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<unknown>(null);
+  const isOpen = useRef(true);
+  useEffect(() => {
+    isOpen.current = true;
+    return () => void (isOpen.current = false);
+  }, []);
+  const submit = async () => {
+    setBusy(true);
+    try {
+      const content = await message();
+      // The user may have closed it while the phone was looking for its position.
+      if (!isOpen.current) return;
+      await send(content);
+      overlay.close();
+    } catch (thrown) {
+      setError(thrown);
+      setBusy(false);
+    }
+  };
+  return (
+    <Sheet title={title}>
+      <View style={layout.form}>
+        {children}
+        {!!error && (
+          <Text role="alert" size="small" tone="bad">
+            {errorText(t, error)}
+          </Text>
+        )}
+        <Button label={t.send} disabled={isBusy} onPress={submit} />
+      </View>
+    </Sheet>
+  );
+}
+
+function Switch({ label, isOn, onChange }: { label: string; isOn: boolean; onChange: (isOn: boolean) => void }) {
+  return (
+    <View style={{ marginHorizontal: -16 }}>
+      <ListItem label={label} isChecked={isOn} onPress={() => onChange(!isOn)} />
+    </View>
+  );
+}
+
+export function PollForm({ send }: Sending) {
+  const t = useTexts();
+  const [question, setQuestion] = useState("");
+  const [options, setOptions] = useState(["", ""]);
+  const [multiple, setMultiple] = useState(false);
+  const setOption = (index: number, text: string) =>
+    setOptions((before) => {
+      const all = before.map((it, at) => (at === index ? text : it));
+      return all.at(-1) && all.length < POLL_LIMITS.options ? [...all, ""] : all;
+    });
+  return (
+    <Form title={t.poll} send={send} message={() => pollMessage({ question, options, multiple })}>
+      <Field
+        autoFocus
+        label={t.question}
+        maxLength={POLL_LIMITS.questionLength}
+        value={question}
+        onChangeText={setQuestion}
+      />
+      {options.map((text, index) => (
+        <Field
+          key={index}
+          label={t.pollOption(index + 1)}
+          maxLength={POLL_LIMITS.optionLength}
+          value={text}
+          onChangeText={(it) => setOption(index, it)}
+        />
+      ))}
+      <Switch label={t.multipleAnswers} isOn={multiple} onChange={setMultiple} />
+    </Form>
+  );
+}
+
+export function PlaceForm({ send }: Sending) {
+  const [t, { locate }] = [useTexts(), useBehavior()];
+  const [name, setName] = useState("");
+  const [isHere, setHere] = useState(false);
+  const message = async () => {
+    const position = isHere ? await locate?.().catch(console.warn) : undefined;
+    if (isHere && !position) throw Object.assign(new Error("`locate` gave no position"), { code: "no_position" });
+    return placeMessage({ name, position: position || undefined });
+  };
+  return (
+    <Form title={t.place} send={send} message={message}>
+      <Field autoFocus label={t.placeName} maxLength={PLACE_NAME_LENGTH_MAX} value={name} onChangeText={setName} />
+      {locate && <Switch label={t.attachPosition} isOn={isHere} onChange={setHere} />}
+    </Form>
+  );
+}
