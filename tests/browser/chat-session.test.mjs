@@ -128,9 +128,52 @@ test("signing out empties both tabs, also after the app has taken the token away
   assert.deepEqual(files, []);
 });
 
+test("a sign-out removes what earlier accounts have left, and asks before their unsent messages and keys", async (context) => {
+  const { ana, bruno, page, token } = await begin(context);
+  const gina = await User.named("Gina");
+  await bruno.write(gina, "For Gina");
+  const signOut = (answer) =>
+    page.evaluate(async (it) => {
+      const asked = [];
+      await kit.signOut({ confirm: (question) => asked.push(question) && it });
+      return asked.length;
+    }, answer);
+  const switchTo = async (user, options) => {
+    await load(page, { userId: user.id, token: user.account.token, encryption: false, ...options });
+    await page.waitForFunction((id) => kit.getClient()?.userId === id && kit.getClient().isCaughtUp, user.id);
+  };
+  const hasKeys = () => page.evaluate(async () => (await indexedDB.databases()).some((it) => it.name.includes("keys")));
+
+  await load(page, { token });
+  await openConversation(page, "Bruno");
+  await messageWith(page, "Hello").waitFor();
+  await switchTo(gina);
+  assert.match(await stored(page), /Hello/);
+  assert.equal(await signOut(false), 0);
+  assert.equal(await stored(page), "[{},{}]");
+
+  await switchTo(ana);
+  await openConversation(page, "Bruno");
+  await page.evaluate(() => kit.getClient().stop());
+  await write(page, "Unsent");
+  await switchTo(bruno, { encryption: true });
+  await switchTo(gina);
+  assert.equal(await signOut(false), 1);
+  assert.match(await stored(page), /Unsent/);
+  assert.doesNotMatch(await stored(page), /Hello|For Gina/);
+  assert.ok(await hasKeys());
+  assert.equal(await signOut(true), 1);
+  assert.equal(await stored(page), "[{},{}]");
+  while (await hasKeys());
+});
+
 test("wrong tokens and options are named, and the chat recovers from each", async (context) => {
   const { ana, bruno, page, token } = await begin(context);
-  const says = (text) => page.getByTestId("problem").getByText(text).waitFor();
+  await page.evaluate(() => addEventListener("tertulia-error", ({ detail }) => (globalThis.said = detail.message)));
+  const says = async (text) => {
+    await page.waitForFunction((it) => globalThis.said?.includes(it), text);
+    assert.doesNotMatch(await page.getByTestId("status").textContent(), /`|token/);
+  };
   await load(page);
   await page.evaluate(() =>
     kit.configure({ token: async () => globalThis.given ?? Promise.reject(new Error("HTTP 500")) }),

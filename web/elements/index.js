@@ -9,6 +9,7 @@ import { provider as ownProvider } from "./model/provider.js";
 
 export { TertuliaChat, TertuliaConversationList, TertuliaLauncher, TertuliaMessenger, TertuliaUnread };
 
+/** @typedef {import("./options.js").ChatComposer} ChatComposer */
 /** @typedef {import("./options.js").ChatPlace} ChatPlace */
 /** @typedef {import("./options.js").LinkPreview} LinkPreview */
 /** @typedef {import("./options.js").MenuEntry} MenuEntry */
@@ -31,9 +32,13 @@ export function configure(options) {
   if (globalThis.customElements) provider.configure(options);
 }
 
-/** Signs the user out in all tabs, and removes their messages, files and keys from this browser, unsent ones too. */
-export function signOut() {
-  return provider.signOut();
+/**
+ * Signs the user out in all tabs, and removes their messages, files and keys from this browser, unsent ones too. It also removes those of
+ * earlier accounts, but asks before it removes their unsent messages and keys. `options.confirm(question)` replaces the browser's dialog.
+ * @param {{ confirm?: (question: string) => boolean | Promise<boolean> }} [options]
+ */
+export function signOut(options) {
+  return provider.signOut({ confirm: options?.confirm });
 }
 
 /** The client that the elements share; `null` unless their `status` is `ready`. */

@@ -1,5 +1,7 @@
 // The public types, and the check of what an app passes. The options are described in `elements/base.js`.
 
+import { COMPOSER_FEATURES } from "./tertulia-client/views/index.js";
+
 /** @typedef {import("./tertulia-client/index.js").Conversation} Conversation */
 /** @typedef {import("./tertulia-client/views/index.js").MessageRow} MessageRow */
 
@@ -28,7 +30,7 @@
 /**
  * @typedef {object} MessageType
  * @property {(props: { message: MessageRow, data: any }) => Node | string} Body Draws the inside of the bubble. If it throws, the message's text is shown.
- * @property {(data: any) => string} preview One line for the list, quotes and screen readers.
+ * @property {(data: any, message: { text?: string }) => string} preview One line for the list, quotes and screen readers.
  * @property {boolean} [fromUsers] Takes the data from `custom`, where any member can write anything. By default only the back end's `app_data` counts.
  */
 
@@ -56,6 +58,13 @@
  * @property {import("./tertulia-client/files/index.js").NewFile} [picture] It is sent as an attachment, so that recipients fetch nothing from the site.
  */
 
+/**
+ * @typedef {object} ChatComposer
+ * @property {string} text The draft. Setting it replaces what the user has typed.
+ * @property {(files: File[]) => void} attach Adds files to the draft.
+ * @property {(message?: string | import("./tertulia-client/index.js").NewMessage) => Promise<boolean>} send Sends the draft, or else this message, which leaves the draft. Resolves with whether it was queued.
+ */
+
 /** These apply to all elements of the page, on whichever they are set. */
 export const SHARED_TYPES = {
   url: ["string"],
@@ -74,14 +83,21 @@ export const OPTION_TYPES = {
   ...SHARED_TYPES,
   scheme: ['"light"', '"dark"'],
   direction: ['"ltr"', '"rtl"'],
+  layout: ['"bubbles"', '"flat"'],
+  without: ["string", "array"],
   menu: ["function"],
   findPeople: ["function"],
   openLink: ["function"],
   linkPreview: ["function"],
+  placePicture: ["function"],
   reactions: ["array"],
   onSignIn: ["function"],
   inviteLink: ["function"],
 };
+
+/** The option `without` as a list. */
+export const featuresOff = (/** @type {Options} */ { without }) =>
+  typeof without === "string" ? without.split(/[\s,]+/).filter(Boolean) : (without ?? []);
 
 /** Describes the first invalid option; `undefined` if all are valid. */
 export function invalidOption(/** @type {Options} */ options) {
@@ -95,6 +111,8 @@ export function invalidOption(/** @type {Options} */ options) {
   }
   if (options.url && !/^(http|ws)s?:\/\/./i.test(options.url))
     return "`url` must be the router's address, such as https://chat.example.org.";
+  const unknown = featuresOff(options).find((name) => !COMPOSER_FEATURES.some((it) => it === name));
+  if (unknown) return `\`without\` has "${unknown}". It takes: ${COMPOSER_FEATURES.join(", ")}.`;
   if (options.client && !options.client.on) return "`client` must be the result of `await Client.open(…)`.";
   for (const [name, type] of Object.entries(options.messageTypes ?? {})) {
     if (typeof type?.Body !== "function" || typeof type.preview !== "function")

@@ -12,6 +12,7 @@ type Outgoing = import("./tertulia-client/index.js").Outgoing;
 type Profile = import("./tertulia-client/index.js").Profile;
 type Role = import("./tertulia-client/index.js").Role;
 
+type NewMessage = import("./tertulia-client/index.js").NewMessage;
 type NewFile = import("./tertulia-client/files/index.js").NewFile;
 type Row = import("./tertulia-client/views/index.js").Row;
 type MessageRow = import("./tertulia-client/views/index.js").MessageRow;

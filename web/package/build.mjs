@@ -22,6 +22,8 @@ const imports = {
   setup({ onResolve, onLoad }) {
     // The app's own copy of the client is used.
     onResolve({ filter: /tertulia-client/ }, ({ path }) => {
+      // Not every app's bundler takes import attributes.
+      if (path.endsWith(".json")) return undefined;
       const name = path.replace(CLIENT_PATH, "$1");
       if (name.startsWith(".")) throw new Error(`${path} is not an entry point of the client`);
       return { path: name, external: true };

@@ -196,9 +196,11 @@ for (const [mistake, origin, optionsOf, advice] of [
   ],
   ["an error page in place of a token", SITE, () => ({ token: "<h1>Not found</h1>" }), /token.*JWT/],
 ]) {
-  test(`${mistake} gets a message that names the setting`, async () => {
+  test(`${mistake} gives developers a message that names the setting, and users none of it`, async () => {
     const [ana, page] = [await User.named("Ana"), await visit(MESSENGER, { origin })];
     await signIn(page, ana, optionsOf(ana.account.token));
-    await page.getByTestId("problem").filter({ hasText: advice }).waitFor();
+    await page.getByTestId("problem").waitFor();
+    assert.ok(page.warnings.some((it) => (typeof advice === "string" ? it.includes(advice) : advice.test(it))));
+    assert.equal(await page.getByText(advice).count(), 0);
   });
 }

@@ -13,10 +13,16 @@ import { messageWith, URL_OF_ROUTER, User, write } from "../support/stage.mjs";
 export const SITE = process.env.TERTULIA_SITE;
 /** The same server under an origin that the router does not list. */
 export const UNLISTED_SITE = SITE.replace("127.0.0.1", "localhost");
-const TYPES = { ".js": "text/javascript", ".css": "text/css", ".wasm": "application/wasm" };
+const TYPES = {
+  ".js": "text/javascript",
+  ".json": "application/json",
+  ".css": "text/css",
+  ".wasm": "application/wasm",
+};
 
 let served = { files: {}, headers: {} };
-const server = createServer(({ url }, response) => {
+const server = createServer((request, response) => {
+  const [url] = request.url.split("?");
   const headers = { "content-type": TYPES[extname(url)] ?? "text/html; charset=utf-8", ...served.headers };
   response.writeHead(url in served.files ? 200 : 404, headers).end(served.files[url]);
 });

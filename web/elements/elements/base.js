@@ -58,7 +58,7 @@ const Base = globalThis.HTMLElement ?? Object;
  * @cssprop --tertulia-bubble-radius - The corners of bubbles.
  */
 export class TertuliaElement extends Base {
-  static observedAttributes = ["url", "user-id", "locale", "scheme", "direction"];
+  static observedAttributes = ["url", "user-id", "locale", "scheme", "direction", "layout", "without"];
 
   /** @type {object | null} what the app has set before the upgrade. It must be read before the fields below are defined */
   #early = { ...this };
@@ -97,7 +97,7 @@ export class TertuliaElement extends Base {
    */
   locale;
   /**
-   * Replaces some or all texts, as in the phone's JSON files, with `web` and `encryption`. Shared by the page.
+   * Replaces some or all texts, as in `tertulia-client/texts/en.json`. Shared by the page.
    * @type {Translation | undefined}
    */
   texts;
@@ -124,6 +124,18 @@ export class TertuliaElement extends Base {
    */
   direction;
   /**
+   * `flat` puts every message under its sender's name, as team tools and comment sections do. By default `bubbles`.
+   * @attr layout
+   * @type {"bubbles" | "flat" | undefined}
+   */
+  layout;
+  /**
+   * What the composer does not offer: `files`, `voice`, `emoji`, `polls`, `places`. The attribute separates them with spaces.
+   * @attr without
+   * @type {string | string[] | undefined}
+   */
+  without;
+  /**
    * Adds, removes or reorders the entries of a menu.
    * @type {((entries: MenuEntry[], subject: MenuSubject) => MenuEntry[]) | undefined}
    */
@@ -143,6 +155,11 @@ export class TertuliaElement extends Base {
    * @type {((url: string) => Promise<LinkPreview | null | undefined>) | undefined}
    */
   linkPreview;
+  /**
+   * The address of a map's picture for a place. Without it, places fetch nothing.
+   * @type {((position: { latitude: number, longitude: number }) => string | undefined) | undefined}
+   */
+  placePicture;
   /**
    * The only emoji that are offered as reactions. By default all can be chosen.
    * @type {string[] | undefined}

@@ -4,6 +4,7 @@ import { hasDialog } from "../ui/dialog.js";
 import { Frame } from "../view/frame.js";
 import { TertuliaElement } from "./base.js";
 
+/** @typedef {import("../options.js").ChatComposer} ChatComposer */
 /** @typedef {import("../options.js").ChatPlace} ChatPlace */
 /** @typedef {import("../tertulia-client/views/index.js").ConversationInfo} ConversationInfo */
 
@@ -25,6 +26,7 @@ import { TertuliaElement } from "./base.js";
  * @csspart conversation-item - A row of the list.
  * @csspart chat - The pane with the messages.
  * @csspart chat-header - The bar above the messages.
+ * @csspart pinned-bar - The bar with a pinned message.
  * @csspart message - A message with its sender and reactions.
  * @csspart bubble - A message's bubble. It is also the part `mine` or `theirs`.
  * @csspart link-card - A link's card.
@@ -67,6 +69,14 @@ export class TertuliaScreen extends TertuliaElement {
    */
   get chat() {
     return this.#frame.chat;
+  }
+
+  /**
+   * The composer of the open conversation, to fill and send it by code. It exists from `tertulia-chat` on.
+   * @returns {ChatComposer | null}
+   */
+  get composer() {
+    return this.#frame.composer;
   }
 
   /** Moves the focus to the text field, or else to the list. */

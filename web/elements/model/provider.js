@@ -7,6 +7,7 @@ import { validLocale } from "../tertulia-client/views/index.js";
 import { toast } from "../ui/announce.js";
 import { contentRules, setLanguage, t } from "../words/texts.js";
 import { diagnose } from "./diagnose.js";
+import { dropTabCaches, removeEarlierAccounts } from "./earlier-accounts.js";
 import { lastAccount } from "./last-account.js";
 import { notifyOfMessages } from "./notifications.js";
 import { Session, encryptionFlag } from "./session.js";
@@ -54,6 +55,7 @@ class Provider {
     globalThis.addEventListener?.("storage", ({ key, newValue }) => {
       const userId = this.#account?.userId;
       if (key === SIGNED_OUT_KEY && newValue === userId) this.signOut({ isEcho: true }).catch(reportError);
+      else if (key === SIGNED_OUT_KEY) dropTabCaches(userId ?? this.session?.client.userId);
       // Tabs share the outbox, so all of them encrypt or none does.
       else if (userId && key === encryptionFlag(userId) && newValue) this.retry();
     });
@@ -97,8 +99,8 @@ class Provider {
     this.#enqueue(() => this.#apply()).catch(reportError);
   }
 
-  /** `isEcho`: another tab has signed out. */
-  signOut({ isEcho = false } = {}) {
+  /** @param {{ isEcho?: boolean, confirm?: (question: string) => boolean | Promise<boolean> }} [options] `isEcho`: another tab has signed out */
+  signOut({ isEcho = false, confirm = (question) => globalThis.confirm(question) } = {}) {
     return this.#enqueue(async () => {
       const open = this.session;
       const account = this.#account === undefined ? lastAccount(this.options) : this.#account;
@@ -107,10 +109,12 @@ class Provider {
       this.#show("loading");
       try {
         await (open ?? (account && (await Session.open(account, () => {}))))?.wipe();
-        if (account && !isEcho) {
-          browserStorage.setItem(SIGNED_OUT_KEY, account.userId);
-          browserStorage.removeItem(SIGNED_OUT_KEY);
-        }
+        if (isEcho) return dropTabCaches(undefined);
+        // An app with its own client also owns its storage.
+        if (this.options.client) return;
+        browserStorage.setItem(SIGNED_OUT_KEY, account?.userId ?? "");
+        browserStorage.removeItem(SIGNED_OUT_KEY);
+        await removeEarlierAccounts(() => confirm(t.web.earlierAccounts));
       } finally {
         // A listener that calls `signOut` again must not cause a loop.
         if (open || account) for (const it of [...this.#consumers]) it.emit("signed-out");

@@ -1,12 +1,12 @@
 // One user's client, and the state that all elements of the page share with it.
 
 import { browserFiles, files, memoryFiles } from "../tertulia-client/files/index.js";
-import { Client, webStorage } from "../tertulia-client/index.js";
-import { hasDraftFiles } from "../tertulia-client/views/index.js";
+import { Client, internalUserId, webStorage } from "../tertulia-client/index.js";
 import { watchActivity } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { VERSION } from "../version.js";
 import { t } from "../words/texts.js";
+import { warnOfLostFiles } from "./draft-files.js";
 import { forgetAccount, rememberAccount } from "./last-account.js";
 import { browserStorage, isPersistent, tabStorage } from "./storage.js";
 import { forgetTabDrafts } from "./tab-drafts.js";
@@ -19,6 +19,9 @@ import { fetchToken, tokenProblem } from "./tokens.js";
 
 /** The key in `localStorage` that is set while the user has encryption in this browser. */
 export const encryptionFlag = (/** @type {string} */ userId) => `tertulia.encrypts.${userId}`;
+
+/** The lock that tabs hold while they use an account. */
+export const sessionLock = (/** @type {string} */ userId) => `tertulia.session.${internalUserId(userId)}`;
 
 /** Whether encryption is on, or the user may turn it on. */
 export const offersEncryption = (/** @type {App} */ { encryption, options }) =>
@@ -88,9 +91,12 @@ export class Session {
 
   start() {
     const [{ client }, { signal }] = [this, this.#end];
-    addEventListener("beforeunload", (event) => hasDraftFiles(client) && event.preventDefault(), { signal });
+    warnOfLostFiles(client, signal);
     if (!this.account) return;
     rememberAccount(this.account);
+    const ended = new Promise((resolve) => this.onClose(() => resolve(null)));
+    // It is denied where storage is.
+    navigator.locks?.request(sessionLock(client.userId), { mode: "shared" }, () => ended).catch(() => {});
     addEventListener("online", () => client.online(), { signal });
     addEventListener("offline", () => client.offline(), { signal });
     addEventListener("pagehide", () => client.background({ timeoutMs: 0 }), { signal });

@@ -2,20 +2,28 @@ import assert from "node:assert/strict";
 import { readFileSync, readdirSync } from "node:fs";
 import { test } from "node:test";
 
+import english from "../tertulia-client/texts/en.json" with { type: "json" };
+import spanish from "../tertulia-client/texts/es.json" with { type: "json" };
 import { namesOf } from "../tertulia-client/views/index.js";
-import english from "../texts/web/en.json" with { type: "json" };
-import spanish from "../texts/web/es.json" with { type: "json" };
 import { format, setLanguage, t, words } from "../words/texts.js";
 
 const keysOf = (texts) => Object.entries(texts).map(([key, it]) => (typeof it === "string" ? key : [key, keysOf(it)]));
 
-test("each of the web's texts is translated and used", () => {
+test("each text is translated, and each of the web's is used", () => {
   assert.deepEqual(keysOf(spanish), keysOf(english));
-  const folders = ["model", "view", "words"].map((name) => `${import.meta.dirname}/../${name}`);
-  const code = folders.flatMap((it) => readdirSync(it).map((name) => readFileSync(`${it}/${name}`, "utf8"))).join();
-  const isUsed = (key) => new RegExp(`t\\.web\\.${key}\\b|menuEntry\\("${key}"|${key}.*= t\\.web`).test(code);
+  const folders = ["model", "view", "words", "tertulia-client/texts"].map(
+    (name) => `${import.meta.dirname}/../${name}`,
+  );
+  const code = folders
+    .flatMap((it) =>
+      readdirSync(it)
+        .filter((name) => name.endsWith(".js"))
+        .map((name) => readFileSync(`${it}/${name}`, "utf8")),
+    )
+    .join();
+  const isUsed = (key) => new RegExp(`t\\.web\\.${key}\\b|menuEntry\\("${key}"|${key}.*= texts\\.web`).test(code);
   assert.deepEqual(
-    Object.keys(english).filter((key) => !isUsed(key)),
+    Object.keys(english.web).filter((key) => !isUsed(key)),
     [],
   );
 });
@@ -31,10 +39,16 @@ test("Spanish has its own plurals and conjunctions", async () => {
 
 test("an app's texts replace the built-in ones, unless they are missing or invalid", async (context) => {
   const warn = context.mock.method(console, "warn", () => {});
-  await setLanguage("de", { send: "Senden", back: null, members: "{count", errors: "no", web: { latest: "Neueste" } });
+  await setLanguage("de", {
+    send: "Senden",
+    back: null,
+    members: "{count",
+    errors: "no",
+    web: { latest: "Neueste", pins: "Angeheftet" },
+  });
   assert.deepEqual(
-    [t.send, t.back, t.web.latest, t.web.hide, t.errors.too_large],
-    ["Senden", "Back", "Neueste", "Hide", "It is too large."],
+    [t.send, t.back, t.web.latest, t.pins, t.web.hide, t.errors.too_large],
+    ["Senden", "Back", "Neueste", "Angeheftet", "Hide", "It is too large."],
   );
   assert.equal(format(t.members, { count: 1200 }), "1.200 members");
   assert.equal(warn.mock.callCount(), 1);

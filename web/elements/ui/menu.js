@@ -6,6 +6,7 @@ import { openModal } from "./dialog.js";
 import { button, h } from "./dom.js";
 import { moveFocus } from "./focus.js";
 import * as icons from "./icons.js";
+import * as moreIcons from "./media-icons.js";
 
 const MARGIN_PX = 8;
 const GAP_PX = 4;
@@ -53,7 +54,7 @@ export function choosing(/** @type {() => unknown} */ action) {
 /**
  * A built-in entry.
  * @param {keyof typeof t | keyof typeof t.web} id the key of its text
- * @param {keyof typeof icons} icon
+ * @param {keyof typeof icons | keyof typeof moreIcons} icon
  * @param {() => unknown} run
  * @param {Partial<Entry>} [rest]
  * @returns {Entry}
@@ -87,7 +88,7 @@ export function menuEntries(app, subject, builtIn) {
 /** A button for an entry, outside a menu. */
 export function entryButton(/** @type {Entry} */ { label, icon, detail, isDanger, testid, run }) {
   const onclick = choosing(() => attempt((async () => run())()));
-  const picture = Reflect.get(icons, icon ?? "") ?? icons.icon;
+  const picture = Reflect.get({ ...icons, ...moreIcons }, icon ?? "") ?? icons.icon;
   return button(
     { class: isDanger ? "menu-item danger" : "menu-item", testid, onclick },
     picture(),

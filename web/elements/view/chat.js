@@ -44,7 +44,11 @@ export class ChatView {
     const parts = [this.#banner.element, this.#sidebar?.element, this.#welcome?.element];
     this.element = h(
       "div",
-      { class: `chat panes-${layout.panes}`, testid: "chat", onclick: (event) => this.#click(event) },
+      {
+        class: `chat panes-${layout.panes} ${app.options.layout ?? ""}`,
+        testid: "chat",
+        onclick: (event) => this.#click(event),
+      },
       ...parts,
     );
     // A file that is dropped beside the conversation must not replace the page.
@@ -62,6 +66,10 @@ export class ChatView {
 
   get conversation() {
     return this.#open?.conversation;
+  }
+
+  get composer() {
+    return this.#open?.composer;
   }
 
   /** Takes effect at the next `render`. */

@@ -4,8 +4,10 @@ import { describeFile } from "../model/describe-file.js";
 import { infoOf } from "../model/rights.js";
 import { offersEncryption } from "../model/session.js";
 import { takeTabDraft } from "../model/tab-drafts.js";
+import { featuresOff } from "../options.js";
 import {
   LinkDraft,
+  composerOffers,
   composerView,
   isolated,
   messageActions,
@@ -37,6 +39,8 @@ export class Composer {
   #tray;
   #box;
   #form;
+  /** The buttons that the app can turn off. */
+  #buttons;
   /** @type {LinkDraft<import("../options.js").LinkPreview>} */
   #linkDraft = new LinkDraft(() => this.#drawDraft());
   #card = h("div", { class: "about", testid: "link-draft", hidden: true });
@@ -89,24 +93,28 @@ export class Composer {
       onmousedown: (event) => event.preventDefault(),
     });
     const attach = iconButton(t.attach, icons.clip, {
-      hidden: !app.client.files,
       onclick: () => {
+        const { files, polls, places } = this.#offers;
+        const dialogs = () => import("./compose-dialogs.js");
+        const send = async (/** @type {NewMessage} */ message) => {
+          if (!(await this.#sendApart(message))) throw this.#view.getSnapshot().error ?? new Error("it is read-only");
+        };
         const entries = menuEntries(app, { type: "attach", conversation }, [
-          menuEntry("file", "file", () => chooser.click()),
+          files && menuEntry("file", "file", () => chooser.click()),
+          polls && menuEntry("poll", "poll", async () => (await dialogs()).openPollDialog(send)),
+          places && menuEntry("place", "place", async () => (await dialogs()).openPlaceDialog(send)),
         ]);
-        if (entries.length === 1) entries[0].run();
+        if (entries.length === 1) attempt((async () => entries[0].run())());
         else openMenu(attach, t.attach, ...entries.map(menuItem));
       },
     });
-    const canRecord = app.client.files && navigator.mediaDevices && "MediaRecorder" in globalThis;
-    const microphone =
-      canRecord &&
-      iconButton(t.record, mediaIcons.microphone, {
+    const microphone = iconButton(t.record, mediaIcons.microphone, {
         class: "icon-button record",
         testid: "record",
         // It replaces the send button, and may get the second half of a double click.
         onclick: (event) => event.detail < 2 && attempt(this.#record()),
       });
+    this.#buttons = { attach, emoji, microphone };
     const line = h(
       "div",
       { class: "composer-line" },
@@ -147,6 +155,32 @@ export class Composer {
     if (earlier) this.#view.actions.setText(earlier);
   }
 
+  /** @returns {import("../options.js").ChatComposer} what the app's code gets */
+  get handle() {
+    const view = this.#view;
+    return {
+      get text() {
+        return view.getSnapshot().text;
+      },
+      set text(text) {
+        // An edit must not be replaced unseen.
+        if (view.getSnapshot().editing) view.actions.cancel();
+        view.actions.setText(String(text ?? ""));
+      },
+      attach: (files) => this.#attach([...files]),
+      send: async (message) => {
+        if (message === undefined) return this.#send();
+        const content = typeof message === "string" ? { content: message.trim() } : message;
+        return content.content !== "" && this.#sendApart(content);
+      },
+    };
+  }
+
+  get #offers() {
+    const { client, options } = this.#app;
+    return composerOffers(client, infoOf(client, this.#conversation), featuresOff(options));
+  }
+
   render() {
     const { client } = this.#app;
     const { peerId, slowModeS, readOnly } = infoOf(client, this.#conversation);
@@ -160,6 +194,10 @@ export class Composer {
     const isEncrypted = client.isEncrypted(this.#conversation);
     redraw(this.#lock, isEncrypted, () => [isEncrypted && this.#encryptionLink(t.web.encrypted)]);
     redraw(this.#pace, slowModeS, () => [slowModeS > 0 && words.slowMode(words.format.duration(slowModeS))]);
+    const { files, voice, emoji, polls, places } = this.#offers;
+    this.#buttons.attach.hidden = !(files || polls || places);
+    this.#buttons.emoji.hidden = !emoji;
+    this.#buttons.microphone.hidden = !(voice && navigator.mediaDevices && "MediaRecorder" in globalThis);
     this.#form.hidden = reason !== "";
     if (reason) this.#recording?.abort();
     this.#drawDraft();
@@ -254,7 +292,7 @@ export class Composer {
   /** Files that are dropped anywhere on `area` are attached. */
   takeDropsOn(/** @type {HTMLElement} */ area) {
     const hasFiles = (/** @type {DragEvent} */ event) =>
-      !this.#form.hidden && Boolean(event.dataTransfer?.types.includes("Files"));
+      !this.#form.hidden && this.#offers.files && Boolean(event.dataTransfer?.types.includes("Files"));
     area.dataset.dropHint = t.web.dropFiles;
     area.addEventListener("dragover", (event) => area.classList.toggle("takes-drop", hasFiles(event)));
     area.addEventListener("dragleave", () => area.classList.remove("takes-drop"));
@@ -280,7 +318,7 @@ export class Composer {
   #pasted(/** @type {ClipboardEvent} */ event) {
     const { files = [], types = [] } = event.clipboardData ?? {};
     // Office programs put a picture of the copied text beside the text.
-    if (files.length === 0 || (types.includes("text/plain") && types.includes("text/html"))) return;
+    if (files.length === 0 || !this.#offers.files || (types.includes("text/plain") && types.includes("text/html"))) return;
     event.preventDefault();
     this.#attach([...files]);
   }
@@ -303,7 +341,13 @@ export class Composer {
     this.#recorder.hidden = false;
     const file = await record(this.#recorder, signal).finally(() => (fill(this.#recorder).hidden = true));
     if (!file) return;
-    if (await this.#view.actions.sendApart({ files: [file] })) this.#options.sent();
+    await this.#sendApart({ files: [file] });
+  }
+
+  async #sendApart(/** @type {NewMessage} */ message) {
+    const isQueued = await this.#view.actions.sendApart(message);
+    if (isQueued) this.#options.sent();
+    return isQueued;
   }
 
   #key(/** @type {KeyboardEvent} */ event) {
@@ -334,11 +378,12 @@ export class Composer {
 
   #send() {
     const { canSend, editing } = this.#view.getSnapshot();
-    if (!canSend || this.#whyClosed()) return;
+    if (!canSend || this.#whyClosed()) return false;
     setText(this.#error, "");
     this.#drawnError = null;
-    this.#view.actions.send({ link: this.#linkDraft.link });
+    const queued = this.#view.actions.send({ link: this.#linkDraft.link });
     if (!editing && !this.#view.getSnapshot().error) this.#options.sent();
+    return queued;
   }
 }
 

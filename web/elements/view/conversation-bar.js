@@ -16,7 +16,6 @@ export class ConversationBar {
   #avatar = avatar();
   #title = h("h2", { tabindex: -1, testid: "peer-name" });
   #status = h("p", { testid: "peer-status" });
-  #pins;
 
   /**
    * @param {App} app
@@ -25,10 +24,6 @@ export class ConversationBar {
   constructor(app, conversation) {
     this.#client = app.client;
     this.#conversation = conversation;
-    this.#pins = iconButton(t.web.pins, icons.pin, {
-      testid: "pins",
-      onclick: () => app.go(conversation, { view: "pins" }),
-    });
     const onclick = () => openConversationMenu(app, conversation, more);
     const more = iconButton(t.options, icons.more, {
       "aria-haspopup": "menu",
@@ -49,7 +44,6 @@ export class ConversationBar {
         slot("chat-header", this.#avatar, h("div", { class: "titles" }, this.#title, this.#status)),
       ),
       slot("chat-actions"),
-      this.#pins,
       iconButton(t.searchChat, icons.search, {
         onclick: () => openPalette(app, { within: conversation }),
       }),
@@ -58,7 +52,7 @@ export class ConversationBar {
   }
 
   render() {
-    const { id, peerId, isGroup, isNotes, isMember, settings } = this.#conversation;
+    const { id, peerId, isGroup, isNotes } = this.#conversation;
     const title = titleOf(this.#client, this.#conversation);
     const presence = peerId && !isNotes ? this.#client.presence.of(peerId) : null;
     const typing = typingText(this.#client, words, this.#conversation, this.#client.typing.in(this.#conversation.id));
@@ -67,7 +61,6 @@ export class ConversationBar {
     setText(this.#title, fullTitleOf(this.#client, this.#conversation));
     setText(this.#status, typing || this.#statusText(presence));
     this.#status.classList.toggle("accent", typing !== "");
-    this.#pins.hidden = !isMember || settings.pinned.length === 0;
   }
 
   focusTarget() {

@@ -122,6 +122,7 @@ function row(app, { conversation }, isOpen) {
     });
     mention.hidden = conversation.unreadMentions === 0;
     badge.hidden = count.hidden = unread === 0 && !kept.marked_unread;
+    open.classList.toggle("has-unread", unread > 0 || kept.marked_unread);
     badge.classList.toggle("muted", muted);
     badge.ariaLabel = unread > 0 ? format(t.unread, { count: unread }) : t.markedUnread;
     setText(count, badgeText(unread));

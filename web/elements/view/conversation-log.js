@@ -10,8 +10,6 @@ import * as icons from "../ui/icons.js";
 import { format, t } from "../words/texts.js";
 import { MessageList, isWatched } from "./message-list.js";
 
-const NEAR_TOP_PX = 600;
-
 /** The column fetches no further back by itself, to reach the first unread message. */
 const REACH_EVENTS = 2_000;
 const LARGE_PAGE = { limit: 200 };
@@ -117,6 +115,7 @@ export class ConversationLog {
     if (scroller.clientHeight === 0) return;
     if (this.#follows) this.#follow();
     this.#noteSeen();
+    if (this.#follows) this.#view.trim();
     // A window of nothing but reactions or replies has nothing to scroll.
     if (scroller.scrollHeight === scroller.clientHeight) this.#fetchMore();
   }
@@ -125,7 +124,7 @@ export class ConversationLog {
   #fetchMore() {
     const { loadingOlder, log } = this.#conversation;
     if (this.#client.state !== "online") this.#askedBeforeSeq = 0;
-    else if (!loadingOlder && this.#askedBeforeSeq !== log.firstSeq && log.events.length < REACH_EVENTS) {
+    else if (!loadingOlder && this.#askedBeforeSeq !== log.firstSeq) {
       this.#askedBeforeSeq = log.firstSeq;
       this.#client.loadOlder(this.#conversation, LARGE_PAGE);
     }
@@ -147,7 +146,7 @@ export class ConversationLog {
     if (this.#list.element.clientHeight === 0) return;
     this.#follows = this.#list.isAtEnd;
     this.#noteSeen();
-    if (this.#list.element.scrollTop < NEAR_TOP_PX) this.#client.loadOlder(this.#conversation);
+    if (this.#list.isNearStart) this.#client.loadOlder(this.#conversation);
   }
 
   #noteSeen() {

@@ -1,7 +1,7 @@
 // What can be done with a conversation as a whole: from the list, and from its own bar.
 
 import { infoOf } from "../model/rights.js";
-import { conversationActions, isolated, mutedUntilMs } from "../tertulia-client/views/index.js";
+import { conversationActions, isolated, mutedUntilMs, removeConversation } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
@@ -23,6 +23,12 @@ function keepItems({ client, go }, conversation) {
     if (client.shown === conversation) go(null);
     keep({ marked_unread: !isMarked })();
   };
+  const remove = () =>
+    confirmed({ title: t.deleteChatTitle, text: t.clearHint, action: t.delete }, () => {
+      if (client.shown === conversation) go(null);
+      attempt(removeConversation(client, conversation));
+    });
+  const allowed = conversationActions(client, conversation);
   return [
     menuEntry(pinned ? "unpin" : "pin", "pin", keep({ pinned: !pinned }), { testid: "menu-pin" }),
     menuEntry(
@@ -30,9 +36,10 @@ function keepItems({ client, go }, conversation) {
       muted ? "bell" : "bellOff",
       keep({ muted_until_ms: muted ? 0 : mutedUntilMs(Infinity) }),
     ),
-    conversationActions(client, conversation).markUnread &&
+    allowed.markUnread &&
       menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
     menuEntry(archived ? "unarchive" : "archive", "archive", keep({ archived: !archived }), { testid: "menu-archive" }),
+    allowed.remove && menuEntry("deleteChat", "trash", remove, { isDanger: true }),
   ];
 }
 

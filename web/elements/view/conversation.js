@@ -10,6 +10,7 @@ import { Composer } from "./composer.js";
 import { ConversationBar } from "./conversation-bar.js";
 import { ConversationLog } from "./conversation-log.js";
 import { contextPanel, pinsPanel } from "./message-panels.js";
+import { pinnedBar } from "./pinned-bar.js";
 import { ThreadPanel } from "./thread-panel.js";
 
 export class ConversationView {
@@ -19,6 +20,7 @@ export class ConversationView {
   /** Counts navigations, so that a late result of an earlier one is dropped. */
   #visit = 0;
   #bar;
+  #pinned;
   /** @type {ConversationLog} */
   #log;
   #composer;
@@ -40,13 +42,14 @@ export class ConversationView {
     this.conversation = conversation;
     this.#counts = new ThreadCounts(client, conversation, changed);
     this.#bar = new ConversationBar(app, conversation);
+    this.#pinned = pinnedBar(app, conversation);
     this.#composer = new Composer(app, conversation, {
       sent: () => this.#log.toLatest(),
       rows: () => this.#log.rows,
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });
-    const parts = [this.#bar.element, slot("chat-card"), this.#log.element, this.#composer.element];
+    const parts = [this.#bar.element, slot("chat-card"), this.#pinned.element, this.#log.element, this.#composer.element];
     this.#column = h("section", { class: "conversation", part: "chat" }, ...parts);
     this.#composer.takeDropsOn(this.#column);
     this.element = h(
@@ -55,6 +58,10 @@ export class ConversationView {
       this.#column,
     );
     if (conversation.kept.marked_unread) client.keep(conversation, { marked_unread: false });
+  }
+
+  get composer() {
+    return this.#composer.handle;
   }
 
   get hasPanel() {
@@ -91,6 +98,7 @@ export class ConversationView {
   render() {
     this.#column.ariaLabel = fullTitleOf(this.#app.client, this.conversation);
     this.#bar.render();
+    this.#pinned.render();
     this.#composer.render();
     this.#log.render();
     this.#panel?.render();
@@ -106,6 +114,7 @@ export class ConversationView {
   close() {
     this.#visit++;
     this.lower();
+    this.#pinned.close();
     this.#composer.close();
     this.#log.close();
     this.#panel?.close();

@@ -51,7 +51,7 @@ export class Frame {
     const { status, problem, wording } = provider;
     const { options, host } = this.#owner;
     const session = status === "ready" ? provider.session : null;
-    const wanted = [session, wording, JSON.stringify(layout)];
+    const wanted = [session, wording, JSON.stringify([layout, options.layout])];
     const isNew = wanted.some((it, index) => it !== this.#builtFor[index]);
     if (isNew) {
       this.clear();
@@ -64,6 +64,10 @@ export class Frame {
     this.#placeKey = placeKey(place);
     this.#render();
     if (isNew && host.autofocus && !hasDialog()) this.focus();
+  }
+
+  get composer() {
+    return this.#view?.composer ?? null;
   }
 
   focus() {

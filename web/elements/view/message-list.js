@@ -1,7 +1,7 @@
 // Rows of messages that scroll: in the main column and in panels. What is in view stays there when rows come or go.
-// The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
+// Only the rows around those in view are drawn. The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
-import { eventOfRow } from "../tertulia-client/views/index.js";
+import { eventOfRow, rowsAround } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, focusNear, h } from "../ui/dom.js";
@@ -9,6 +9,7 @@ import { moveFocus } from "../ui/focus.js";
 import { lineView } from "./lines.js";
 import { MessageView } from "./message.js";
 
+const NEAR_START_PX = 600;
 const NEAR_END_PX = 40;
 /** So much of a row must be in view to count as seen. */
 const SEEN_PX = 24;
@@ -34,6 +35,8 @@ export class MessageList {
   #stop;
   /** @type {Row[]} */
   rows = [];
+  /** @type {Row[]} */
+  #drawn = [];
   /** A line above the first row. */
   head = h("p", { class: "log-head" });
 
@@ -56,6 +59,7 @@ export class MessageList {
     this.column = h("div", { class: "column" }, this.head, this.#list);
     const onscroll = () => {
       this.#keepPlace();
+      this.#reach(this.#rowInView);
       scrolled?.();
     };
     this.element = h(
@@ -68,7 +72,11 @@ export class MessageList {
 
   get isAtEnd() {
     const { scrollTop, scrollHeight, clientHeight } = this.element;
-    return scrollHeight - scrollTop - clientHeight < NEAR_END_PX;
+    return scrollHeight - scrollTop - clientHeight < NEAR_END_PX && this.#drawn.at(-1) === this.rows.at(-1);
+  }
+
+  get isNearStart() {
+    return this.element.scrollTop < NEAR_START_PX && this.#drawn[0] === this.rows[0];
   }
 
   /** Whether it was just scrolled away from the end. The `scroll` event comes only with the next frame. */
@@ -79,10 +87,23 @@ export class MessageList {
 
   show(/** @type {Row[]} */ rows) {
     this.#keepPlace();
+    const key = this.#rowInView?.key;
+    const index = rows.findIndex((row) => row.key === key);
     this.rows = rows;
-    this.#views.show(rows);
-    this.#restorePlace();
+    this.#draw(index < 0 ? rows.length : index);
     this.#place.isAtEnd &&= this.isAtEnd;
+  }
+
+  get #rowInView() {
+    return this.#drawn.find((row) => this.#views.elementOf(row) === this.#place.anchor);
+  }
+
+  /** Draws the rows around one. What is in view stays there if it is among them. */
+  #draw(/** @type {number} */ index) {
+    this.#drawn = rowsAround(this.rows, index);
+    this.#views.show(this.#drawn);
+    this.head.style.visibility = this.#drawn[0] === this.rows[0] ? "" : "hidden";
+    this.#restorePlace();
     const stops = this.#stops();
     const bottom = this.element.scrollTop + this.element.clientHeight;
     this.#makeStop(
@@ -95,6 +116,7 @@ export class MessageList {
    * @param {Row} [firstUnread]
    */
   scrollToEndOr(firstUnread) {
+    this.#reach(firstUnread ?? this.rows.at(-1));
     this.element.scrollTop = firstUnread ? this.#topOf(firstUnread) - ABOVE_UNREAD_PX : this.element.scrollHeight;
     this.#keepPlace();
   }
@@ -102,12 +124,13 @@ export class MessageList {
   /** The newest message that is in view, or above it. */
   lastSeen() {
     const bottom = this.element.scrollTop + this.element.clientHeight - SEEN_PX;
-    const row = this.rows.findLast((it) => eventOfRow(it) && this.#topOf(it) < bottom);
+    const row = this.#drawn.findLast((it) => eventOfRow(it) && this.#topOf(it) < bottom);
     return row && eventOfRow(row);
   }
 
   /** Returns whether the message is in the list. */
   reveal(/** @type {string} */ id) {
+    this.#reach(this.rows.find((row) => row.type === "message" && row.event?.id === id));
     const element = this.#stops().find((it) => it.dataset.id === id);
     if (!element) return false;
     this.element.scrollTop = element.offsetTop - this.element.clientHeight / 3;
@@ -116,6 +139,12 @@ export class MessageList {
     element.classList.add("flash");
     setTimeout(() => element.classList.remove("flash"), FLASH_MS);
     return true;
+  }
+
+  /** Draws the rows that belong around this one, unless they are drawn. */
+  #reach(/** @type {Row | undefined} */ row) {
+    const index = row ? this.rows.indexOf(row) : -1;
+    if (index >= 0 && rowsAround(this.rows, index)[0] !== this.#drawn[0]) this.#draw(index);
   }
 
   #topOf(/** @type {Row} */ row) {
@@ -130,7 +159,9 @@ export class MessageList {
       if (this.#place.isAtEnd) element.scrollTop = element.scrollHeight;
       else this.#restorePlace();
     }
-    const anchor = this.#stops().find((it) => it.offsetTop >= element.scrollTop);
+    const stops = this.#stops();
+    // The last row may be higher than the list.
+    const anchor = stops.find((it) => it.offsetTop >= element.scrollTop) ?? stops.at(-1);
     const offset = (anchor?.offsetTop ?? 0) - element.scrollTop;
     this.#place = { anchor, offset, width: element.clientWidth, top: element.scrollTop, isAtEnd: this.isAtEnd };
   }

@@ -2,6 +2,7 @@
 
 import { infoOf } from "../model/rights.js";
 import {
+  closePoll,
   hasReacted,
   mayForward,
   messageActions,
@@ -40,6 +41,10 @@ export function openMessageMenu(surroundings, item, anchor) {
   const toThread = () => app.go(conversation, { view: "thread", messageId: event.thread ?? event.id });
   const showReactors = async () =>
     (await import("./reactors-dialog.js")).openReactorsDialog(client, conversation, event);
+  const askToClose = () =>
+    confirmed({ title: t.closePollTitle, text: t.closePollHint, action: t.closePoll }, () =>
+      attempt(closePoll(client, conversation, item)),
+    );
   const readers = readBy(client, conversation, item);
   const may = messageActions(client, infoOf(client, conversation), item, {
     ...contentRules,
@@ -55,6 +60,7 @@ export function openMessageMenu(surroundings, item, anchor) {
     may.forward && menuEntry("forward", "forward", forward),
     may.pin && menuEntry(pinned ? "unpin" : "pin", "pin", pin),
     may.edit && menuEntry("edit", "pencil", () => composer?.edit(item), { testid: "menu-edit" }),
+    may.closePoll && menuEntry("closePoll", "lock", askToClose),
     may.delete &&
       menuEntry("delete", "trash", () => askToErase(surroundings, event), { isDanger: true, testid: "menu-delete" }),
     may.report &&

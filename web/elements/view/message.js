@@ -1,10 +1,12 @@
 // One message: who wrote it, its bubble, its reactions, its thread, and what went wrong with it.
 
 import { bodyOf } from "../model/content.js";
+import { infoOf } from "../model/rights.js";
 import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
 import {
   hasRightToLeft,
   isolated,
+  mayVote,
   placeholderOf,
   summaryOf,
   toggleReaction,
@@ -21,12 +23,14 @@ import { attachmentsView } from "./attachments.js";
 import { delayLine, failureLine } from "./lines.js";
 import { markupView } from "./markup.js";
 import { openMessageMenu, openReactionMenu } from "./message-menu.js";
+import { placeView } from "./place.js";
+import { PollView } from "./poll.js";
 import { tick } from "./tick.js";
 
 /** What is drawn of a blocked person's message until the user asks for it. */
 const NO_CONTENT = {
   ...{ text: undefined, custom: undefined, appData: undefined, link: undefined, quote: null, quoted: null },
-  ...{ attachments: [], files: [], reactions: [], mentionsMe: false },
+  ...{ attachments: [], files: [], reactions: [], mentionsMe: false, poll: undefined, place: undefined },
 };
 
 let count = 0;
@@ -38,7 +42,7 @@ export class MessageView {
   #drawn = /** @type {unknown[]} */ ([]);
   #id = `message-${count++}`;
   #avatar = h("div", { class: "gutter" });
-  #sender = h("div", { id: `${this.#id}-sender` });
+  #sender = h("div", { class: "heading", id: `${this.#id}-sender` });
   #origin = h("div", { class: "origin" });
   #files = h("div", { class: "files" });
   #text = h("div", { class: "text", testid: "message-text" });
@@ -50,6 +54,8 @@ export class MessageView {
   #failures = h("div");
   #upload = h("div", { class: "sending" });
   #isUnfolded = false;
+  /** @type {PollView | undefined} */
+  #poll;
 
   /**
    * @param {Surroundings} surroundings
@@ -109,6 +115,7 @@ export class MessageView {
     this.#item = item;
     // For the browser's inspector, and for tests.
     Object.assign(this.element, { item });
+    if (item.poll) (this.#poll ??= new PollView(this.#in)).update(item, mayVote(infoOf(app.client, conversation), item));
     if (state.every((part, index) => part === this.#drawn[index])) return;
     this.#drawn = state;
     if (item.isBlocked && !this.#isUnfolded) item = { ...item, ...NO_CONTENT };
@@ -127,11 +134,16 @@ export class MessageView {
     ]);
   }
 
-  #drawFrame(/** @type {MessageRow} */ { event, sender, mine, fromApp, state, startsGroup, endsGroup, mentionsMe }) {
+  get #isFlat() {
+    return this.#in.app.options.layout === "flat";
+  }
+
+  #drawFrame(/** @type {MessageRow} */ item) {
+    const { event, sender, mine, fromApp, state, atMs, startsGroup, endsGroup, mentionsMe } = item;
     const { app, conversation } = this.#in;
     const { classList, dataset } = this.element;
-    const name = mine ? t.you : nameOf(app.client, sender);
-    const isNamed = conversation.isGroup && !mine && !fromApp;
+    const name = mine && !this.#isFlat ? t.you : nameOf(app.client, sender);
+    const isNamed = (this.#isFlat || (conversation.isGroup && !mine)) && !fromApp;
     classList.toggle("starts-run", startsGroup);
     classList.toggle("ends-run", endsGroup);
     classList.toggle("named", isNamed);
@@ -141,12 +153,14 @@ export class MessageView {
     const isShown = (isNamed || fromApp) && startsGroup;
     const picture = pictureOf(app.client, sender);
     redraw(this.#avatar, [isShown, name, picture], () => [isShown && !fromApp && avatar(sender, name, picture)]);
-    redraw(this.#sender, [isShown, name], () => [
+    redraw(this.#sender, [isShown, name, this.#isFlat && atMs], () => [
       fromApp && startsGroup
         ? h("span", { class: "sender" }, icons.shield(), name)
         : isShown
           ? h("span", { class: `sender ${hueOf(sender)}` }, name)
           : spoken(`${name}:`),
+      // Screen readers hear the time after the text.
+      isShown && this.#isFlat && h("time", { "aria-hidden": "true", title: words.format.exact(atMs) }, words.format.clock(atMs)),
     ]);
   }
 
@@ -180,20 +194,21 @@ export class MessageView {
 
   #drawContent(/** @type {MessageRow} */ item) {
     const { app } = this.#in;
-    const { event, text, attachments, decryptState, uploads } = item;
+    const { event, text, attachments, decryptState, uploads, poll, place } = item;
     const isFolded = item.isBlocked && !this.#isUnfolded;
     const placeholder = isFolded ? t.blockedMessage : placeholderOf(words, item);
     const unfold = () => {
       this.#isUnfolded = true;
       this.update(this.#item);
     };
+    const typed = typeOf(contentRules, item);
     const mentioned = [
       ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
       ...(event?.mentions_all ? ["all"] : []),
     ];
     redraw(
       this.#text,
-      [placeholder, text, mentioned, typeOf(contentRules, item) && [typeOf(contentRules, item)?.data, event?.id]],
+      [placeholder, text, mentioned, !poll, !place, typed && [typed.data, event?.id, poll]],
       () => {
         if (placeholder)
           return [
@@ -202,9 +217,10 @@ export class MessageView {
             isFolded && button({ class: "link", onclick: unfold }, t.show),
           ];
         const body = bodyOf(item);
-        return body
-          ? [h("div", { class: "custom" }, body)]
-          : markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
+        if (body) return [h("div", { class: "custom" }, body)];
+        if (poll) return [this.#poll?.element];
+        if (place) return [placeView(place, app.options)];
+        return markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
       },
     );
     redraw(
@@ -215,7 +231,7 @@ export class MessageView {
     const isAlone = this.#text.lastChild?.nodeName === "P" && this.#files.hidden && this.#origin.hidden;
     this.#bubble.classList.toggle("lone-emoji", Boolean(isAlone && text && isLoneEmoji(text)));
     const endsInProse = this.#text.lastChild?.nodeName === "P" && !hasRightToLeft(text ?? "");
-    this.#bubble.classList.toggle("tucked", endsInProse && !this.#bubble.matches(".lone-emoji"));
+    this.#bubble.classList.toggle("tucked", endsInProse && !this.#isFlat && !this.#bubble.matches(".lone-emoji"));
   }
 
   #drawUpload(/** @type {MessageRow} */ { uploads = [], outgoing, state }) {

@@ -15,10 +15,12 @@ export function statusContent({ onSignIn }) {
   if (!problem) return [h("p", { class: "quiet" }, t.loading)];
   if (problem.code === "forbidden")
     return [h("h2", {}, t.barred), problem.ban && h("p", {}, refusalText({ moderation: problem.ban }))];
+  // The problem's own message is for developers, who get it in the console and in `tertulia-error`.
+  const needsSignIn = problem.code in STOP_REASONS;
   return [
-    h("h2", {}, t.error),
-    h("p", { class: "quiet problem", lang: "en", testid: "problem" }, problem.message),
+    h("h2", {}, needsSignIn ? t.signedOut : t.error),
+    h("p", { class: "quiet", testid: "problem" }, needsSignIn ? t.signedOutHint : t.errors.unavailable),
     button({ class: "secondary", onclick: () => provider.retry() }, t.retry),
-    problem.code in STOP_REASONS && signIn,
+    needsSignIn && signIn,
   ];
 }

@@ -13,7 +13,6 @@ const REACH_REPLIES = 500;
 
 export class ThreadPanel {
   #client;
-  #conversation;
   #app;
   #unsubscribe;
   #excerpt;
@@ -22,8 +21,6 @@ export class ThreadPanel {
   #heading;
   #follows = true;
   #following;
-  /** The server keeps only the newest marks, so that of an old thread may never show in `kept`. */
-  #markedSeq = 0;
 
   /**
    * @param {App} app
@@ -33,7 +30,6 @@ export class ThreadPanel {
   constructor(app, conversation, id) {
     const { client } = app;
     this.#client = client;
-    this.#conversation = conversation;
     this.#app = app;
     this.#following = new Following(client);
     this.#excerpt = threadView(client, conversation.id, id);
@@ -57,10 +53,10 @@ export class ThreadPanel {
   render() {
     if (this.#list.hasLeftEnd) this.#follows = false;
     this.#composer.render();
-    showExcerpt(this.#list, [this.#excerpt]);
+    showExcerpt(this.#list, this.#excerpt);
     if (this.#lacksUnread && !this.#excerpt.getSnapshot().error) this.#excerpt.loadOlder();
     if (this.#follows && this.#isComplete) {
-      const readSeq = this.#readSeq;
+      const readSeq = this.#excerpt.readSeq();
       const firstUnread = this.#list.rows.find((row) =>
         eventOfRow(row)?.thread ? (eventOfRow(row)?.seq ?? 0) > readSeq : false,
       );
@@ -92,18 +88,9 @@ export class ThreadPanel {
     return this.#events.find((event) => event.thread);
   }
 
-  /** Who replies has read what came before. */
-  get #readSeq() {
-    const events = this.#events;
-    const threadSeq = events[0]?.thread_seq ?? events[0]?.seq;
-    const mark = this.#conversation.kept.threads_read.find((it) => it.thread_seq === threadSeq);
-    const own = events.findLast((event) => event.sender_id === this.#client.userId && !event.on_behalf);
-    return Math.max(this.#markedSeq, mark?.read_seq ?? 0, own?.seq ?? 0);
-  }
-
   get #lacksUnread() {
     const { hasOlder } = this.#excerpt.getSnapshot();
-    return hasOlder && this.#events.length < REACH_REPLIES && (this.#oldestReply?.seq ?? 0) > this.#readSeq;
+    return hasOlder && this.#events.length < REACH_REPLIES && (this.#oldestReply?.seq ?? 0) > this.#excerpt.readSeq();
   }
 
   /** Whether all that is unread is here, as far as it can be. */
@@ -113,7 +100,7 @@ export class ThreadPanel {
   }
 
   #toLatest() {
-    this.#mark(this.#events.at(-1));
+    this.#excerpt.markRead();
     this.#list.scrollToEndOr();
     this.#follows = true;
   }
@@ -124,12 +111,7 @@ export class ThreadPanel {
   }
 
   #noteSeen() {
-    if (this.#isComplete && isWatched(this.#app, this.#list)) this.#mark(this.#list.lastSeen());
-  }
-
-  #mark(/** @type {ChatEvent | null | undefined} */ reply) {
-    if (!reply?.thread || reply.seq <= this.#readSeq) return;
-    this.#markedSeq = reply.seq;
-    this.#client.threads.markRead(this.#conversation, reply);
+    const seen = this.#isComplete && isWatched(this.#app, this.#list) && this.#list.lastSeen();
+    if (seen) this.#excerpt.markRead(seen);
   }
 }

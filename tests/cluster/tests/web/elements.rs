@@ -29,6 +29,11 @@ async fn they_and_their_host_page_do_not_disturb_each_other() {
 }
 
 #[tokio::test]
+async fn groups_have_polls_places_pins_and_both_layouts() {
+    run("groups.test.mjs", "router.allowed_origins").await;
+}
+
+#[tokio::test]
 async fn the_npm_package_works_in_react_and_vue() {
     run("package.test.mjs", "router.allowed_origins").await;
 }
