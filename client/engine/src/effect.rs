@@ -69,6 +69,10 @@ pub enum Change {
         attempts: u32,
         error: Option<ErrorReply>,
     },
+    /// An outbox command has plain text, and its conversation now requires encryption.
+    Unsealed {
+        order: Order,
+    },
     /// An outbox command failed permanently.
     Failed {
         order: Order,

@@ -15,6 +15,7 @@ use crate::{
     refresh::Refresh,
     renewal::Renewal,
     repair::{Query, Repair},
+    rules::KnownRules,
     streams::Streams,
     window::Window,
 };
@@ -74,6 +75,7 @@ pub struct Engine {
     pub(crate) people: People,
     pub(crate) refresh: Refresh,
     pub(crate) renewal: Renewal,
+    pub(crate) rules: KnownRules,
     pub(crate) streams: Streams,
     /// Whether the cluster has previews, streams and slow mode.
     pub(crate) has_app_rules: bool,
@@ -115,6 +117,7 @@ impl Engine {
             people: People::new(loaded.profiles),
             refresh: Refresh::load(&loaded.conversations),
             renewal: Renewal::default(),
+            rules: KnownRules::load(&loaded.conversations),
             streams: Streams::default(),
             has_app_rules: false,
             level: Level::ZERO,
@@ -185,6 +188,7 @@ impl Engine {
         let start = effects.len();
         let mut step = Step { now, changes: Vec::new(), effects };
         self.handle_input(input, &mut step);
+        self.learn_rules(&step.changes);
         self.run_due_work(&mut step);
         let changes = std::mem::take(&mut step.changes);
         if !changes.is_empty() {

@@ -9,7 +9,7 @@
 //!   from committed state loses and duplicates nothing, so a driver whose commit fails discards the engine and loads a
 //!   new one.
 //! - Each conversation has one outbox command in flight, the oldest. It is retried with the same `temp_id` until it
-//!   gets a final answer.
+//!   gets a final answer. Only a message that slow mode holds back is passed, by commands that are not messages.
 //! - A conversation's window, from the first to the last event held, has no gap.
 //! - Every queue is bounded: by the outbox's limit, the number of the user's conversations, or a constant.
 //!
@@ -30,6 +30,7 @@ mod removal;
 mod renewal;
 mod repair;
 mod rng;
+mod rules;
 mod streams;
 #[cfg(test)]
 mod tests;
@@ -40,7 +41,8 @@ pub use effect::{Change, Connection, Effect, Notice, RequestFailure, StopReason,
 pub use engine::{Engine, Permissions, Settings};
 pub use input::{Input, Reachability, Stage};
 pub use loaded::{Loaded, LoadedConversation, LoadedEntry};
-pub use outbox::{Order, OutboxCommand, Payload, SealFailure};
+pub use outbox::{Order, OutboxCommand, Payload, SealFailure, UnsealedKind};
 pub use rng::Rng;
+pub use rules::SendingRules;
 pub use streams::StreamedMessage;
 pub use time::Moment;

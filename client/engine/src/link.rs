@@ -2,7 +2,7 @@
 
 use tertulia_wire::{
     client::{CloseCode, Command, ErrorCode, ErrorReply, Hello, Reply},
-    cluster::APP_RULES,
+    cluster::{APP_RULES, REQUIRED_ENCRYPTION},
 };
 
 use crate::{
@@ -16,8 +16,9 @@ const RECONNECT_MAX_MS: u64 = 15_000;
 const CONNECT_TIMEOUT_MS: u64 = 15_000;
 /// The timeout of a ping that checks whether the server is alive.
 const PROBE_TIMEOUT_MS: u64 = 5_000;
-/// The connection is dropped if commands are in flight and no reply arrives for this long.
-const REPLY_TIMEOUT_MS: u64 = 20_000;
+/// The connection is dropped if commands are in flight and no reply arrives for this long. It is longer than a router
+/// holds a command while its slot has no owner (5 s by default).
+const REPLY_TIMEOUT_MS: u64 = 12_000;
 /// The reconnect delay when the device reports no network. That report may be wrong.
 const NO_NETWORK_MS: u64 = 60_000;
 const PING_INTERVAL_DEFAULT_MS: u64 = 25_000;
@@ -166,6 +167,10 @@ impl Engine {
     fn set_link_state(&mut self, state: State, step: &mut Step<'_>) {
         let before = self.link.connection();
         self.link.state = state;
+        // The app starts a stopped client again once it has a reason to, such as another token.
+        if matches!(state, State::Stopped(_)) {
+            self.link.token = None;
+        }
         let after = self.link.connection();
         if before != after {
             step.notify(Notice::Connection(after));
@@ -264,6 +269,9 @@ impl Engine {
                 self.watch_again(step);
                 self.level = welcome.level.unwrap_or_default();
                 self.has_app_rules = welcome.level >= Some(APP_RULES);
+                if self.level >= REQUIRED_ENCRYPTION {
+                    self.outbox.hold_plain_text(step.now);
+                }
                 self.permissions = Some(Permissions {
                     users_open_direct: welcome.users_open_direct.unwrap_or(true),
                     users_create_groups: welcome.users_create_groups.unwrap_or(true),

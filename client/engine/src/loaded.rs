@@ -2,7 +2,7 @@
 
 use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
 
-use crate::OutboxCommand;
+use crate::{OutboxCommand, SendingRules};
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Loaded {
@@ -41,6 +41,7 @@ pub struct LoadedConversation {
     pub seen: Seq,
     /// The version (`seq`) of the conversation's settings that this device has stored.
     pub settings: Seq,
+    pub rules: SendingRules,
     /// The version of the settings on the server, according to the inbox row last received.
     pub row_settings: Seq,
     /// The history is cleared up to this `seq`: none of those events is stored.

@@ -2,6 +2,8 @@
 //!
 //! Each conversation has one command in flight, the oldest, so the user's order survives any failure of nodes or
 //! connections. A command is retried with its `temp_id` until it gets a final answer, and is carried out once.
+//!
+//! Slow mode can hold a message back for hours, so meanwhile the conversation's other kinds of commands pass it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -16,6 +18,8 @@ use crate::{
 
 /// The most outbox commands in flight at once, across all conversations.
 const SENT_MAX: usize = 16;
+/// How long after connecting plain text waits to learn whether its conversation now requires encryption.
+const PLAIN_TEXT_WAIT_MS: u64 = 2_000;
 
 /// A command's position in the outbox. It grows with each command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -34,7 +38,38 @@ pub enum Payload {
     /// The final command, which every attempt sends unchanged.
     Ready(Box<Command>),
     /// The command needs encryption or file uploads. That is done once, when its turn comes.
-    Unsealed,
+    Unsealed(UnsealedKind),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UnsealedKind {
+    Message,
+    Edit,
+}
+
+impl Payload {
+    /// The payload that stands for a command until it is sealed.
+    pub const fn unsealed(command: &Command) -> Self {
+        Self::Unsealed(if matches!(command, Command::Send(_)) { UnsealedKind::Message } else { UnsealedKind::Edit })
+    }
+
+    fn is_message(&self) -> bool {
+        match self {
+            Self::Ready(command) => matches!(**command, Command::Send(_)),
+            Self::Unsealed(kind) => *kind == UnsealedKind::Message,
+        }
+    }
+
+    /// The command, if it has plain text that can be encrypted. Files that were uploaded in plain cannot be.
+    fn plain_text(&self) -> Option<&Command> {
+        let Self::Ready(command) = self else { return None };
+        let (content, attachments) = match &**command {
+            Command::Send(it) => (&it.content, &it.attachments),
+            Command::Edit(it) => (&it.content, &it.attachments),
+            _ => return None,
+        };
+        (content.is_some() && attachments.is_empty()).then_some(command)
+    }
 }
 
 /// Why a command could not be encrypted, or its files not uploaded.
@@ -75,8 +110,10 @@ pub struct Outbox {
     waiting: BTreeSet<(Moment, ConversationId)>,
     by_temp_id: BTreeMap<(ConversationId, String), Order>,
     sent: usize,
-    /// After the user hit a rate limit, no command is sent before this time.
-    not_before: Option<Moment>,
+    /// The conversations whose messages slow mode holds back, and until when.
+    delayed: BTreeMap<ConversationId, Moment>,
+    /// Until this time, plain text waits for its conversation's current settings.
+    plain_text_held_until: Option<Moment>,
 }
 
 impl Outbox {
@@ -94,8 +131,23 @@ impl Outbox {
 
     pub fn due_at(&self) -> Option<Moment> {
         let first = self.waiting.first().map(|(at, _)| *at);
-        let held = self.not_before.filter(|_| !self.ready.is_empty());
-        first.into_iter().chain(held).min()
+        let held = self.plain_text_held_until.filter(|_| !self.ready.is_empty());
+        first.into_iter().chain(held).chain(self.delayed.values().copied()).min()
+    }
+
+    pub fn hold_plain_text(&mut self, now: Moment) {
+        self.plain_text_held_until = Some(now + PLAIN_TEXT_WAIT_MS);
+    }
+
+    /// Ends the wait for slow mode.
+    pub fn end_delay(&mut self, conversation: ConversationId) {
+        if self.delayed.remove(&conversation).is_some() {
+            self.offer(conversation);
+        }
+    }
+
+    fn payload(&self, order: Order) -> Option<&Payload> {
+        self.entries.get(&order).map(|entry| &entry.command.payload)
     }
 
     /// Adds a command. One with the same `temp_id` is replaced, as when a change of kept state includes the previous
@@ -125,17 +177,21 @@ impl Outbox {
     fn offer(&mut self, conversation: ConversationId) {
         self.ready.retain(|(_, of)| *of != conversation);
         let Some(queue) = self.queues.get(&conversation) else { return };
-        match (queue.head_state, queue.orders.front()) {
-            (_, None) => {
+        match queue.head_state {
+            _ if queue.orders.is_empty() => {
                 self.queues.remove(&conversation);
+                self.delayed.remove(&conversation);
             }
-            (HeadState::Idle, Some(head)) => {
-                self.ready.insert((*head, conversation));
+            HeadState::Idle => {
+                let is_delayed = self.delayed.contains_key(&conversation);
+                let may_go = |order: &&Order| !(is_delayed && self.payload(**order).is_some_and(Payload::is_message));
+                let head = queue.orders.iter().find(may_go);
+                self.ready.extend(head.map(|head| (*head, conversation)));
             }
-            (HeadState::RetryAt(at), Some(_)) => {
+            HeadState::RetryAt(at) => {
                 self.waiting.insert((at, conversation));
             }
-            (HeadState::Underway(_), Some(_)) => {}
+            HeadState::Underway(_) => {}
         }
     }
 
@@ -162,22 +218,13 @@ impl Outbox {
             self.waiting.remove(&(at, conversation));
             self.set_head_state(conversation, HeadState::Idle);
         }
-        self.not_before = self.not_before.filter(|at| *at > now);
-    }
-
-    /// Returns the next command to send. An unsealed command waits until its conversation is up to date. So does a
-    /// draft, because encryption may have been turned on meanwhile.
-    fn next(&self, is_current: impl Fn(ConversationId) -> bool) -> Option<(Order, ConversationId)> {
-        if self.sent >= SENT_MAX || self.not_before.is_some() {
-            return None;
-        }
-        let waits = |order: Order| self.is_unsealed(order) || self.has_draft(order);
-        self.ready.iter().find(|(order, conversation)| !waits(*order) || is_current(*conversation)).copied()
+        let ended: Vec<_> = self.delayed.extract_if(.., |_, until| *until <= now).collect();
+        ended.into_iter().for_each(|(conversation, _)| self.offer(conversation));
+        self.plain_text_held_until.take_if(|until| *until <= now);
     }
 
     fn has_draft(&self, order: Order) -> bool {
-        if let Some(entry) = self.entries.get(&order)
-            && let Payload::Ready(command) = &entry.command.payload
+        if let Some(Payload::Ready(command)) = self.payload(order)
             && let Command::Keep(keep) = &**command
         {
             return keep.change.draft.as_ref().is_some_and(|draft| !draft.is_empty());
@@ -186,7 +233,7 @@ impl Outbox {
     }
 
     fn is_unsealed(&self, order: Order) -> bool {
-        self.entries.get(&order).is_some_and(|it| it.command.payload == Payload::Unsealed)
+        matches!(self.payload(order), Some(Payload::Unsealed(_)))
     }
 
     pub fn sealed(&mut self, order: Order, command: Command) {
@@ -233,13 +280,6 @@ impl Outbox {
         orders.into_iter().for_each(|order| self.withdraw(order));
     }
 
-    fn is_group_message(&self, order: Order) -> bool {
-        self.entries.get(&order).is_some_and(|Entry { command, .. }| {
-            !command.conversation.is_direct()
-                && matches!(&command.payload, Payload::Ready(it) if matches!(**it, Command::Send(_)))
-        })
-    }
-
     /// Marks all commands for resending after a lost connection.
     pub fn reset_in_flight(&mut self) {
         let underway = self.queues.iter().filter_map(|(conversation, queue)| match queue.head_state {
@@ -250,20 +290,8 @@ impl Outbox {
         let interrupted: Vec<ConversationId> =
             underway.filter(|(_, order)| !self.is_unsealed(*order)).map(|(id, _)| id).collect();
         interrupted.into_iter().for_each(|conversation| self.set_head_state(conversation, HeadState::Idle));
-    }
-
-    fn schedule_retry(&mut self, order: Order, at: Moment) -> Option<u32> {
-        let entry = self.entries.get_mut(&order)?;
-        entry.attempts = entry.attempts.saturating_add(1);
-        let (attempts, conversation) = (entry.attempts, entry.command.conversation);
-        if self.is_underway(order) {
-            self.set_head_state(conversation, HeadState::RetryAt(at));
-        }
-        Some(attempts)
-    }
-
-    fn attempts(&self, order: Order) -> u32 {
-        self.entries.get(&order).map_or(0, |entry| entry.attempts)
+        // Slow mode may end while there is no connection.
+        std::mem::take(&mut self.delayed).into_keys().for_each(|conversation| self.offer(conversation));
     }
 }
 
@@ -284,18 +312,39 @@ impl Engine {
         self.inbox.is_current() && !self.windows.get(&conversation).is_some_and(is_behind)
     }
 
+    /// Whether a command may go now. An unsealed one waits until its conversation is up to date. So does a draft, and
+    /// for a short time plain text, because encryption may have been turned on meanwhile.
+    fn may_send(&self, order: Order, conversation: ConversationId) -> bool {
+        let outbox = &self.outbox;
+        if outbox.is_unsealed(order) || outbox.has_draft(order) {
+            return self.is_current(conversation);
+        }
+        outbox.plain_text_held_until.is_none()
+            || outbox.payload(order).and_then(Payload::plain_text).is_none()
+            || (self.inbox.is_current() && !self.refresh.is_stale(conversation))
+    }
+
     pub(crate) fn send_due_commands(&mut self, step: &mut Step<'_>) {
         self.outbox.wake(step.now);
         while self.has_room()
-            && let Some((order, conversation)) = self.outbox.next(|conversation| self.is_current(conversation))
+            && self.outbox.sent < SENT_MAX
+            && let Some(&(order, conversation)) = self.outbox.ready.iter().find(|it| self.may_send(it.0, it.1))
         {
+            if self.rules.of(conversation).requires_encryption
+                && let Some(Entry { command, .. }) = self.outbox.entries.get_mut(&order)
+                && let Some(plain) = command.payload.plain_text()
+            {
+                command.payload = Payload::unsealed(plain);
+                step.changes.push(Change::Unsealed { order });
+                continue;
+            }
             self.outbox.set_head_state(conversation, HeadState::Underway(order));
-            match self.outbox.entries.get(&order).map(|entry| &entry.command.payload) {
+            match self.outbox.payload(order) {
                 Some(Payload::Ready(command)) => {
                     let command = command.as_ref().clone();
                     self.send_command(command, InFlight::Outbox(order), step);
                 }
-                Some(Payload::Unsealed) => step.effects.push(Effect::Seal(order)),
+                Some(Payload::Unsealed(_)) => step.effects.push(Effect::Seal(order)),
                 None => self.outbox.withdraw(order),
             }
         }
@@ -338,18 +387,22 @@ impl Engine {
     }
 
     fn retry_later(&mut self, order: Order, error: ErrorReply, step: &mut Step<'_>) {
-        let pause = retry_delay_ms(&error, &mut self.rng, self.outbox.attempts(order));
-        let at = step.now + pause;
-        // A group's slow mode also gives `rate_limited`, and must not pause other conversations. If the cause was the
-        // user's own limit, they get the error themselves.
-        let may_be_slow_mode = self.has_app_rules && self.outbox.is_group_message(order);
-        if error.code == ErrorCode::RateLimited && !may_be_slow_mode && self.outbox.entries.contains_key(&order) {
-            // The limit applies to all of the user's commands.
-            self.outbox.not_before = self.outbox.not_before.max(Some(at));
+        let Some(entry) = self.outbox.entries.get_mut(&order) else { return };
+        let pause = retry_delay_ms(&error, &mut self.rng, entry.attempts);
+        entry.attempts = entry.attempts.saturating_add(1);
+        let (attempts, conversation) = (entry.attempts, entry.command.conversation);
+        let is_limited_message = error.code == ErrorCode::RateLimited && entry.command.payload.is_message();
+        if self.outbox.is_underway(order) {
+            let head_state = match error.retry_after_ms {
+                Some(delay_ms @ 1..) if is_limited_message && self.may_be_slow(conversation) => {
+                    self.outbox.delayed.insert(conversation, step.now + delay_ms);
+                    HeadState::Idle
+                }
+                _ => HeadState::RetryAt(step.now + pause),
+            };
+            self.outbox.set_head_state(conversation, head_state);
         }
-        if let Some(attempts) = self.outbox.schedule_retry(order, at) {
-            step.changes.push(Change::Attempted { order, attempts, error: Some(error) });
-        }
+        step.changes.push(Change::Attempted { order, attempts, error: Some(error) });
     }
 
     pub(crate) fn not_sealed(&mut self, order: Order, failure: &SealFailure, step: &mut Step<'_>) {

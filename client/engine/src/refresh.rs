@@ -39,6 +39,10 @@ impl Refresh {
         self.held.clear();
     }
 
+    pub fn is_stale(&self, conversation: ConversationId) -> bool {
+        self.wanted.contains(&conversation) || self.in_flight == Some(conversation)
+    }
+
     pub fn is_settled(&self) -> bool {
         self.wanted.is_empty() && self.in_flight.is_none()
     }

@@ -15,7 +15,7 @@ use crate::{
     apply::{Alteration, catch_up},
     badge, kept,
     message::{FAILED, put},
-    outbox::SAID_AT,
+    outbox::{SAID_AT, unseal},
     removal,
     sql::{Count, Id, Json, count},
     unread,
@@ -145,6 +145,10 @@ impl Commit<'_> {
             Change::Acked { order, event } => self.acked(*order, event),
             Change::Settled { order } => self.settled(*order),
             Change::Attempted { order, attempts, error } => self.attempted(*order, *attempts, error.as_ref()),
+            Change::Unsealed { order } => {
+                unseal(self.transaction, *order)?;
+                self.touch_outbox(order.0)
+            }
             Change::Failed { order, error } => self.failed(*order, error),
             Change::Profiles(profiles) => self.profiles(profiles),
             Change::Settings { conversation, settings } => self.settings(*conversation, settings),

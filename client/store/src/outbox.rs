@@ -163,7 +163,7 @@ impl Store {
             files::queue(&transaction, order, first, files, Uploading { encrypts, done: Vec::new() })?;
         }
         transaction.commit()?;
-        let payload = if sealed { Payload::Ready(Box::new(command)) } else { Payload::Unsealed };
+        let payload = if sealed { Payload::Ready(Box::new(command)) } else { Payload::unsealed(&command) };
         Ok((OutboxCommand { order, conversation, temp_id: temp_id.to_owned(), payload }, message))
     }
 
@@ -228,7 +228,7 @@ impl Store {
         };
         let pending = "UPDATE messages SET status = ?3 WHERE conversation_id = ?1 AND temp_id = ?2 AND seq IS NULL";
         transaction.execute(pending, (Id(conversation), &temp_id, PENDING))?;
-        let sealed = sealed && !encrypt_again(&transaction, (conversation, &temp_id), order, &from_text(&command)?)?;
+        let sealed = sealed && !encrypt_again(&transaction, conversation, order, &from_text(&command)?)?;
         let payload = payload(&command, sealed)?;
         transaction.commit()?;
         Ok(Some(OutboxCommand { order: Order(order), conversation, temp_id, payload }))
@@ -315,18 +315,25 @@ pub fn keep_sealed(transaction: &Transaction<'_>, Order(order): Order, command: 
 /// Marks a failed plaintext command for encryption if its conversation now requires that. Returns whether it does.
 fn encrypt_again(
     transaction: &Transaction<'_>,
-    (conversation, temp_id): (ConversationId, &str),
+    conversation: ConversationId,
     order: i64,
     command: &Command,
 ) -> Result<bool, StoreError> {
-    let unseal = "UPDATE outbox SET sealed = 0 WHERE place = ?1 \
-                  AND (SELECT settings ->> 'encrypted' FROM conversations WHERE conversation_id = ?2) IS 1";
-    if !has_content(command) || transaction.execute(unseal, (order, Id(conversation)))? == 0 {
-        return Ok(false);
+    let required = "SELECT 1 FROM conversations WHERE conversation_id = ?1 AND settings ->> 'encrypted' IS 1";
+    let encrypts = has_content(command) && transaction.prepare_cached(required)?.exists([Id(conversation)])?;
+    if encrypts {
+        unseal(transaction, Order(order))?;
     }
-    let shown = "UPDATE messages SET decrypt_state = ?3 WHERE conversation_id = ?1 AND temp_id = ?2 AND seq IS NULL";
-    transaction.execute(shown, (Id(conversation), temp_id, DecryptState::Decrypted.column()))?;
-    Ok(true)
+    Ok(encrypts)
+}
+
+/// Marks a plaintext command for encryption.
+pub fn unseal(transaction: &Transaction<'_>, Order(order): Order) -> Result<(), StoreError> {
+    transaction.execute("UPDATE outbox SET sealed = 0 WHERE place = ?1", [order])?;
+    let shown = "UPDATE messages SET decrypt_state = ?2 \
+                 WHERE seq IS NULL AND (conversation_id, temp_id) = (SELECT conversation_id, temp_id FROM outbox WHERE place = ?1)";
+    transaction.execute(shown, (order, DecryptState::Decrypted.column()))?;
+    Ok(())
 }
 
 fn begin(
@@ -402,7 +409,8 @@ pub fn from_text(text: &str) -> Result<Command, StoreError> {
 }
 
 pub fn payload(text: &str, sealed: bool) -> Result<Payload, StoreError> {
-    if sealed { from_text(text).map(|command| Payload::Ready(Box::new(command))) } else { Ok(Payload::Unsealed) }
+    let command = from_text(text)?;
+    Ok(if sealed { Payload::Ready(Box::new(command)) } else { Payload::unsealed(&command) })
 }
 
 /// A pending change by the user to a message.

@@ -3,7 +3,10 @@
 use rusqlite::{Connection, OptionalExtension, Row};
 use tertulia_client_engine::Order;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
-use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationSettings, Kept, RoleName};
+use tertulia_wire::{
+    ReactionChange,
+    client::{ClientEventKind, ConversationKind, ConversationSettings, Kept, RoleName},
+};
 
 use crate::{
     FailedCommand, Message, MessageId, Reads, StoreError,
@@ -289,7 +292,10 @@ impl Reads<'_> {
                     PendingChange::Text(text) => message.content.text = text,
                     PendingChange::Gone => message.content = crate::Content::default(),
                     PendingChange::Reaction { emoji, change } => {
-                        react(&mut message.reactions, &emoji, Some(change), true)
+                        let has_reacted = message.reactions.iter().any(|it| it.mine && it.emoji == emoji);
+                        if has_reacted != (change == ReactionChange::Add) {
+                            react(&mut message.reactions, &emoji, Some(change), true);
+                        }
                     }
                 }
             }

@@ -1,4 +1,4 @@
-//! Slow mode, clearing, deletion, a newcomer's past, previews and streams.
+//! Clearing, deletion, a newcomer's past, previews and streams.
 
 use tertulia_wire::client::{ConversationPreview, Kept, KeptConversation, StreamDelta, StreamList};
 
@@ -6,8 +6,6 @@ use super::{
     restored_server::{answer, row, sync},
     *,
 };
-
-const GROUP: ConversationId = ConversationId::from_u128(77);
 
 fn online(loaded: Loaded, rev: u64) -> Rig {
     let mut rig = Rig::with(loaded);
@@ -40,21 +38,6 @@ fn asks(rig: &Rig, is_it: fn(&Command) -> bool) -> bool {
 fn joined(seq: u64) -> Event {
     let members = vec![MemberRole { user_id: ANA, role: RoleName::Member }];
     Event { kind: ClientEventKind::Joined, members, ..event(seq, BEA, "j") }
-}
-
-#[test]
-fn slow_mode_holds_up_only_its_group() {
-    for (mut rig, others) in [(online(loaded(), 0), 1), (Rig::online(0), 0)] {
-        let payload = Payload::Ready(Box::new(Command::Send(SendMessage::default())));
-        rig.take(Input::Enqueued(OutboxCommand { order: Order(1), conversation: GROUP, temp_id: "g".into(), payload }));
-        let (id, _) = rig.take_messages()[0];
-        rig.answer(id, Reply::Error(ErrorReply::new(ErrorCode::RateLimited, "wait").with_retry_after_ms(10_000)));
-        rig.enqueue(2, "direct");
-        assert_eq!(rig.take_messages().len(), others, "an older server has only the user's own limit");
-        rig.wait(1);
-        assert!(rig.now >= Moment::from_ms(10_000));
-        assert_eq!(rig.take_messages().len(), 2 - others);
-    }
 }
 
 #[test]

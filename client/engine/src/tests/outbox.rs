@@ -6,7 +6,7 @@ use super::{
     restored_server::{answer, row, sync},
     *,
 };
-use crate::SealFailure;
+use crate::{SealFailure, UnsealedKind};
 
 #[test]
 fn of_one_conversation_one_is_on_its_way_in_order_under_the_same_key() {
@@ -54,7 +54,7 @@ fn a_command_in_flight_is_resent_even_if_an_older_one_was_queued_before_it() {
     let mut rig = Rig::online(0);
     rig.enqueue(2, "2");
     assert_eq!(rig.take_messages().len(), 1);
-    let (order, payload) = (Order(1), Payload::Unsealed);
+    let (order, payload) = (Order(1), Payload::Unsealed(UnsealedKind::Message));
     rig.take(Input::Enqueued(OutboxCommand { order, conversation: conversation(), temp_id: "t1".into(), payload }));
     rig.take(Input::Closed { code: None });
     rig.wait(1);
@@ -69,7 +69,7 @@ fn a_command_in_flight_is_resent_even_if_an_older_one_was_queued_before_it() {
 fn encryption_waits_for_missed_events() {
     let mut rig = Rig::online(0);
     rig.take(Input::Closed { code: None });
-    let (order, conversation, payload) = (Order(1), conversation(), Payload::Unsealed);
+    let (order, conversation, payload) = (Order(1), conversation(), Payload::Unsealed(UnsealedKind::Message));
     rig.take(Input::Enqueued(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
     rig.wait(1);
     rig.send_hello(5);
@@ -101,20 +101,6 @@ fn a_draft_waits_for_the_messages_that_were_missed() {
     let page = HistoryPage { conversation_id: conversation, events, has_more: false, last_seq: Seq::new(1) };
     answer(&mut rig, |command| matches!(command, Command::History(_)), Reply::HistoryPage(page));
     assert!(is_sent(&rig));
-}
-
-#[test]
-fn a_limit_holds_all_conversations_for_as_long_as_the_server_says() {
-    let mut rig = Rig::online(0);
-    rig.enqueue(1, "1");
-    let (id, _) = rig.take_messages()[0];
-    let limited = ErrorReply::new(ErrorCode::RateLimited, "too much").with_retry_after_ms(10_000);
-    rig.answer(id, Reply::Error(limited));
-    let since = rig.now;
-    while rig.take_messages().is_empty() {
-        rig.wait(1);
-    }
-    assert!(rig.now >= since + 10_000, "{:?}", rig.now);
 }
 
 #[test]

@@ -26,6 +26,7 @@ fn online(conversations: &[ConversationId], newest: u64) -> Rig {
         read: Seq::new(3),
         seen: Seq::new(3),
         settings: Seq::ZERO,
+        rules: crate::SendingRules::default(),
         row_settings: Seq::ZERO,
         cleared: Seq::ZERO,
         deleted: Seq::ZERO,

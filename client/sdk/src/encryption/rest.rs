@@ -44,7 +44,7 @@ impl RestError {
     pub fn into_failure(self) -> SealFailure {
         match self {
             // Token errors are temporary, because the connection renews its token. The code becomes `unavailable`,
-            // because `rate_limited` would pause the whole outbox for a limit of this route alone.
+            // because `rate_limited` would be taken for a group's slow mode.
             Self::Refused(error)
                 if error.retryable || matches!(error.code, ErrorCode::Unauthorized | ErrorCode::TokenExpired) =>
             {

@@ -48,7 +48,10 @@ fn a_database_of_0_2_0_keeps_its_outbox_and_takes_files_that_hold_their_message_
 
     let mut store = Store::with(old, ANA).unwrap();
     let order = queue(&mut store, "f", &[photo()]).unwrap();
-    assert_eq!(payloads(&store), [Payload::Ready(Box::new(text)), Payload::Unsealed]);
+    assert_eq!(
+        payloads(&store),
+        [Payload::Ready(Box::new(text)), Payload::Unsealed(tertulia_client_engine::UnsealedKind::Message)]
+    );
     assert_eq!(store.reads().queued_file(order, 0).unwrap(), Some(photo()));
     assert_eq!(store.unsealed(order).unwrap(), None, "stand-ins are never encrypted and sent");
 

@@ -117,7 +117,7 @@ async fn an_encrypted_group_is_limited_and_the_operator_can_keep_it_from_users()
 }
 
 #[tokio::test]
-async fn the_rust_client_encrypts_by_itself_also_what_was_refused() {
+async fn the_rust_client_encrypts_by_itself_also_what_waited_in_the_outbox() {
     let builder = Cluster::builder().nodes(1).stores(1).slots(2).patient();
     let cluster = &builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
     cluster.wait_for_level().await;
@@ -139,12 +139,17 @@ async fn the_rust_client_encrypts_by_itself_also_what_was_refused() {
     let chat = opened["conversation_id"].as_str().unwrap().parse().unwrap();
     eventually("the row", async || ana.client.conversation(chat).unwrap()).await;
     ana.client.network_changed(Reachability::Down);
-    app.ok("PATCH", &format!("{}/settings", path_of(&opened)), setting("on", true)).await;
+    let updated = app.ok("PATCH", &format!("{}/settings", path_of(&opened)), setting("on", true)).await;
+    let seq = updated["message"]["seq"].as_u64().unwrap();
+    let other_device = Caller::user(cluster, "ana").await;
+    eventually("the setting in her row", async || {
+        let rows = other_device.get("/sync?rev=0").await["conversations"].take();
+        let is_updated = |row: &&Value| row["conversation_id"] == opened["conversation_id"] && row["last_seq"] == seq;
+        rows.as_array()?.iter().find(is_updated).map(drop)
+    })
+    .await;
     ana.client.send(chat, CANARY).unwrap();
     ana.client.network_changed(Reachability::Up);
-    let failed = eventually("the refusal", async || ana.client.failed().unwrap().pop()).await;
-    becomes("the setting", true, async || ana.client.conversation(chat).unwrap().unwrap().encrypts).await;
-    ana.client.retry(failed.order).unwrap();
     bea.shows(chat, &[CANARY]).await;
     ana.has_sent_all(chat).await;
     let sent = ana.client.messages(chat, None, 9).unwrap().into_iter().find(|it| it.content.text.is_some()).unwrap();

@@ -1,0 +1,80 @@
+//! The settings of conversations that decide when and how the outbox sends: slow mode and required encryption.
+
+use std::collections::BTreeMap;
+
+use tertulia_shard_map::{ConversationId, Seq};
+use tertulia_wire::client::{ClientEventKind, ConversationSettings};
+
+use crate::{Change, LoadedConversation, WindowEnd, engine::Engine};
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SendingRules {
+    pub has_slow_mode: bool,
+    /// The server refuses plain text.
+    pub requires_encryption: bool,
+}
+
+impl SendingRules {
+    const fn of(settings: &ConversationSettings) -> Self {
+        #[cfg(feature = "v0_4")]
+        let requires_encryption = settings.encrypted;
+        #[cfg(not(feature = "v0_4"))]
+        let requires_encryption = false;
+        Self { has_slow_mode: settings.slow_mode_s > 0, requires_encryption }
+    }
+}
+
+/// Each conversation's rules, with the version of the settings that they are from.
+#[derive(Debug, Clone, Default)]
+pub struct KnownRules(BTreeMap<ConversationId, (Seq, SendingRules)>);
+
+impl KnownRules {
+    pub fn load(conversations: &[LoadedConversation]) -> Self {
+        Self(conversations.iter().map(|it| (it.conversation, (it.settings, it.rules))).collect())
+    }
+
+    pub fn of(&self, conversation: ConversationId) -> SendingRules {
+        self.0.get(&conversation).map(|(_, rules)| *rules).unwrap_or_default()
+    }
+
+    fn learn(&mut self, conversation: ConversationId, settings: &ConversationSettings) {
+        let known = self.0.entry(conversation).or_default();
+        if known.0 < settings.seq {
+            *known = (settings.seq, SendingRules::of(settings));
+        }
+    }
+}
+
+impl Engine {
+    /// Follows the settings that are about to be stored, whichever way they came.
+    pub(crate) fn learn_rules(&mut self, changes: &[Change]) {
+        for change in changes {
+            match change {
+                Change::Settings { conversation, settings } => self.rules.learn(*conversation, settings),
+                Change::Take(taken) if taken.place == WindowEnd::After => {
+                    for event in &taken.events {
+                        if let Some(settings) = &event.settings {
+                            self.rules.learn(taken.conversation, settings);
+                        }
+                        // Slow mode may no longer apply to the user. If it does, the server says so again.
+                        if matches!(
+                            event.kind,
+                            ClientEventKind::Updated | ClientEventKind::RoleChanged | ClientEventKind::Left
+                        ) {
+                            self.outbox.end_delay(taken.conversation);
+                        }
+                    }
+                }
+                Change::ForgetRows => self.rules = KnownRules::default(),
+                _ => {}
+            }
+        }
+    }
+
+    /// Whether a `rate_limited` for a message may come from slow mode, rather than from the user's own limit.
+    pub(crate) fn may_be_slow(&self, conversation: ConversationId) -> bool {
+        let is_known = self.windows.get(&conversation).is_some_and(|window| window.has_begun())
+            && !self.refresh.is_stale(conversation);
+        self.has_app_rules && !conversation.is_direct() && (!is_known || self.rules.of(conversation).has_slow_mode)
+    }
+}
