@@ -4,7 +4,6 @@ mod app_rules;
 mod disappear;
 mod files;
 mod full;
-mod vectors;
 
 use rusqlite::Connection;
 use serde_json::json;
