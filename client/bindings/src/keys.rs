@@ -100,7 +100,7 @@ impl TertuliaClient {
         Ok(self.0.safety_number(user(&user_id)?)?.to_string())
     }
 
-    /// Marks a user as verified. Fails if `number` is not the current safety number.
+    /// Marks a user as verified. Fails with `mismatch` if `number` is not the current safety number.
     pub fn verify(&self, user_id: String, number: String) -> Fallible<()> {
         Ok(self.0.verify(user(&user_id)?, &number)?)
     }
@@ -140,7 +140,8 @@ impl TertuliaClient {
         Ok(self.0.not_in_backup()?)
     }
 
-    /// Restores keys from the backup. Returns how many were new. Needs a connection.
+    /// Restores keys from the backup. Returns how many were new. Needs a connection. Fails with `wrong_recovery_key`
+    /// if the key is mistyped or belongs to another backup.
     pub fn restore_backup(&self, recovery_key: String) -> Fallible<u64> {
         Ok(self.0.restore_backup(&recovery_key)?)
     }

@@ -8,7 +8,7 @@ mod thread;
 
 use std::io::ErrorKind;
 
-use tertulia_client::{ClientError, EncryptionError};
+use tertulia_client::{ClientError, EncryptionError, RecoveryKeyError};
 
 pub use conversation::{Conversation, FailedCommand, Member, MemberRole, Profile, SearchHit, WhoAddsMe};
 pub use event::{ChangeEvent, ConnectionState};
@@ -47,7 +47,8 @@ pub struct ClientOptions {
 /// The error of every call that can fail. In Kotlin: `TertuliaException`.
 #[derive(Debug, thiserror::Error, uniffi::Error)]
 pub enum TertuliaError {
-    /// The server has rejected the command, or would. `code` is an error code of the protocol, or `tampered` for a download.
+    /// The call was rejected. `code` is an error code of the protocol, or `tampered` for a download, `mismatch` for a
+    /// safety number, `wrong_recovery_key` or `unreadable_backup`. `internal` is also a failure of the client itself.
     #[error("{code}: {reason}")]
     Refused { code: String, reason: String },
     /// The call needs the server, and there is no connection or no answer in time.
@@ -59,7 +60,7 @@ pub enum TertuliaError {
     /// The message or conversation is not on this device, or an id, key, address or certificate is malformed.
     #[error("{reason}")]
     NotHere { reason: String },
-    /// The database cannot be read or written.
+    /// The database or the key file cannot be read or written.
     #[error("database error: {reason}")]
     Storage { reason: String },
     /// The client was closed.
@@ -70,6 +71,14 @@ pub enum TertuliaError {
     KeysLost,
 }
 
+impl TertuliaError {
+    fn refused(code: &str, error: &dyn std::error::Error) -> Self {
+        Self::Refused { code: code.to_owned(), reason: explain(error) }
+    }
+}
+
+/// Has no catch-all arm, so that a new error fails to compile until it has its place. The variants of `TertuliaError`
+/// are fixed, because apps match them exhaustively: a new kind of error is a new code.
 impl From<ClientError> for TertuliaError {
     fn from(error: ClientError) -> Self {
         match error {
@@ -80,13 +89,27 @@ impl From<ClientError> for TertuliaError {
             ClientError::OutboxFull => Self::OutboxFull,
             ClientError::NotHere(reason) => Self::NotHere { reason: reason.to_owned() },
             ClientError::Closed => Self::Closed,
-            ClientError::Tampered(error) => Self::Refused { code: "tampered".to_owned(), reason: error.to_string() },
+            ClientError::Tampered(_) => Self::refused("tampered", &error),
+            ClientError::NotTheSame(_) => Self::refused("mismatch", &error),
+            ClientError::RecoveryKey(RecoveryKeyError::NotOne | RecoveryKeyError::OfAnother) => {
+                Self::refused("wrong_recovery_key", &error)
+            }
+            ClientError::RecoveryKey(RecoveryKeyError::Unreadable) => Self::refused("unreadable_backup", &error),
+            // The HTTP client or the thread could not be set up. A request that fails is `Offline`.
+            ClientError::Http(_) | ClientError::Thread(_) => Self::refused("internal", &error),
             ClientError::Tls(error) => Self::NotHere { reason: format!("invalid trusted certificates: {error}") },
             ClientError::Encryption(EncryptionError::WrongKey) => Self::KeysLost,
             ClientError::KeyFile(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::UnexpectedEof) => {
                 Self::KeysLost
             }
-            other => Self::Storage { reason: explain(&other) },
+            ClientError::Store(_)
+            | ClientError::KeyFile(_)
+            | ClientError::Encryption(
+                EncryptionError::Sqlite(_)
+                | EncryptionError::Store(_)
+                | EncryptionError::TooNew { .. }
+                | EncryptionError::Unreadable(_),
+            ) => Self::Storage { reason: explain(&error) },
         }
     }
 }

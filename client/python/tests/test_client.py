@@ -98,6 +98,8 @@ def test_what_is_encrypted_is_read_by_both_and_numbers_are_compared(phone, tmp_p
     eventually("the message", lambda: texts(bea, conversation) == ["solo para ti"])
 
     assert ana.verification(bea.user_id()) == tertulia.Verification.UNVERIFIED
+    with pytest.raises(tertulia.TertuliaError.Refused, match="mismatch"):
+        ana.verify(bea.user_id(), "1" * 60)
     ana.verify(bea.user_id(), bea.safety_number(ana.user_id()))
     assert ana.verification(bea.user_id()) == tertulia.Verification.VERIFIED
     ana.unverify(bea.user_id())
