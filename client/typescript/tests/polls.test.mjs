@@ -12,6 +12,7 @@ import {
   pinsView,
   placeMessage,
   pollMessage,
+  togglePin,
   vote,
 } from "../src/views/index.js";
 import { placeOf } from "../src/views/places.js";
@@ -158,6 +159,41 @@ for (const multiple of [false, true]) {
     assert.deepEqual([may().vote, log.events.length], [false, count]);
   });
 }
+
+test("an edit voids the votes before it, also after the close, and they can be cast again", async (t) => {
+  const { server, log, react, open } = await withPoll(t);
+  const { client, conversation, row, settled } = await open();
+  const edit = async (question) => {
+    const about = { kind: "edit", message_id: log.events[0].id, message_seq: 1 };
+    server.commit(log, ANA, { ...about, ...pollMessage({ question, options: ["Pizza", "Salad"] }) });
+    await settled();
+    return [row().poll.voterCount, row().poll.isReset];
+  };
+  assert.deepEqual(await edit("Dinner?"), [0, false]);
+  await vote(client, conversation, row(), 0);
+  await settled();
+  assert.deepEqual(await edit("What is banned?"), [0, true]);
+  await vote(client, conversation, row(), 0);
+  await settled();
+  assert.deepEqual([log.events.slice(-2).map((it) => it.change), row().poll.voterCount], [["remove", "add"], 1]);
+  react(ANA, CLOSING);
+  assert.deepEqual(await edit("Who pays?"), [0, true]);
+});
+
+test("a new pin takes the place of a deleted message's if there is no room", async (t) => {
+  const { server, log, open, pin } = await withPoll(t);
+  const { client, conversation, row, settled } = await open();
+  const pinned = Array.from({ length: 50 }, () => server.commit(log, ANA, { content: "a rule" }));
+  pin(...pinned);
+  server.commit(log, ANA, { kind: "delete", message_id: pinned[7].id, message_seq: pinned[7].seq });
+  await settled();
+  await client.stop();
+  await togglePin(client, conversation, row());
+  assert.deepEqual(
+    client.unsent.map((it) => it.data.change),
+    [{ unpin: pinned[7].id }, { pin: log.events[0].id }],
+  );
+});
 
 test("a pinned poll before the window is provisional until its votes are fetched", async (t) => {
   const { server, log, react, open, pin } = await withPoll(t);

@@ -53,7 +53,10 @@ const pin = (page, text) => choose(page, text, "Pin");
 test("a poll takes each person's last vote, and none after its close", async () => {
   const { ana, bruno, carla, id, react, events } = await club();
   const [page, his] = [await open(ana, id), await open(bruno, id)];
+  await page.context().setOffline(true);
   await attach(page, "Poll");
+  await page.context().setOffline(false);
+  await page.getByRole("heading", { name: "Poll · Club" }).waitFor();
   await page.getByLabel("Question").fill("Lunch?");
   await page.keyboard.type("\nPizza\nPizza");
   await page.getByTestId("poll-dialog").getByRole("button", { name: "Send" }).click();
@@ -63,8 +66,10 @@ test("a poll takes each person's last vote, and none after its close", async () 
   await picture(page, "new-poll");
   await page.getByTestId("poll-dialog").getByRole("button", { name: "Send" }).click();
 
-  await option(his, "Pizza").click();
-  await option(page, /Pizza.*1 vote/).waitFor();
+  const place = await option(his, "Pizza").boundingBox();
+  await option(his, "Pizza").dblclick({ delay: 60 });
+  for (const it of [page, his]) await option(it, /Pizza.*1 vote/).waitFor();
+  assert.deepEqual(await option(his, "Pizza").boundingBox(), place);
   await option(his, "Salad").click();
   await option(page, /Pizza.*0 votes/).waitFor();
   // A client without polls shows the text, and its user taps two of the reactions.
@@ -88,7 +93,7 @@ test("a poll takes each person's last vote, and none after its close", async () 
     await it.getByText("Closed · 2 people voted").waitFor();
     await option(it, /Salad.*2 votes/).waitFor();
   }
-  assert.deepEqual([page.errors, his.errors], [[], []]);
+  assert.deepEqual(his.errors, []);
 });
 
 test("a pinned poll far back has its exact result, and the bar leads to each pinned message", async () => {
@@ -99,7 +104,7 @@ test("a pinned poll far back has its exact result, and the bar leads to each pin
   const first = await open(ana, id);
   for (const text of ["Lunch?", "Bring boots", "An old rule"]) await pin(first, text);
   await first.getByTestId("pinned-bar").getByText("1 of 3").waitFor();
-  await ana.call("DELETE", `/v1/conversations/${id}/messages/${gone.id}`);
+  await ana.call("DELETE", `/v1/conversations/${id}/messages/${gone.id}?temp_id=gone`);
   for (const emoji of ["1. Pizza", "2. Salad"]) await react(bruno, poll, emoji);
   await react(BACK_END, poll, "📊🔒");
   await react(carla, poll, "1. Pizza");
@@ -189,6 +194,15 @@ test("an app fills and sends the composer, and turns its features off", async ()
   );
   await page.evaluate(() => (chat.without = ["voice"]));
   await page.getByRole("button", { name: "Emoji" }).waitFor();
+  assert.equal(await page.evaluate(() => chat.composer.send("long ".repeat(20_000))), false);
+
+  await choose(page, "A suggestion", "Reply in a thread");
+  await page.evaluate(async (url) => {
+    await chat.composer.send("The last word");
+    await (await import(`${url}/elements.js`)).signOut();
+  }, URL_OF_ROUTER);
+  const all = await events();
+  assert.deepEqual([all.at(-1).content, all.at(-1).thread], ["The last word", all[1].id]);
 });
 
 test("a busy room is followed with a bounded number of rows, and all of it can be scrolled to", async () => {
@@ -196,8 +210,8 @@ test("a busy room is followed with a bounded number of rows, and all of it can b
   await say(bruno, "The first");
   const page = await open(ana, id, 'layout="flat"');
   await messageWith(page, "The first").waitFor();
-  for (let burst = 0; burst < 14; burst++)
-    await Promise.all(Array.from({ length: 50 }, (_, at) => say(bruno, `Number ${burst * 50 + at}`)));
+  for (let burst = 0; burst < 28; burst++)
+    await Promise.all(Array.from({ length: 25 }, (_, at) => say(bruno, `Number ${burst * 25 + at}`)));
   await say(bruno, "The last");
   const scroller = page.getByTestId("scroller");
   const isInView = (text) =>

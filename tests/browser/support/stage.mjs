@@ -30,7 +30,7 @@ export class User {
     const headers = { "content-type": "application/json", authorization: `Bearer ${this.account?.token}` };
     const response = await fetch(URL_OF_ROUTER + path, { method, headers, body: JSON.stringify(body) });
     if (!response.ok) throw new Error(`${method} ${path}: ${await response.text()}`);
-    return response.json();
+    return response.status === 204 ? undefined : response.json();
   }
 
   /** Resolves with the ack. */

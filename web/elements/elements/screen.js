@@ -72,7 +72,7 @@ export class TertuliaScreen extends TertuliaElement {
   }
 
   /**
-   * The composer of the open conversation, to fill and send it by code. It exists from `tertulia-chat` on.
+   * The composer of the open conversation, or of a thread that covers it. It exists from `tertulia-chat` on. Read it anew for each use.
    * @returns {ChatComposer | null}
    */
   get composer() {

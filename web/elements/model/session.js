@@ -17,6 +17,8 @@ import { fetchToken, tokenProblem } from "./tokens.js";
 /** @typedef {Exclude<Options["encryption"], boolean | null>} Encryption */
 /** @typedef {{ url: string, userId: string, token: Options["token"], encrypts: boolean }} Account */
 
+const LAST_SEND_MS = 2_000;
+
 /** The key in `localStorage` that is set while the user has encryption in this browser. */
 export const encryptionFlag = (/** @type {string} */ userId) => `tertulia.encrypts.${userId}`;
 
@@ -117,6 +119,8 @@ export class Session {
   async wipe() {
     const { client } = this;
     forgetTabDrafts(client);
+    // What was written a moment ago still goes out.
+    if (client.state === "online") await client.background({ timeoutMs: LAST_SEND_MS });
     // The server must forget a device with keys, or others would go on encrypting for it.
     await (this.encryption ? client.signOutAndWipe() : client.wipe()).finally(() => this.close());
     browserStorage.removeItem(encryptionFlag(client.userId));

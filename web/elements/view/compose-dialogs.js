@@ -1,6 +1,6 @@
 // The forms for a new poll and a new place.
 
-import { PLACE_NAME_LENGTH_MAX, POLL_LIMITS, placeMessage, pollMessage } from "../tertulia-client/views/index.js";
+import { POLL_LIMITS, placeMessage, pollMessage } from "../tertulia-client/views/index.js";
 import { openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
 import { errorLine, field, setting, toggle } from "../ui/fields.js";
@@ -11,7 +11,8 @@ import { t, words } from "../words/texts.js";
 
 const LOCATING_MS = 20_000;
 
-const textInput = (/** @type {number} */ maxlength) => h("input", { maxlength, dir: "auto", autocomplete: "off" });
+/** `maxlength` would cut a pasted text unseen. */
+const textInput = () => h("input", { type: "text", dir: "auto", autocomplete: "off" });
 
 /**
  * It stays open until the message is queued, so that nothing typed is lost.
@@ -39,12 +40,15 @@ function openForm({ title, testid, submit }, ...fields) {
   return dialog;
 }
 
-export function openPollDialog(/** @type {Send} */ send) {
-  const [question, multiple] = [textInput(POLL_LIMITS.questionLength), toggle(false, () => {})];
+/**
+ * @param {string} title
+ * @param {Send} send
+ */
+export function openPollDialog(title, send) {
+  const [question, multiple] = [textInput(), toggle(false, () => {})];
   const list = h("div", { class: "form" });
   const inputs = () => [...list.querySelectorAll("input")];
-  const addOption = () =>
-    list.append(field(words.pollOption(inputs().length + 1), textInput(POLL_LIMITS.optionLength)));
+  const addOption = () => list.append(field(words.pollOption(inputs().length + 1), textInput()));
   addOption();
   addOption();
   list.oninput = () => void (inputs().at(-1)?.value && inputs().length < POLL_LIMITS.options && addOption());
@@ -54,7 +58,7 @@ export function openPollDialog(/** @type {Send} */ send) {
     );
   const fields = [field(t.question, question), list, setting(t.multipleAnswers, multiple)];
   // Enter would send the poll after its second option.
-  openForm({ title: t.poll, testid: "poll-dialog", submit }, ...fields).addEventListener("keydown", (event) => {
+  openForm({ title, testid: "poll-dialog", submit }, ...fields).addEventListener("keydown", (event) => {
     const all = [question, ...inputs()];
     const at = all.findIndex((it) => it === event.target);
     if (event.key !== "Enter" || event.isComposing || !all[at + 1]) return;
@@ -63,15 +67,19 @@ export function openPollDialog(/** @type {Send} */ send) {
   });
 }
 
-export function openPlaceDialog(/** @type {Send} */ send) {
-  const [name, here] = [textInput(PLACE_NAME_LENGTH_MAX), toggle(false, () => {})];
+/**
+ * @param {string} title
+ * @param {Send} send
+ */
+export function openPlaceDialog(title, send) {
+  const [name, here] = [textInput(), toggle(false, () => {})];
   const submit = async () => {
     const position = here.checked ? await locate() : undefined;
     // The user may have closed it while the browser was looking.
     if (dialog.open) await send(placeMessage({ name: name.value, position }));
   };
   const dialog = openForm(
-    { title: t.place, testid: "place-dialog", submit },
+    { title, testid: "place-dialog", submit },
     field(t.placeName, name),
     isSecureContext && "geolocation" in navigator && setting(t.attachPosition, here),
   );

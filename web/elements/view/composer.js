@@ -20,9 +20,10 @@ import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import * as mediaIcons from "../ui/media-icons.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
-import { nameOf } from "../words/names.js";
+import { nameOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { contentRules, format, t, words } from "../words/texts.js";
+import { openPlaceDialog, openPollDialog } from "./compose-dialogs.js";
 import { DraftField } from "./draft-field.js";
 import { openEmojiPicker } from "./emoji.js";
 import { Mentions } from "./mentions.js";
@@ -95,14 +96,15 @@ export class Composer {
     const attach = iconButton(t.attach, icons.clip, {
       onclick: () => {
         const { files, polls, places } = this.#offers;
-        const dialogs = () => import("./compose-dialogs.js");
+        // The app may open another conversation under the dialog.
+        const titled = (/** @type {string} */ what) => `${what} · ${isolated(titleOf(app.client, conversation))}`;
         const send = async (/** @type {NewMessage} */ message) => {
           if (!(await this.#sendApart(message))) throw this.#view.getSnapshot().error ?? new Error("it is read-only");
         };
         const entries = menuEntries(app, { type: "attach", conversation }, [
           files && menuEntry("file", "file", () => chooser.click()),
-          polls && menuEntry("poll", "poll", async () => (await dialogs()).openPollDialog(send)),
-          places && menuEntry("place", "place", async () => (await dialogs()).openPlaceDialog(send)),
+          polls && menuEntry("poll", "poll", () => openPollDialog(titled(t.poll), send)),
+          places && menuEntry("place", "place", () => openPlaceDialog(titled(t.place), send)),
         ]);
         if (entries.length === 1) attempt((async () => entries[0].run())());
         else openMenu(attach, t.attach, ...entries.map(menuItem));

@@ -61,7 +61,8 @@ export class ConversationView {
   }
 
   get composer() {
-    return this.#composer.handle;
+    const isCovered = this.#panel instanceof ThreadPanel && !this.#column.checkVisibility();
+    return (isCovered ? /** @type {ThreadPanel} */ (this.#panel).composer : this.#composer).handle;
   }
 
   get hasPanel() {

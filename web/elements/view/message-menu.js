@@ -8,6 +8,7 @@ import {
   messageActions,
   namesOf,
   readBy,
+  togglePin,
   toggleReaction,
 } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
@@ -32,8 +33,7 @@ export function openMessageMenu(surroundings, item, anchor) {
   const { event, text = "" } = item;
   if (!event || item.isDeleted) return;
   const composer = surroundings.composer?.focusTarget() ? surroundings.composer : undefined;
-  const pinned = item.isPinned;
-  const pin = () => attempt(client.update(conversation, pinned ? { unpin: event.id } : { pin: event.id }));
+  const pin = () => togglePin(client, conversation, item);
   const forward = () => {
     const chosen = (/** @type {Conversation} */ to) => attempt(client.forward(to, event));
     openPalette(app, { choose: { title: t.web.forwardTo, allows: (to) => mayForward(client, item, to), chosen } });
@@ -58,7 +58,7 @@ export function openMessageMenu(surroundings, item, anchor) {
     may.copy && navigator.clipboard && menuEntry("copy", "copy", () => navigator.clipboard.writeText(text)),
     may.whoReacted && menuEntry("whoReacted", "smile", showReactors),
     may.forward && menuEntry("forward", "forward", forward),
-    may.pin && menuEntry(pinned ? "unpin" : "pin", "pin", pin),
+    may.pin && menuEntry(item.isPinned ? "unpin" : "pin", "pin", pin),
     may.edit && menuEntry("edit", "pencil", () => composer?.edit(item), { testid: "menu-edit" }),
     may.closePoll && menuEntry("closePoll", "lock", askToClose),
     may.delete &&

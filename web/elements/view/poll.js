@@ -39,9 +39,11 @@ export class PollView {
         voters[index] && h("p", { class: "about-poll voters", testid: "voters" }, voters[index]),
       ]),
       note && h("p", { class: "about-poll", testid: "poll-note" }, note),
-      poll.voterCount > 0 &&
-        !poll.isProvisional &&
-        button({ class: "link", onclick: () => this.#toggleVoters() }, this.#showsVoters ? t.hideVotes : t.showVotes),
+      // It keeps its room without votes, or the first vote would move the options under the pointer.
+      button(
+        { class: "link", disabled: poll.voterCount === 0 || poll.isProvisional, onclick: () => this.#toggleVoters() },
+        this.#showsVoters ? t.hideVotes : t.showVotes,
+      ),
     ]);
     this.element.querySelectorAll("button")[focused]?.focus({ preventScroll: true });
   }
@@ -53,7 +55,9 @@ export class PollView {
    */
   #option({ text, count, share, isChosen }, index, mayVote) {
     const { app, conversation } = this.#in;
-    const onclick = () => mayVote && this.#last && attempt(vote(app.client, conversation, this.#last[0], index));
+    // The second half of a double click would take the vote back.
+    const onclick = (/** @type {MouseEvent} */ { detail }) =>
+      detail < 2 && mayVote && this.#last && attempt(vote(app.client, conversation, this.#last[0], index));
     const state = { "aria-pressed": String(isChosen), "aria-disabled": String(!mayVote) };
     const element = button(
       { class: "poll-option", testid: "poll-option", ...state, onclick },

@@ -16,7 +16,6 @@ export class ThreadPanel {
   #app;
   #unsubscribe;
   #excerpt;
-  #composer;
   #list;
   #heading;
   #follows = true;
@@ -40,7 +39,7 @@ export class ThreadPanel {
       rows: () => this.#excerpt.getSnapshot().items,
     });
     const reveal = (/** @type {string} */ it) => this.reveal(it);
-    this.#composer = composer;
+    this.composer = composer;
     this.#list = new MessageList({ app, conversation, composer, isThread: true, reveal }, t.thread, () =>
       this.#scrolled(),
     );
@@ -52,7 +51,7 @@ export class ThreadPanel {
 
   render() {
     if (this.#list.hasLeftEnd) this.#follows = false;
-    this.#composer.render();
+    this.composer.render();
     showExcerpt(this.#list, this.#excerpt);
     if (this.#lacksUnread && !this.#excerpt.getSnapshot().error) this.#excerpt.loadOlder();
     if (this.#follows && this.#isComplete) {
@@ -71,12 +70,12 @@ export class ThreadPanel {
   }
 
   focusTarget() {
-    return (isTouch() ? null : this.#composer.focusTarget()) ?? this.#heading;
+    return (isTouch() ? null : this.composer.focusTarget()) ?? this.#heading;
   }
 
   close() {
     this.#unsubscribe();
-    this.#composer.close();
+    this.composer.close();
   }
 
   get #events() {

@@ -1,4 +1,11 @@
 /**
+ * Pins a message, or unpins it. If there is no room, the pin of a deleted message goes: no screen shows that.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {import("./rows.js").MessageRow} message
+ */
+export function togglePin(client: Client, conversation: Conversation, { event, isPinned }: import("./rows.js").MessageRow): Promise<void>;
+/**
  * The pinned message to show above a chat; `null` without any. `next` moves on to the one that was pinned before it, as after a tap.
  * @param {Client} client
  * @param {string} id
@@ -28,4 +35,5 @@ export type PinnedBar = {
     count: number;
 };
 import type { Client } from "../index.js";
+import type { Conversation } from "../index.js";
 import type { MessageItem } from "../index.js";

@@ -16,8 +16,6 @@ export function placeOf(message: Partial<MessageItem>): Place | undefined;
  * @param {string} [platform] `ios`, `macos` or `android`
  */
 export function mapsLinkOf({ name, position }: Place, platform?: string): string;
-/** In UTF-16 units, as text fields count. */
-export const PLACE_NAME_LENGTH_MAX: 200;
 export type Position = {
     latitude: number;
     longitude: number;

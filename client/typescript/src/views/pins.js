@@ -16,6 +16,26 @@ import { select } from "./view.js";
  * @property {number} count
  */
 
+/** The server's limit. */
+const PINS_MAX = 50;
+
+/**
+ * Pins a message, or unpins it. If there is no room, the pin of a deleted message goes: no screen shows that.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {import("./rows.js").MessageRow} message
+ */
+export async function togglePin(client, conversation, { event, isPinned }) {
+  if (!event) return;
+  const { pinned } = conversation.settings;
+  for (const { message_id: id } of !isPinned && pinned.length >= PINS_MAX ? pinned : []) {
+    if ((await quotesOf(client, conversation).load(id))?.deleted_at_ms === undefined) continue;
+    await client.update(conversation, { unpin: id });
+    break;
+  }
+  await client.update(conversation, isPinned ? { unpin: event.id } : { pin: event.id });
+}
+
 /**
  * The pins that the user can read, the last one first. The server keeps the pin of a deleted message.
  * @param {Client} client

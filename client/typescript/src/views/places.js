@@ -15,7 +15,7 @@ import { dataOf, oneLine } from "./content.js";
 
 const TYPE = "tertulia.place";
 /** In UTF-16 units, as text fields count. */
-export const PLACE_NAME_LENGTH_MAX = 200;
+const PLACE_NAME_LENGTH_MAX = 200;
 const MAP = "https://www.openstreetmap.org/";
 const FORM = /^📍(?: (.*))?(?:\nhttps:\/\/www\.openstreetmap\.org\/\?mlat=(-?[\d.]+)&mlon=(-?[\d.]+))?$/;
 

@@ -56,7 +56,7 @@ export function rowsOf(items, client, conversation, expireAt) {
       ...pollFields(client, conversation, item),
       ...(place && { place }),
       replyCount: event?.replies?.count ?? 0,
-      isPinned: event !== null && pinned.has(event.id),
+      isPinned: event !== null && !item.isDeleted && pinned.has(event.id),
       mentionsMe: event !== null && mentionsUser(event, client.userId),
     };
   });

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
 import { act, fireEvent, render, screen, waitFor, configure } from "@testing-library/react-native";
 import { Profiler } from "react";
 import { AccessibilityInfo, BackHandler } from "react-native";
+import { files, memoryFiles } from "tertulia-client/files";
 import { ClientProvider } from "tertulia-react";
 import "tertulia-react-native"; // The manual's example needs it: compile it outside of a test's time limit.
 import { english, Messenger, Text } from "tertulia-react-native/screens";
@@ -50,7 +51,7 @@ afterEach(async () => {
 });
 
 async function show(element) {
-  client = await server.client({ after() {} }, "ana");
+  client = await server.client({ after() {} }, "ana", { files: files({ store: memoryFiles() }) });
   client.start();
   await until("the list", () => client.isSynced);
   render(element, {

@@ -1,6 +1,6 @@
 /** @import { Event, Reaction } from "../../index.js" */
 /** @import { PollForm } from "./format.js" */
-/** A reaction to the poll, or a merge of two accounts. @typedef {Pick<Event, "sender_id" | "emoji" | "change" | "merged">} VoteEvent */
+/** A reaction to the poll, an edit of it, or a merge of two accounts. @typedef {Partial<Pick<Event, "kind">> & Pick<Event, "sender_id" | "emoji" | "change" | "merged">} VoteEvent */
 /**
  * @typedef {object} PollOption
  * @property {string} text
@@ -19,6 +19,7 @@
  * @property {number} voterCount
  * @property {boolean} isClosed
  * @property {boolean} isLate the user has voted after the close
+ * @property {boolean} isReset an edit has voided votes
  * @property {boolean} isProvisional these are the server's counts of reactions, because the events are not here
  */
 /**
@@ -38,9 +39,9 @@ export function countVotes(form: PollForm, events: VoteEvent[], { author, me }: 
  */
 export function estimateVotes(form: PollForm, reactions: Reaction[]): PollResult;
 /**
- * A reaction to the poll, or a merge of two accounts.
+ * A reaction to the poll, an edit of it, or a merge of two accounts.
  */
-export type VoteEvent = Pick<Event, "sender_id" | "emoji" | "change" | "merged">;
+export type VoteEvent = Partial<Pick<Event, "kind">> & Pick<Event, "sender_id" | "emoji" | "change" | "merged">;
 export type PollOption = {
     text: string;
     count: number;
@@ -75,6 +76,10 @@ export type PollResult = {
      * the user has voted after the close
      */
     isLate: boolean;
+    /**
+     * an edit has voided votes
+     */
+    isReset: boolean;
     /**
      * these are the server's counts of reactions, because the events are not here
      */

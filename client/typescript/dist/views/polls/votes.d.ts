@@ -3,7 +3,7 @@ import type { Client } from "../../index.js";
 import type { Conversation } from "../../index.js";
 declare class Votes {
     constructor(client: Client, conversation: Conversation);
-    /** The reactions to a message and the merges since, in order; `null` while some are missing. */
+    /** The reactions and edits of a message, and the merges since, in order; `null` while some are missing. */
     since({ id, seq }: Event): import("../../protocol.js").Event[] | null;
     /**
      * Fetches a page of what these polls lack, and then calls `loaded`, which should request the rest.

@@ -20,7 +20,7 @@ export function summaryOf(t: Words, message: Summarised): string;
  * @param {Words} t
  * @param {import("../polls/index.js").Poll} poll
  */
-export function pollTexts(t: Words, { multiple, isClosed, voterCount, isProvisional, isLate, hasPlainVotes }: import("../polls/index.js").Poll): {
+export function pollTexts(t: Words, { multiple, isClosed, voterCount, isProvisional, isLate, isReset, hasPlainVotes }: import("../polls/index.js").Poll): {
     status: string;
     note: string;
 };

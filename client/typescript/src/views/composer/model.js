@@ -327,6 +327,10 @@ export class ComposerModel {
   async #sendApart(/** @type {NewMessage} */ content) {
     const conversation = this.#conversation;
     if (!conversation?.isActive) return false;
+    if (utf8Bytes(content.content ?? "") > CONTENT_BYTES_MAX) {
+      this.#show(TOO_LONG);
+      return false;
+    }
     this.view.getSnapshot();
     const { target, storedTarget } = this.#draft.input;
     const place = { reply_to: targetIdOf(this.#draft.input), thread: this.#thread };

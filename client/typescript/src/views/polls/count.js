@@ -6,7 +6,7 @@ import { CLOSING, reactionKey } from "./format.js";
 
 /** @import { Event, Reaction } from "../../index.js" */
 /** @import { PollForm } from "./format.js" */
-/** A reaction to the poll, or a merge of two accounts. @typedef {Pick<Event, "sender_id" | "emoji" | "change" | "merged">} VoteEvent */
+/** A reaction to the poll, an edit of it, or a merge of two accounts. @typedef {Partial<Pick<Event, "kind">> & Pick<Event, "sender_id" | "emoji" | "change" | "merged">} VoteEvent */
 /**
  * @typedef {object} PollOption
  * @property {string} text
@@ -25,6 +25,7 @@ import { CLOSING, reactionKey } from "./format.js";
  * @property {number} voterCount
  * @property {boolean} isClosed
  * @property {boolean} isLate the user has voted after the close
+ * @property {boolean} isReset an edit has voided votes
  * @property {boolean} isProvisional these are the server's counts of reactions, because the events are not here
  */
 
@@ -39,11 +40,18 @@ export function countVotes(form, events, { author, me }) {
   const votes = new Map();
   /** @type {Map<string, string>} an account → the one that it was merged into */
   const mergedInto = new Map();
-  let [isClosed, isLate] = [false, false];
-  for (const { sender_id: person, emoji = "", change, merged } of events) {
+  /** @type {Set<number>} */
+  const reacted = new Set();
+  let [isClosed, isLate, isReset] = [false, false, false];
+  for (const { kind, sender_id: person, emoji = "", change, merged } of events) {
     const [isAdded, key] = [change !== "remove", reactionKey(emoji)];
     const index = form.options.findIndex((it) => it.reaction === key);
-    if (merged) {
+    if (person === me && index >= 0) reacted[isAdded ? "add" : "delete"](index);
+    if (kind === "edit") {
+      // Those were answers to another question. The log no longer has it, so no edit can be told to be harmless.
+      isReset ||= votes.size > 0;
+      votes.clear();
+    } else if (merged) {
       for (const [from, into] of mergedInto) if (into === merged.from) mergedInto.set(from, merged.into);
       mergedInto.set(merged.from, merged.into);
     } else if (isClosed) {
@@ -65,9 +73,9 @@ export function countVotes(form, events, { author, me }) {
     ...{ ...option, voters: voters[index], count: voters[index].length },
     share: voters[index].length / (cast.length || 1),
     isChosen: voters[index].includes(me),
-    hasReacted: votes.get(me)?.includes(index) ?? false,
+    hasReacted: reacted.has(index),
   }));
-  return { ...form, options, voterCount: cast.length, isClosed, isLate, isProvisional: false };
+  return { ...form, options, voterCount: cast.length, isClosed, isLate, isReset, isProvisional: false };
 }
 
 /**
@@ -83,5 +91,13 @@ export function estimateVotes(form, reactions) {
     const [count, mine] = [counts[index], find(option.reaction)?.mine ?? false];
     return { ...option, voters: [], count, share: count / (voterCount || 1), isChosen: mine, hasReacted: mine };
   });
-  return { ...form, options, voterCount, isClosed: Boolean(find(CLOSING)), isLate: false, isProvisional: true };
+  return {
+    ...form,
+    options,
+    voterCount,
+    isClosed: Boolean(find(CLOSING)),
+    isLate: false,
+    isReset: false,
+    isProvisional: true,
+  };
 }

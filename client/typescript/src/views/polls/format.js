@@ -6,7 +6,7 @@
 //     1. Pizza
 //     2. Salad
 //
-// A vote is a reaction such as `1. Pizza`, so an edit cannot move votes to another option.
+// A vote is a reaction such as `1. Pizza`, so one that was cast offline cannot count for an option that was edited meanwhile.
 
 import { utf8Bytes } from "../../environment.js";
 import { failure } from "../../errors.js";

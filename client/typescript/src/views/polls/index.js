@@ -45,13 +45,11 @@ export async function vote(client, conversation, { event, poll }, index) {
   const option = poll?.options[index];
   if (!event || !poll || !option || poll.isClosed) return;
   const replaced = poll.multiple ? [] : poll.options.filter((it) => it !== option && it.hasReacted);
+  const add = ({ reaction } = option) => client.react(conversation, event, reaction);
+  const remove = ({ reaction } = option) => client.react(conversation, event, reaction, "remove");
   // The poll may close between two of these. In this order, the old vote or the new one counts then.
-  const added = option.hasReacted ? [] : [option];
-  const removed = option.isChosen ? [...replaced, option] : replaced;
-  await Promise.all([
-    ...added.map((it) => client.react(conversation, event, it.reaction)),
-    ...removed.map((it) => client.react(conversation, event, it.reaction, "remove")),
-  ]);
+  if (option.isChosen) await Promise.all([...replaced, option].map(remove));
+  else await Promise.all([option.hasReacted && remove(), add(), ...replaced.map(remove)]);
 }
 
 /**

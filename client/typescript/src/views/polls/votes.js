@@ -17,7 +17,8 @@ export function votesOf(/** @type {Client} */ client, /** @type {Conversation} *
   return votes;
 }
 
-const isRelevant = (/** @type {Event} */ event) => event.kind === "reaction" || event.merged !== undefined;
+const isRelevant = (/** @type {Event} */ event) =>
+  event.kind === "reaction" || event.kind === "edit" || event.merged !== undefined;
 
 class Votes {
   #client;
@@ -36,7 +37,7 @@ class Votes {
     this.#log = conversation.log;
   }
 
-  /** The reactions to a message and the merges since, in order; `null` while some are missing. */
+  /** The reactions and edits of a message, and the merges since, in order; `null` while some are missing. */
   since(/** @type {Event} */ { id, seq }) {
     const { fromSeq, events } = this.#earlier;
     if (fromSeq > seq + 1) return null;

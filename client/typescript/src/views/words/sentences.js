@@ -65,9 +65,14 @@ export function summaryOf(t, message) {
  * @param {Words} t
  * @param {import("../polls/index.js").Poll} poll
  */
-export function pollTexts(t, { multiple, isClosed, voterCount, isProvisional, isLate, hasPlainVotes }) {
+export function pollTexts(t, { multiple, isClosed, voterCount, isProvisional, isLate, isReset, hasPlainVotes }) {
   const state = isClosed ? t.pollClosed : multiple ? t.chooseSeveral : t.chooseOne;
-  const notes = [isProvisional && t.provisionalResult, isLate && t.lateVote, hasPlainVotes && t.plainVotes];
+  const notes = [
+    isProvisional && t.provisionalResult,
+    isLate && t.lateVote,
+    isReset && t.pollReset,
+    hasPlainVotes && t.plainVotes,
+  ];
   return { status: `${state} · ${t.voters(voterCount)}`, note: notes.filter(Boolean).join(" ") };
 }
 

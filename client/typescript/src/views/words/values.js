@@ -65,7 +65,7 @@ export const TEXT_VALUES = {
 /**
  * @typedef {"you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage"
  *   | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint"
- *   | "earlierMessage" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "plainVotes"} Label
+ *   | "earlierMessage" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes"} Label
  */
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.

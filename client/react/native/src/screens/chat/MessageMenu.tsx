@@ -10,6 +10,7 @@ import {
   subtitleOf,
   summaryOf,
   titleOf,
+  togglePin,
 } from "tertulia-client/views";
 import { useClient, useClientValue, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
@@ -80,10 +81,7 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     copy,
     may.forward && entry("forward", "forward", () => open(<Forward event={event} message={message} />, key)),
     may.whoReacted && entry("whoReacted", "smile", () => showReactors(event)),
-    may.pin &&
-      entry(isPinned ? "unpin" : "pin", "pin", () =>
-        client.update(conversation, isPinned ? { unpin: event.id } : { pin: event.id }),
-      ),
+    may.pin && entry(isPinned ? "unpin" : "pin", "pin", () => togglePin(client, conversation, message)),
     may.edit && entry("edit", "pencil", () => onEdit(message)),
     may.closePoll &&
       danger("closePoll", "lock", t.closePollTitle, t.closePollHint, () => closePoll(client, conversation, message)),

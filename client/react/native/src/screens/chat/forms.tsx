@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState, type ReactNode } from "react";
 import { View } from "react-native";
 import type { NewMessage } from "tertulia-client";
-import { PLACE_NAME_LENGTH_MAX, POLL_LIMITS, placeMessage, pollMessage } from "tertulia-client/views";
+import { POLL_LIMITS, placeMessage, pollMessage } from "tertulia-client/views";
 
 import { useBehavior } from "../behavior";
 import { layout } from "../style/theme";
@@ -23,15 +23,18 @@ interface Sending {
 
 interface FormProps extends Sending {
   title: string;
+  /** What is filled in. An error is shown until it changes. */
+  values: unknown[];
   message: () => NewMessage | Promise<NewMessage>;
   children: ReactNode;
 }
 
 /** Stays open until the message is queued, so that nothing typed is lost. */
-function Form({ title, message, send, children }: FormProps) {
+function Form({ title, values, message, send, children }: FormProps) {
   const [t, overlay] = [useTexts(), useOverlay()];
   const [isBusy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>(null);
+  const [failure, setFailure] = useState<{ error: unknown; filled: string }>();
+  const filled = JSON.stringify(values);
   const isOpen = useRef(true);
   useEffect(() => {
     isOpen.current = true;
@@ -45,8 +48,8 @@ function Form({ title, message, send, children }: FormProps) {
       if (!isOpen.current) return;
       await send(content);
       overlay.close();
-    } catch (thrown) {
-      setError(thrown);
+    } catch (error) {
+      setFailure({ error, filled });
       setBusy(false);
     }
   };
@@ -54,9 +57,9 @@ function Form({ title, message, send, children }: FormProps) {
     <Sheet title={title}>
       <View style={layout.form}>
         {children}
-        {!!error && (
+        {failure?.filled === filled && (
           <Text role="alert" size="small" tone="bad">
-            {errorText(t, error)}
+            {errorText(t, failure.error)}
           </Text>
         )}
         <Button label={t.send} disabled={isBusy} onPress={submit} />
@@ -84,22 +87,15 @@ export function PollForm({ send }: Sending) {
       return all.at(-1) && all.length < POLL_LIMITS.options ? [...all, ""] : all;
     });
   return (
-    <Form title={t.poll} send={send} message={() => pollMessage({ question, options, multiple })}>
-      <Field
-        autoFocus
-        label={t.question}
-        maxLength={POLL_LIMITS.questionLength}
-        value={question}
-        onChangeText={setQuestion}
-      />
+    <Form
+      title={t.poll}
+      values={[question, options]}
+      send={send}
+      message={() => pollMessage({ question, options, multiple })}
+    >
+      <Field autoFocus label={t.question} value={question} onChangeText={setQuestion} />
       {options.map((text, index) => (
-        <Field
-          key={index}
-          label={t.pollOption(index + 1)}
-          maxLength={POLL_LIMITS.optionLength}
-          value={text}
-          onChangeText={(it) => setOption(index, it)}
-        />
+        <Field key={index} label={t.pollOption(index + 1)} value={text} onChangeText={(it) => setOption(index, it)} />
       ))}
       <Switch label={t.multipleAnswers} isOn={multiple} onChange={setMultiple} />
     </Form>
@@ -116,8 +112,8 @@ export function PlaceForm({ send }: Sending) {
     return placeMessage({ name, position: position || undefined });
   };
   return (
-    <Form title={t.place} send={send} message={message}>
-      <Field autoFocus label={t.placeName} maxLength={PLACE_NAME_LENGTH_MAX} value={name} onChangeText={setName} />
+    <Form title={t.place} values={[name, isHere]} send={send} message={message}>
+      <Field autoFocus label={t.placeName} value={name} onChangeText={setName} />
       {locate && <Switch label={t.attachPosition} isOn={isHere} onChange={setHere} />}
     </Form>
   );

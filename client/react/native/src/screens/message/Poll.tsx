@@ -23,6 +23,7 @@ export const Poll = part("Poll", function Poll({ message, poll }) {
   const [unfoldedKey, setUnfoldedKey] = useState<string>();
   const showsVoters = unfoldedKey === message.key;
   const { status, note } = pollTexts(t, poll);
+  const hasVoters = poll.voterCount > 0 && !poll.isProvisional;
   const mayVote = actions.mayVote?.(message) ?? false;
   return (
     <View testID="poll" style={styles.poll}>
@@ -62,13 +63,18 @@ export const Poll = part("Poll", function Poll({ message, poll }) {
           {note}
         </Text>
       )}
-      {poll.voterCount > 0 && !poll.isProvisional && (
-        <Touch hitSlop={8} onPress={() => setUnfoldedKey(showsVoters ? undefined : message.key)} style={styles.more}>
-          <Text size="small" tone="accent" bold>
-            {showsVoters ? t.hideVotes : t.showVotes}
-          </Text>
-        </Touch>
-      )}
+      {/* It keeps its room without votes, or the first vote would move the options under a finger. */}
+      <Touch
+        hitSlop={8}
+        disabled={!hasVoters}
+        aria-hidden={!hasVoters}
+        onPress={() => setUnfoldedKey(showsVoters ? undefined : message.key)}
+        style={[styles.more, !hasVoters && styles.unseen]}
+      >
+        <Text size="small" tone="accent" bold>
+          {showsVoters ? t.hideVotes : t.showVotes}
+        </Text>
+      </Touch>
     </View>
   );
 });

@@ -33,7 +33,7 @@ type Later =
   | ("severalJoined" | "severalLeft" | "blockedMessage" | "show" | "pins" | "deleteChat" | "deleteChatTitle")
   | ("poll" | "question" | "pollOption" | "multipleAnswers" | "chooseOne" | "chooseSeveral" | "pollClosed" | "voters")
   | ("votes" | "showVotes" | "hideVotes" | "closePoll" | "closePollTitle" | "closePollHint" | "provisionalResult")
-  | ("lateVote" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
+  | ("lateVote" | "pollReset" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
   | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab" | "location_not_erased")
