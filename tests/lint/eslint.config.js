@@ -12,7 +12,7 @@ export default defineConfig(
   { files: ["**/*.{ts,mts,cts,tsx}"], extends: [typescript.configs.recommended] },
   { rules: { eqeqeq: ["error", "smart"], "no-var": "error", "prefer-const": "error" } },
   { ignores: ["web/**/*.js"], languageOptions: { globals: globals.nodeBuiltin } },
-  { files: ["{web,client,tests/browser}/**"], languageOptions: { globals: globals.browser } },
+  { files: ["{web,client,examples/views,tests/browser}/**"], languageOptions: { globals: globals.browser } },
   {
     files: ["client/react/**", "examples/**/*.{jsx,tsx}"],
     plugins: { "react-hooks": reactHooks },

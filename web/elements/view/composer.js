@@ -111,11 +111,11 @@ export class Composer {
       },
     });
     const microphone = iconButton(t.record, mediaIcons.microphone, {
-        class: "icon-button record",
-        testid: "record",
-        // It replaces the send button, and may get the second half of a double click.
-        onclick: (event) => event.detail < 2 && attempt(this.#record()),
-      });
+      class: "icon-button record",
+      testid: "record",
+      // It replaces the send button, and may get the second half of a double click.
+      onclick: (event) => event.detail < 2 && attempt(this.#record()),
+    });
     this.#buttons = { attach, emoji, microphone };
     const line = h(
       "div",
@@ -320,7 +320,8 @@ export class Composer {
   #pasted(/** @type {ClipboardEvent} */ event) {
     const { files = [], types = [] } = event.clipboardData ?? {};
     // Office programs put a picture of the copied text beside the text.
-    if (files.length === 0 || !this.#offers.files || (types.includes("text/plain") && types.includes("text/html"))) return;
+    if (files.length === 0 || !this.#offers.files || (types.includes("text/plain") && types.includes("text/html")))
+      return;
     event.preventDefault();
     this.#attach([...files]);
   }

@@ -36,8 +36,7 @@ function keepItems({ client, go }, conversation) {
       muted ? "bell" : "bellOff",
       keep({ muted_until_ms: muted ? 0 : mutedUntilMs(Infinity) }),
     ),
-    allowed.markUnread &&
-      menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
+    allowed.markUnread && menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
     menuEntry(archived ? "unarchive" : "archive", "archive", keep({ archived: !archived }), { testid: "menu-archive" }),
     allowed.remove && menuEntry("deleteChat", "trash", remove, { isDanger: true }),
   ];

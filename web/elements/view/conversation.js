@@ -49,7 +49,13 @@ export class ConversationView {
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });
-    const parts = [this.#bar.element, slot("chat-card"), this.#pinned.element, this.#log.element, this.#composer.element];
+    const parts = [
+      this.#bar.element,
+      slot("chat-card"),
+      this.#pinned.element,
+      this.#log.element,
+      this.#composer.element,
+    ];
     this.#column = h("section", { class: "conversation", part: "chat" }, ...parts);
     this.#composer.takeDropsOn(this.#column);
     this.element = h(

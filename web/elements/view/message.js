@@ -115,7 +115,8 @@ export class MessageView {
     this.#item = item;
     // For the browser's inspector, and for tests.
     Object.assign(this.element, { item });
-    if (item.poll) (this.#poll ??= new PollView(this.#in)).update(item, mayVote(infoOf(app.client, conversation), item));
+    if (item.poll)
+      (this.#poll ??= new PollView(this.#in)).update(item, mayVote(infoOf(app.client, conversation), item));
     if (state.every((part, index) => part === this.#drawn[index])) return;
     this.#drawn = state;
     if (item.isBlocked && !this.#isUnfolded) item = { ...item, ...NO_CONTENT };
@@ -160,7 +161,9 @@ export class MessageView {
           ? h("span", { class: `sender ${hueOf(sender)}` }, name)
           : spoken(`${name}:`),
       // Screen readers hear the time after the text.
-      isShown && this.#isFlat && h("time", { "aria-hidden": "true", title: words.format.exact(atMs) }, words.format.clock(atMs)),
+      isShown &&
+        this.#isFlat &&
+        h("time", { "aria-hidden": "true", title: words.format.exact(atMs) }, words.format.clock(atMs)),
     ]);
   }
 
@@ -206,23 +209,19 @@ export class MessageView {
       ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
       ...(event?.mentions_all ? ["all"] : []),
     ];
-    redraw(
-      this.#text,
-      [placeholder, text, mentioned, !poll, !place, typed && [typed.data, event?.id, poll]],
-      () => {
-        if (placeholder)
-          return [
-            h("i", {}, placeholder),
-            isFolded && " ",
-            isFolded && button({ class: "link", onclick: unfold }, t.show),
-          ];
-        const body = bodyOf(item);
-        if (body) return [h("div", { class: "custom" }, body)];
-        if (poll) return [this.#poll?.element];
-        if (place) return [placeView(place, app.options)];
-        return markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
-      },
-    );
+    redraw(this.#text, [placeholder, text, mentioned, !poll, !place, typed && [typed.data, event?.id, poll]], () => {
+      if (placeholder)
+        return [
+          h("i", {}, placeholder),
+          isFolded && " ",
+          isFolded && button({ class: "link", onclick: unfold }, t.show),
+        ];
+      const body = bodyOf(item);
+      if (body) return [h("div", { class: "custom" }, body)];
+      if (poll) return [this.#poll?.element];
+      if (place) return [placeView(place, app.options)];
+      return markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
+    });
     redraw(
       this.#files,
       [event?.id, decryptState, attachments.map(({ key }) => key), uploads?.map(({ uri }) => uri), item.link],

@@ -6,7 +6,10 @@ import { words } from "./texts.js";
 /** @param {unknown} refusal an error, or the `reason` of something that was not sent */
 export function refusalText(refusal) {
   // That is how a dialog fails that is loaded on demand.
-  const text = errorText(words, refusal instanceof TypeError && globalThis.navigator?.onLine === false ? { code: "lost" } : refusal);
+  const text = errorText(
+    words,
+    refusal instanceof TypeError && globalThis.navigator?.onLine === false ? { code: "lost" } : refusal,
+  );
   if (text === words.errorHint) console.warn("tertulia:", refusal);
   return text;
 }
