@@ -13,7 +13,7 @@ export interface MessageType<Data = Record<string, unknown>> {
   /** Draws the inside of the bubble. If it throws, the message's text is shown. */
   Body: ComponentType<MessageBodyProps<Data>>;
   /** One line for the list, quotes, banners and screen readers. */
-  preview: (data: Data, message: { text?: string }) => string;
+  preview: (data: Data, message?: { text?: string }) => string;
   /** Takes the data from `custom`, where any member can write anything. By default only the back end's `app_data` counts. */
   fromUsers?: boolean;
 }
