@@ -99,7 +99,10 @@ class Provider {
     this.#enqueue(() => this.#apply()).catch(reportError);
   }
 
-  /** @param {{ isEcho?: boolean, confirm?: (question: string) => boolean | Promise<boolean> }} [options] `isEcho`: another tab has signed out */
+  /**
+   * `isEcho`: another tab has signed out.
+   * @param {{ isEcho?: boolean, confirm?: (question: string) => boolean | Promise<boolean> }} [options]
+   */
   signOut({ isEcho = false, confirm = (question) => globalThis.confirm(question) } = {}) {
     return this.#enqueue(async () => {
       const open = this.session;

@@ -1,5 +1,6 @@
 // Rows of messages that scroll: in the main column and in panels. What is in view stays there when rows come or go.
-// Only the rows around those in view are drawn. The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
+// Only the rows around those in view are drawn.
+// The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
 import { eventOfRow, rowsAround } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
