@@ -57,6 +57,8 @@ const set = (page, properties) => page.evaluate((it) => void Object.assign(chat,
 const hasStatus = (page, status) => page.waitForFunction((it) => chat.status === it, status);
 const isSent = (page, text) => messageWith(page, text).and(page.locator("[data-state=sent]")).waitFor();
 const stored = (page) => page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
+const hasKeys = (page) =>
+  page.evaluate(async () => (await indexedDB.databases()).some((it) => it.name.includes("keys")));
 
 test("properties from before the upgrade count, and a removed element returns with its draft and connection", async (context) => {
   const { ana, bruno, page, id, token } = await begin(context);
@@ -142,7 +144,6 @@ test("a sign-out removes what earlier accounts have left, and asks before their 
     await load(page, { userId: user.id, token: user.account.token, encryption: false, ...options });
     await page.waitForFunction((id) => kit.getClient()?.userId === id && kit.getClient().isCaughtUp, user.id);
   };
-  const hasKeys = () => page.evaluate(async () => (await indexedDB.databases()).some((it) => it.name.includes("keys")));
 
   await load(page, { token });
   await openConversation(page, "Bruno");
@@ -161,10 +162,10 @@ test("a sign-out removes what earlier accounts have left, and asks before their 
   assert.equal(await signOut(false), 1);
   assert.match(await stored(page), /Unsent/);
   assert.doesNotMatch(await stored(page), /Hello|For Gina/);
-  assert.ok(await hasKeys());
+  assert.ok(await hasKeys(page));
   assert.equal(await signOut(true), 1);
   assert.equal(await stored(page), "[{},{}]");
-  while (await hasKeys());
+  while (await hasKeys(page));
 });
 
 test("wrong tokens and options are named, and the chat recovers from each", async (context) => {
@@ -307,7 +308,7 @@ test("an app brings its client, message types, menu entries, link cards and a ca
 });
 
 for (const encryption of [false, true]) {
-  test(`a logout page removes the last user's data, unless it names another (encryption: ${encryption})`, async (context) => {
+  test(`a logout page removes the last user's data, but not their keys if it names another (encryption: ${encryption})`, async (context) => {
     const { bruno, page, token } = await begin(context);
     await load(page, { token, encryption });
     await openConversation(page, "Bruno");
@@ -319,7 +320,10 @@ for (const encryption of [false, true]) {
       await page.evaluate(() => kit.signOut());
       return stored(page);
     };
-    assert.match(await logOut({ userId: bruno.id }), /Hello/);
+    assert.match(await stored(page), /Hello/);
+    // The browser's question about another account's keys is declined.
+    assert.doesNotMatch(await logOut({ userId: bruno.id }), /Hello/);
+    assert.equal(await hasKeys(page), encryption);
     assert.equal(await logOut({}), "[{},{}]");
   });
 }
@@ -338,7 +342,8 @@ test("a slow token shows as loading, and an expired one is fetched again", async
   let given = token.replace(/[^.]*$/, bruno.account.token.split(".")[2]);
   await page.exposeFunction("fetchToken", () => given);
   await page.evaluate(() => kit.configure({ token: globalThis.fetchToken }));
-  await page.getByText("`token` has expired").waitFor();
+  await page.waitForFunction(() => events.includes("token_expired"));
+  await hasStatus(page, "error");
   given = token;
   await rowOf(page, "Bruno").waitFor();
 });
