@@ -21,7 +21,7 @@ test("each text is translated, and each of the web's is used", () => {
         .map((name) => readFileSync(`${it}/${name}`, "utf8")),
     )
     .join();
-  const isUsed = (key) => new RegExp(`t\\.web\\.${key}\\b|menuEntry\\("${key}"|${key}.*= texts\\.web`).test(code);
+  const isUsed = (key) => new RegExp(`t\\.web\\.${key}\\b|menuEntry\\("${key}"|${key}.*= t(exts)?\\.web`).test(code);
   assert.deepEqual(
     Object.keys(english.web).filter((key) => !isUsed(key)),
     [],
