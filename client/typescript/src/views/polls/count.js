@@ -48,7 +48,7 @@ export function countVotes(form, events, { author, me }) {
     const index = form.options.findIndex((it) => it.reaction === key);
     if (person === me && index >= 0) reacted[isAdded ? "add" : "delete"](index);
     if (kind === "edit") {
-      // Those were answers to another question. The log no longer has it, so no edit can be told to be harmless.
+      // The edit may have changed the question. History has only the edited text, so that cannot be checked.
       isReset ||= votes.size > 0;
       votes.clear();
     } else if (merged) {
