@@ -6,8 +6,11 @@
 source "$(dirname "$0")/lib.sh"
 if [[ ${1:-} == --full ]]; then unset TERTULIA__CLUSTER__SLOTS; fi
 
-# blocks LANGUAGE: the page's code blocks in that language.
-blocks() { awk -v fence="\`\`\`$1" '/^```/ { inside = $0 == fence; next } inside' "$CHECKOUT/docs/start/moving-in.md"; }
+# blocks LANGUAGE: the page's code blocks in that language, except those that it marks as not run.
+blocks() {
+    awk -v fence="\`\`\`$1" '/^```/ { inside = $0 == fence && above !~ /^<!-- not run/; next } inside; { above = $0 }' \
+        "$CHECKOUT/docs/start/moving-in.md"
+}
 
 step "what the team has: a secret, a token of its own making, and a Socket.IO client"
 JWT_SECRET_KEY=$(openssl rand -hex 32)
