@@ -120,6 +120,9 @@ test("a list follows any burst while the user watches, and stops at the first un
   following.stopAt(undefined, { isWatched: true, hasUnread: true });
   assert.equal(stopAt(unread), unread, "when it opens");
   assert.deepEqual([stopAt(undefined), stopAt(unread), stopAt(unread)], [undefined, undefined, undefined]);
+  client.isCaughtUp = false;
+  assert.equal(stopAt(unread), undefined, "during a sync, as after dropped pushes");
+  client.isCaughtUp = true;
   assert.deepEqual([stopAt(unread, false), stopAt(unread)], [unread, unread]);
   stopAt(undefined);
   client.state = "offline";

@@ -207,8 +207,13 @@ test("an app fills and sends the composer, and turns its features off", async ()
 
 test("a busy room is followed with a bounded number of rows, and all of it can be scrolled to", async () => {
   const { ana, bruno, id, say } = await club();
-  await say(bruno, "The first");
   const page = await open(ana, id, 'layout="flat"');
+  // Until then, the list stops at the first unread message.
+  await page.evaluate(async (url) => {
+    const client = (await import(`${url}/elements.js`)).getClient();
+    while (!client.isCaughtUp) await new Promise(requestAnimationFrame);
+  }, URL_OF_ROUTER);
+  await say(bruno, "The first");
   await messageWith(page, "The first").waitFor();
   for (let burst = 0; burst < 28; burst++)
     await Promise.all(Array.from({ length: 25 }, (_, at) => say(bruno, `Number ${burst * 25 + at}`)));

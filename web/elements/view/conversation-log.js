@@ -113,8 +113,11 @@ export class ConversationLog {
   #settle() {
     const scroller = this.#list.element;
     if (scroller.clientHeight === 0) return;
+    const hadUnread = this.#conversation.unread > 0;
     if (this.#follows) this.#follow();
     this.#noteSeen();
+    // `Following` must learn now that all is seen: in a busy room, the next drawing has unread messages again.
+    if (this.#follows && hadUnread && this.#conversation.unread === 0) this.#follow();
     if (this.#follows) this.#view.trim();
     // A window of nothing but reactions or replies has nothing to scroll.
     if (scroller.scrollHeight === scroller.clientHeight) this.#fetchMore();

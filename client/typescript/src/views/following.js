@@ -41,7 +41,7 @@ export class Following {
    */
   stopAt(firstUnread, { isWatched, hasUnread = Boolean(firstUnread) }) {
     const { state, isCaughtUp } = this.#client;
-    this.#isLive = isWatched && state === "online" && isCaughtUp && (this.#isLive || !hasUnread);
+    this.#isLive = isWatched && state === "online" && (this.#isLive || (isCaughtUp && !hasUnread));
     return this.#isLive ? undefined : firstUnread;
   }
 }
