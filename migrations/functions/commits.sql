@@ -124,7 +124,8 @@ BEGIN
     END IF;
 END $$;
 
--- Follows commit_events in its statement, if some of the events have flags: 1 for on_behalf, 2 for silent, 4 for a sender who is no member.
+-- Follows commit_events in its statement, if some of the events have flags: 1 for on_behalf, 2 for silent, 4 for a sender who is no member,
+-- 8 for keeps_unread.
 CREATE OR REPLACE FUNCTION flag_events(e_slot integer[], e_conversation uuid[], e_seq bigint[], e_flags smallint[])
 RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -133,9 +134,9 @@ BEGIN
             EXECUTE format('INSERT INTO involvement SELECT slot, sender_id, conversation_id FROM event_s%s '
                            'WHERE conversation_id = $1 AND seq = $2 ON CONFLICT DO NOTHING', e_slot[i]) USING e_conversation[i], e_seq[i];
         END IF;
-        CONTINUE WHEN e_flags[i] & 3 = 0;
-        EXECUTE format('UPDATE event_s%s SET on_behalf = $3, silent = $4 WHERE conversation_id = $1 AND seq = $2', e_slot[i])
-            USING e_conversation[i], e_seq[i], e_flags[i] & 1 > 0, e_flags[i] & 2 > 0;
+        CONTINUE WHEN e_flags[i] & 11 = 0;
+        EXECUTE format('UPDATE event_s%s SET on_behalf = $3, silent = $4, keeps_unread = $5 WHERE conversation_id = $1 AND seq = $2', e_slot[i])
+            USING e_conversation[i], e_seq[i], e_flags[i] & 1 > 0, e_flags[i] & 2 > 0, e_flags[i] & 8 > 0;
     END LOOP;
 END $$;
 

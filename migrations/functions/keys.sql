@@ -15,8 +15,61 @@ CREATE OR REPLACE FUNCTION key_place(p_position bigint) RETURNS smallint LANGUAG
 CREATE OR REPLACE FUNCTION key_places_between(p_after bigint, p_up_to bigint) RETURNS smallint[] LANGUAGE sql IMMUTABLE AS
     'SELECT ARRAY(SELECT key_place(p) FROM generate_series(p_after + 1, p_up_to) AS p)';
 
+-- KeyDeviceId::is_recovery of shard-map/src/ids.rs.
+CREATE OR REPLACE FUNCTION is_recovery_device(p_id uuid) RETURNS boolean LANGUAGE sql IMMUTABLE AS
+    $$ SELECT starts_with(p_id::text, '187301b7-63c0-') $$;
+
+-- KeyDeviceId::of_recovery there. NULL for no backup.
+CREATE OR REPLACE FUNCTION recovery_device_of(p_header text) RETURNS uuid LANGUAGE sql STABLE AS
+    $$ SELECT ('187301b763c0' || left(encode(sha256(convert_to(nullif(p_header, ''), 'UTF8')), 'hex'), 20))::uuid $$;
+
+-- Empty if the user has no backup.
+CREATE OR REPLACE FUNCTION key_backup_header(p_slot integer, p_user uuid) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    header text;
+BEGIN
+    EXECUTE format('SELECT body FROM key_backup WHERE slot = %1$s AND user_id = $1 AND entry_id = %2$L', p_slot, '')
+        INTO header USING p_user;
+    RETURN coalesce(header, '');
+END $$;
+
+-- Erases a device's keys and its queue. Returns whether it was active.
+CREATE OR REPLACE FUNCTION erase_key_device(p_slot integer, p_user uuid, p_id uuid) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    updated bigint;
+BEGIN
+    EXECUTE format('UPDATE key_device SET state = 2, name = NULL, identity_key = %2$L, signing_key = %2$L, '
+                   'signature = %2$L, fallback_id = NULL, fallback_key = NULL, fallback_signature = NULL, '
+                   'one_time_ids = %3$L, one_time_keys = %3$L, one_time_signatures = %3$L, given_ids = %3$L, '
+                   'acknowledged = newest_position, used_at_ms = NULL '
+                   'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', p_slot, '', '{}')
+        USING p_user, p_id;
+    GET DIAGNOSTICS updated = ROW_COUNT;
+    IF updated > 0 THEN
+        EXECUTE format('UPDATE key_message SET body = %2$L '
+                       'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND body <> %2$L', p_slot, '')
+            USING p_user, p_id;
+    END IF;
+    RETURN updated > 0;
+END $$;
+
+-- Erases the device that has been unused the longest, if that is 30 days or more. Returns whether there was one. For a device whose last use
+-- is not known, the 30 days begin now.
+CREATE OR REPLACE FUNCTION evict_key_device(p_slot integer, p_user uuid, p_now_ms bigint) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    unused uuid;
+BEGIN
+    EXECUTE format('UPDATE key_device SET used_at_ms = $2 WHERE slot = %1$s AND user_id = $1 AND state = 1 AND used_at_ms IS NULL', p_slot)
+        USING p_user, p_now_ms;
+    EXECUTE format('SELECT device_id FROM key_device WHERE slot = %1$s AND user_id = $1 AND state = 1 AND used_at_ms <= $2 '
+                   'AND NOT is_recovery_device(device_id) ORDER BY used_at_ms LIMIT 1', p_slot)
+        INTO unused USING p_user, p_now_ms - 30 * 86400000::bigint;
+    RETURN erase_key_device(p_slot, p_user, unused);
+END $$;
+
 -- Devices as they are from now on, with more one-time keys (k_*, of the k_device-th device). What is NULL stays as it is.
--- Outcomes: 0 done, 1 it is another device's id or was removed, 2 too many devices, 3 too many one-time keys.
+-- Outcomes: 0 done, 1 it is another device's id, was removed, or is the recovery device of another backup, 2 too many devices, 3 too many
+-- one-time keys.
 CREATE OR REPLACE FUNCTION put_key_devices(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     d_slot integer[], d_user uuid[], d_id uuid[], d_name text[], d_identity text[], d_signing text[], d_signature text[],
@@ -32,6 +85,7 @@ DECLARE
     new_ids        text[];
     new_keys       text[];
     new_signatures text[];
+    now_ms         bigint := extract(epoch FROM now()) * 1000;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id, d_name, d_identity, d_signing, d_signature, f_id, f_key, f_signature)
@@ -41,10 +95,15 @@ BEGIN
         unclaimed := 0;
         EXECUTE format('SELECT * FROM key_device WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
             INTO old USING x.user_id, x.id;
-        IF old.state IS NULL THEN
-            EXECUTE format('SELECT count(*) FILTER (WHERE state = 1), count(*) FROM key_device '
+        IF is_recovery_device(x.id) AND x.id IS DISTINCT FROM recovery_device_of(key_backup_header(x.slot, x.user_id)) THEN
+            outcome := 1;
+        ELSIF old.state IS NULL THEN
+            EXECUTE format('SELECT count(*) FILTER (WHERE state = 1 AND NOT is_recovery_device(device_id)), count(*) FROM key_device '
                            'WHERE slot = %1$s AND user_id = $1', x.slot) INTO active, ever USING x.user_id;
-            outcome := CASE WHEN active >= p_devices_max OR ever >= p_devices_ever_max THEN 2 ELSE 0 END;
+            outcome := CASE WHEN ever >= p_devices_ever_max THEN 2
+                            WHEN active < p_devices_max OR is_recovery_device(x.id) THEN 0
+                            WHEN evict_key_device(x.slot, x.user_id, now_ms) THEN 0
+                            ELSE 2 END;
         ELSE
             outcome := CASE WHEN old.state <> 1 OR old.identity_key <> x.identity OR old.signing_key <> x.signing THEN 1
                             ELSE 0 END;
@@ -65,45 +124,32 @@ BEGIN
         IF outcome = 0 THEN
             INSERT INTO key_device AS d (slot, user_id, device_id, state, name, identity_key, signing_key, signature,
                                          fallback_id, fallback_key, fallback_signature, one_time_ids, one_time_keys,
-                                         one_time_signatures, given_ids, newest_position, acknowledged)
+                                         one_time_signatures, given_ids, newest_position, acknowledged, used_at_ms)
                 VALUES (x.slot, x.user_id, x.id, 1, x.name, x.identity, x.signing, x.signature, x.f_id, x.f_key,
-                        x.f_signature, new_ids, new_keys, new_signatures, '{}', 0, 0)
+                        x.f_signature, new_ids, new_keys, new_signatures, '{}', 0, 0, now_ms)
                 ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
                     name = coalesce(excluded.name, d.name), signature = excluded.signature,
                     fallback_id = coalesce(excluded.fallback_id, d.fallback_id),
                     fallback_key = coalesce(excluded.fallback_key, d.fallback_key),
                     fallback_signature = coalesce(excluded.fallback_signature, d.fallback_signature),
                     one_time_ids = excluded.one_time_ids, one_time_keys = excluded.one_time_keys,
-                    one_time_signatures = excluded.one_time_signatures;
+                    one_time_signatures = excluded.one_time_signatures, used_at_ms = excluded.used_at_ms;
         END IF;
         RETURN NEXT;
     END LOOP;
 END $$;
 
--- Devices that have no keys any more, get no messages, and do not come back.
+-- Devices that have no keys any more, get no messages, and do not come back. A recovery device goes only with its backup's header.
 CREATE OR REPLACE FUNCTION remove_key_devices(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     d_slot integer[], d_user uuid[], d_id uuid[]
 ) RETURNS TABLE (is_there boolean) LANGUAGE plpgsql AS $$
 DECLARE
-    x       record;
-    updated bigint;
+    x record;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id) WITH ORDINALITY AS d (slot, user_id, id, ord) ORDER BY d.ord LOOP
-        EXECUTE format('UPDATE key_device SET state = 2, name = NULL, identity_key = %2$L, signing_key = %2$L, '
-                       'signature = %2$L, fallback_id = NULL, fallback_key = NULL, fallback_signature = NULL, '
-                       'one_time_ids = %3$L, one_time_keys = %3$L, one_time_signatures = %3$L, given_ids = %3$L, '
-                       'acknowledged = newest_position '
-                       'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot, '', '{}')
-            USING x.user_id, x.id;
-        GET DIAGNOSTICS updated = ROW_COUNT;
-        is_there := updated > 0;
-        IF is_there THEN
-            EXECUTE format('UPDATE key_message SET body = %2$L '
-                           'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND body <> %2$L', x.slot, '')
-                USING x.user_id, x.id;
-        END IF;
+        is_there := CASE WHEN is_recovery_device(x.id) THEN false ELSE erase_key_device(x.slot, x.user_id, x.id) END;
         RETURN NEXT;
     END LOOP;
 END $$;
@@ -144,7 +190,7 @@ BEGIN
 END $$;
 
 -- Puts messages into the queues of devices. Outcomes: 0 done, 1 no such device, 2 the queue is full, or the sender's part of it. It waits where it is in the
--- queue now: not where the user has blocked the sender.
+-- queue now. Where the user has blocked the sender, only the recovery device gets messages: it never answers. They are dropped if it is full.
 CREATE OR REPLACE FUNCTION send_key_messages(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     m_slot integer[], m_user uuid[], m_device uuid[], m_id uuid[], m_sender uuid[], m_sender_device uuid[], m_body text[],
@@ -173,7 +219,7 @@ BEGIN
         END IF;
         EXECUTE format('SELECT EXISTS (SELECT 1 FROM block WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
                        'AND by_user)', x.slot) INTO is_blocked USING x.user_id, x.sender;
-        IF NOT is_blocked THEN
+        IF NOT is_blocked OR is_recovery_device(x.device_id) THEN
             EXECUTE format('SELECT EXISTS (SELECT 1 FROM key_message WHERE slot = %1$s AND user_id = $1 '
                            'AND device_id = $2 AND place = ANY ($3) AND message_id = $4 AND sender_id = $5)', x.slot)
                 INTO waits USING x.user_id, x.device_id, key_places_between(acked, newest), x.id, x.sender;
@@ -184,7 +230,7 @@ BEGIN
                     INTO is_full USING x.user_id, x.device_id, key_places_between(acked, newest), x.sender;
             END IF;
             IF NOT waits AND is_full THEN
-                outcome := 2;
+                outcome := CASE WHEN is_blocked THEN 0 ELSE 2 END;
             ELSIF NOT waits THEN
                 newest := newest + 1;
                 INSERT INTO key_message (slot, user_id, device_id, place, position, message_id, sender_id,
@@ -237,7 +283,7 @@ BEGIN
 END $$;
 
 -- Headers of backups, and entries of the same or others, which requests (e_request) put all or none of. A row for each request, in
--- the order of their numbers: whether there was room.
+-- the order of their numbers: whether there was room. A header that is replaced takes its recovery device with it.
 CREATE OR REPLACE FUNCTION put_key_backups(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     h_slot integer[], h_user uuid[], h_body text[],
@@ -250,6 +296,7 @@ DECLARE
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     FOR x IN SELECT * FROM unnest(h_slot, h_user, h_body) WITH ORDINALITY AS h (slot, user_id, body, ord) ORDER BY h.ord LOOP
+        PERFORM erase_key_device(x.slot, x.user_id, recovery_device_of(nullif(key_backup_header(x.slot, x.user_id), x.body)));
         INSERT INTO key_backup (slot, user_id, entry_id, body, entries) VALUES (x.slot, x.user_id, '', x.body, 0)
             ON CONFLICT (slot, user_id, entry_id) DO UPDATE SET body = excluded.body;
     END LOOP;
@@ -273,7 +320,33 @@ BEGIN
     END LOOP;
 END $$;
 
--- Empties headers of backups, and p_step of the entries after one. The last of these; NULL where there are no more.
+-- The same for requests (r_*) that count only if the header is r_if_header, or is the one that they put: then this is a retry.
+-- Outcomes: 0 done, 1 another header, 2 no room.
+CREATE OR REPLACE FUNCTION update_key_backups(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    r_slot integer[], r_user uuid[], r_if_header text[], r_header text[], e_request bigint[], e_id text[], e_body text[], p_entries_max bigint
+) RETURNS TABLE (outcome smallint) LANGUAGE plpgsql AS $$
+DECLARE
+    x record;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(r_slot, r_user, r_if_header, r_header) WITH ORDINALITY AS r (slot, user_id, if_header, header, ord)
+                 ORDER BY r.ord
+    LOOP
+        outcome := 1;
+        IF key_backup_header(x.slot, x.user_id) IN (x.if_header, x.header) THEN
+            SELECT CASE WHEN bool_and(put.has_room) IS FALSE THEN 2 ELSE 0 END INTO outcome
+                FROM (SELECT array_agg(x.slot), array_agg(x.user_id), array_agg(x.header) WHERE x.header IS NOT NULL) h (slot, user_id, body),
+                     (SELECT array_agg(i.request), array_agg(x.slot), array_agg(x.user_id), array_agg(i.id), array_agg(i.body)
+                      FROM unnest(e_request, e_id, e_body) AS i (request, id, body) WHERE i.request = x.ord) e (request, slot, user_id, id, body),
+                     put_key_backups(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs, h.slot, h.user_id, h.body,
+                                     e.request, e.slot, e.user_id, e.id, e.body, p_entries_max) put;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Empties headers of backups with their recovery devices, and p_step of the entries after one. The last of these; NULL where there are no more.
 CREATE OR REPLACE FUNCTION empty_key_backups(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     b_slot integer[], b_user uuid[], b_after text[], p_step bigint
@@ -285,6 +358,7 @@ DECLARE
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     FOR x IN SELECT * FROM unnest(b_slot, b_user, b_after) WITH ORDINALITY AS b (slot, user_id, after, ord) ORDER BY b.ord LOOP
+        PERFORM erase_key_device(x.slot, x.user_id, recovery_device_of(key_backup_header(x.slot, x.user_id)));
         EXECUTE format('SELECT max(c.entry_id), count(*) FROM (SELECT entry_id FROM key_backup WHERE slot = %1$s '
                        'AND user_id = $1 AND entry_id > $2 ORDER BY entry_id LIMIT $3) c', x.slot)
             INTO up_to, seen USING x.user_id, x.after, p_step;

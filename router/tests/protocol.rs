@@ -95,7 +95,7 @@ async fn an_event_is_acked_as_it_was_committed_and_marks_as_they_are() {
     let node = cluster.node(1).await;
     let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::MessagePack).await;
     let (conversation_id, message_id) = (CONVERSATION, EventId::from_u128(9));
-    let delete = DeleteMessage { conversation_id, message_id, temp_id: "t".into() };
+    let delete = DeleteMessage::new(conversation_id, message_id, "t".into());
     let id = alice.send(&Command::Delete(delete)).await;
     let Reply::Ack(ack) = alice.reply(id).await else { panic!("no ack") };
     assert_eq!((ack.temp_id.as_str(), ack.message.kind), ("t", ClientEventKind::Delete));

@@ -166,6 +166,23 @@ ulid_id!(
     DeviceMessageId
 );
 
+impl KeyDeviceId {
+    /// The first 48 bits of a recovery device's id. As text they are `0REC0VERY0`.
+    const RECOVERY_PREFIX: u128 = 0x1873_01b7_63c0;
+    const DIGEST_BITS: u32 = 80;
+
+    /// The id of the recovery device of a key backup, from the SHA-256 of the backup's header.
+    pub fn of_recovery(header_digest: &[u8]) -> Self {
+        let start = header_digest.iter().take(Self::DIGEST_BITS as usize / 8);
+        Self::from_u128(start.fold(Self::RECOVERY_PREFIX, |id, byte| id << 8 | u128::from(*byte)))
+    }
+
+    /// Whether this is a recovery device: one that is never online, and receives keys for whoever has the user's secret.
+    pub const fn is_recovery(self) -> bool {
+        self.to_u128() >> Self::DIGEST_BITS == Self::RECOVERY_PREFIX
+    }
+}
+
 impl ConversationId {
     const DIRECT_BIT: u128 = 1 << 127;
 

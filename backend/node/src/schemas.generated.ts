@@ -116,6 +116,10 @@ export type ConversationPreview = {
     hidden_until_message?: boolean;
     /** From the conversation's settings. */
     encrypted?: boolean;
+    /** From the conversation's settings. */
+    encryption?: EncryptionPolicy;
+    /** From the conversation's settings. */
+    encryption_on?: boolean;
 };
 
 /** One row of the conversation list. */
@@ -214,6 +218,10 @@ export type ConversationSettings = {
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    encryption?: EncryptionPolicy;
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    encryption_on?: boolean;
 };
 
 /** A conversation in the list of all. */
@@ -294,6 +302,11 @@ export type EncryptedPart = {
     width: number | null;
     height: number | null;
 };
+
+/**
+ * Whether messages may be, or must be, end-to-end encrypted.
+ */
+export type EncryptionPolicy = "unset" | "never" | "allowed" | "required";
 
 /** The erasure of a user. Once it is done, its report. */
 export type Erasure = {
@@ -404,6 +417,8 @@ export type Event = {
     first_seq?: number;
     /** For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it. */
     deleted?: boolean;
+    /** Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`. */
+    keeps_unread?: boolean;
 };
 
 /** The description of a file attached to a message. The file itself is stored elsewhere. */
@@ -834,6 +849,8 @@ export type SendMessage = {
     if_last_message_no?: number;
     /** Only for the back end: the message causes no notification, and takes no `message_no`. Ignored in an edit. */
     silent?: boolean;
+    /** The last event that the user has seen. Later messages stay unread. Without it, writing marks all earlier messages as read. A retry may have another value. Ignored for the back end and in a scheduled message. */
+    seen_seq?: number;
 };
 
 /** A change to a conversation's settings. Omitted fields keep their values. */
@@ -882,6 +899,10 @@ export type SettingsChange = {
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    encryption?: EncryptionPolicy;
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    encryption_on?: boolean;
 };
 
 /** A part of a message that is being written. */

@@ -38,6 +38,11 @@ impl TertuliaClient {
         Some(Permissions { users_open_direct, users_create_groups })
     }
 
+    /// The conversation's policy for encryption, or else the cluster's: `never`, `allowed`, `required` or `unset`.
+    pub fn encryption_policy(&self, conversation_id: String) -> Fallible<String> {
+        Ok(self.0.encryption_policy(id(&conversation_id)?)?.as_str().to_owned())
+    }
+
     /// Like `create_group`, with the settings that it begins with.
     pub fn create_group_with(
         &self,

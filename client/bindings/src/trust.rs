@@ -53,4 +53,9 @@ impl TertuliaClient {
             added_at_ms: it.added_at_ms,
         }))
     }
+
+    /// The members who cannot read an encrypted message of the user's. Offer to send its text again.
+    pub fn unreadable_by(&self, message_id: i64) -> Fallible<Vec<String>> {
+        Ok(self.0.unreadable_by(MessageId(message_id))?.into_iter().map(|it| it.text()).collect())
+    }
 }

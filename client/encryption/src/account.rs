@@ -112,33 +112,7 @@ impl Encryption {
         }
         self.keep_account(&transaction, &account)?;
         transaction.commit()?;
-        Ok(self.upload_of(&account, name))
-    }
-
-    fn upload_of(&self, account: &Account, name: Option<&str>) -> DeviceUpload {
-        let (identity_key, signing_key) = (account.curve25519_key().to_base64(), account.ed25519_key().to_base64());
-        let signature = account.sign(sign::device(self.address, &identity_key, &signing_key)).to_base64();
-        let signed = |kind: KeyKind, (id, key): (KeyId, Curve25519PublicKey)| {
-            let prefix = match kind {
-                KeyKind::OneTime => 'o',
-                KeyKind::Fallback => 'f',
-            };
-            let (key_id, key) = (format!("{prefix}:{}", id.to_base64()), key.to_base64());
-            let signature = account.sign(sign::key(self.address, kind, &key_id, &key)).to_base64();
-            SignedKey { key_id, key, signature }
-        };
-        let mut one_time_keys: Vec<SignedKey> =
-            account.one_time_keys().into_iter().map(|key| signed(KeyKind::OneTime, key)).collect();
-        one_time_keys.sort_by(|a, b| a.key_id.cmp(&b.key_id));
-        let fallback_key = account.fallback_key().into_iter().map(|key| signed(KeyKind::Fallback, key)).next();
-        DeviceUpload {
-            name: name.map(str::to_owned),
-            identity_key,
-            signing_key,
-            signature,
-            one_time_keys,
-            fallback_key,
-        }
+        Ok(upload_of(self.address, &account, name))
     }
 
     /// Records a successful upload and the server's count of unclaimed one-time keys. Returns whether there is more to
@@ -160,4 +134,30 @@ impl Encryption {
         transaction.commit()?;
         Ok(is_low)
     }
+}
+
+/// A device with the keys that its account has not published.
+pub fn upload_of(address: DeviceAddress, account: &Account, name: Option<&str>) -> DeviceUpload {
+    let (identity_key, signing_key) = (account.curve25519_key().to_base64(), account.ed25519_key().to_base64());
+    let signature = self_signature(address, account);
+    let signed = |kind: KeyKind, (id, key): (KeyId, Curve25519PublicKey)| {
+        let prefix = match kind {
+            KeyKind::OneTime => 'o',
+            KeyKind::Fallback => 'f',
+        };
+        let (key_id, key) = (format!("{prefix}:{}", id.to_base64()), key.to_base64());
+        let signature = account.sign(sign::key(address, kind, &key_id, &key)).to_base64();
+        SignedKey { key_id, key, signature }
+    };
+    let mut one_time_keys: Vec<SignedKey> =
+        account.one_time_keys().into_iter().map(|key| signed(KeyKind::OneTime, key)).collect();
+    one_time_keys.sort_by(|a, b| a.key_id.cmp(&b.key_id));
+    let fallback_key = account.fallback_key().into_iter().map(|key| signed(KeyKind::Fallback, key)).next();
+    DeviceUpload { name: name.map(str::to_owned), identity_key, signing_key, signature, one_time_keys, fallback_key }
+}
+
+/// A device's signature of its own keys.
+pub fn self_signature(address: DeviceAddress, account: &Account) -> String {
+    let (identity_key, signing_key) = (account.curve25519_key().to_base64(), account.ed25519_key().to_base64());
+    account.sign(sign::device(address, &identity_key, &signing_key)).to_base64()
 }

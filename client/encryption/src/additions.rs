@@ -113,7 +113,7 @@ impl Encryption {
     }
 
     /// The device that a decrypted message, a group's creation or an addition of members comes from. `None` means that
-    /// there is only the server's word for the sender.
+    /// there is only the server's word for the sender. A message whose key was restored is not verified.
     ///
     /// # Errors
     /// If the database fails.
@@ -129,9 +129,12 @@ impl Encryption {
             // `disclosure` decrypts again, because the server can resend the same ciphertext with another `tag`.
             claims.extend(self.decrypted_from(connection, event.id)?.map(|device| (device, None)));
         }
+        let restored = "SELECT 1 FROM messages m JOIN encryption_inbound i ON i.session_id = m.key_version AND i.user_id = m.sender_id \
+                        WHERE m.message_id = ?1 AND i.device_id = ?2 AND i.is_restored";
         let mut found = None;
         for (device, added_at_ms) in claims {
-            let is_verified = self.is_verified_device(connection, DeviceAddress { user: event.sender, device })?;
+            let is_verified = self.is_verified_device(connection, DeviceAddress { user: event.sender, device })?
+                && !connection.prepare_cached(restored)?.exists((event.id.0, Id(device)))?;
             found = Some(Authorship { device, is_verified, added_at_ms });
             if is_verified {
                 break;

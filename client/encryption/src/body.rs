@@ -55,6 +55,9 @@ pub struct Envelope {
     /// Approvals and removals among the devices of the sender's user.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub statements: Vec<Statement>,
+    /// The sender's signature of its own keys, for a recipient that finds it in no list. Older clients send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,7 +79,16 @@ pub enum Body {
         conversation_key: Option<String>,
     },
     /// Requests a session: the sender has messages of it, but not its key.
-    Request { conversation_id: ConversationId, session_id: String },
+    Request {
+        conversation_id: ConversationId,
+        session_id: String,
+        /// The device that created the session, if it may be another than the recipient.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        device_id: Option<KeyDeviceId>,
+        /// The sender has the session from this index on.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        before: Option<u32>,
+    },
     /// An empty body, for a message that only carries statements.
     Statements,
     /// The sender caused the event with this digest, which added members to a group.

@@ -19,7 +19,7 @@ use crate::{
 pub const DECRYPT_BATCH: u32 = 64;
 
 pub const WAITING: &str = "SELECT message_id, conversation_id, kind, sender_id, temp_id, event_id, target_id, edited_at_ms IS NOT NULL, \
-        ciphertext, tag, key_version, algorithm, nonce \
+        ciphertext, tag, key_version, algorithm, nonce, created_at_ms \
     FROM messages WHERE decrypt_state = 1 LIMIT ?1";
 const DECRYPTED: &str = "UPDATE messages SET content = ?2, decrypt_state = 2 WHERE message_id = ?1";
 const NOT_DECRYPTED: &str = "UPDATE messages SET decrypt_state = ?2 WHERE message_id = ?1";
@@ -42,6 +42,7 @@ struct Encrypted {
     key_version: Option<String>,
     algorithm: Option<String>,
     nonce: Option<String>,
+    created_at_ms: i64,
 }
 
 enum Decryption {
@@ -69,6 +70,7 @@ impl Encrypted {
             key_version: row.get(10)?,
             algorithm: row.get(11)?,
             nonce: row.get(12)?,
+            created_at_ms: row.get(13)?,
         })
     }
 
@@ -109,7 +111,7 @@ impl Encryption {
                 Decryption::NoKey(session_id, owner) => {
                     let origin = Origin { owner, conversation: row.conversation };
                     if !transaction.prepare_cached(BEFORE_JOINING)?.exists([row.id])? {
-                        self.is_missing(&transaction, &session_id, origin, now_ms)?;
+                        self.is_missing(&transaction, (&session_id, origin), row.created_at_ms, now_ms)?;
                     }
                     let state = DecryptState::KeyMissing.column();
                     transaction.prepare_cached(NOT_DECRYPTED)?.execute((row.id, state))?;

@@ -14,12 +14,16 @@ use crate::{
 
 /// How long a user's device list is cached.
 const FRESH_MS: i64 = 5 * 60 * 1_000;
+/// In a conversation of at most this many members, the lists are fetched for each message.
+pub const SMALL_MEMBERS_MAX: usize = 20;
 /// The delay before claiming a key again from a device that had none.
 pub const CLAIM_AGAIN_MS: i64 = 60 * 1_000;
 /// The most users, or devices, in one request.
 const BATCH_MAX: usize = 100;
 /// The most devices per user. Any further ones that the server lists are ignored.
 const DEVICES_MAX: usize = 64;
+/// The most devices of one user that are known only from their messages.
+const NEVER_LISTED_MAX: u32 = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeviceState {
@@ -77,11 +81,25 @@ impl KnownDevice {
         Ok(find.query_row((Id(address.user), Id(address.device)), Self::read).optional()?)
     }
 
+    /// Without the recovery device.
     pub(crate) fn of_user(connection: &Connection, user: UserId) -> Result<Vec<Self>, EncryptionError> {
-        let list = format!("SELECT {COLUMNS} FROM encryption_devices WHERE user_id = ?1 ORDER BY device_id");
+        let list = format!(
+            "SELECT {COLUMNS} FROM encryption_devices WHERE user_id = ?1 AND NOT is_recovery ORDER BY device_id"
+        );
         let mut list = connection.prepare_cached(&list)?;
         Ok(list.query_map([Id(user)], Self::read)?.collect::<Result<_, _>>()?)
     }
+
+    /// The recovery device that the server lists for a user.
+    pub(crate) fn recovery(connection: &Connection, user: UserId) -> Result<Option<Self>, EncryptionError> {
+        let find = format!("SELECT {COLUMNS} FROM encryption_devices WHERE user_id = ?1 AND is_recovery");
+        Ok(connection.prepare_cached(&find)?.query_row([Id(user)], Self::read).optional()?)
+    }
+}
+
+/// When a device was created, by its own word.
+pub fn created_at_ms(device: KeyDeviceId) -> i64 {
+    i64::try_from(device.to_u128() >> 80).unwrap_or(i64::MAX)
 }
 
 const fn state_column(state: DeviceState) -> i64 {
@@ -161,12 +179,14 @@ impl Encryption {
         for user in users {
             let named = devices.iter().filter(|it| it.user_id == *user && it.address() != self.address);
             let mut current: BTreeMap<KeyDeviceId, &DeviceKeys> = BTreeMap::new();
-            for keys in named.take(DEVICES_MAX) {
+            for keys in named.clone().take(DEVICES_MAX).filter(|it| !it.device_id.is_recovery()) {
                 if !is_removed(&transaction, *user, &keys.signing_key)? {
                     current.insert(keys.device_id, keys);
                 }
             }
-            if store_device_list(&transaction, *user, &current, now_ms)? {
+            let recovery = named.into_iter().find(|it| it.device_id.is_recovery());
+            let has_other_recovery = store_recovery(&transaction, *user, recovery, now_ms)?;
+            if store_device_list(&transaction, *user, &current, now_ms)? || has_other_recovery {
                 changes.users.insert(*user);
             }
         }
@@ -176,6 +196,60 @@ impl Encryption {
         transaction.commit()?;
         Ok(changes)
     }
+
+    /// Records a device that has written to this one and is not listed, as after its sign-out. It is gone from the
+    /// start, so it gets nothing and is not verified. Returns false if it has not signed its keys, or another device has
+    /// removed it.
+    pub(crate) fn meet_unlisted(
+        &self,
+        transaction: &Transaction<'_>,
+        keys: &DeviceKeys,
+        now_ms: i64,
+    ) -> Result<bool, EncryptionError> {
+        let user = keys.user_id;
+        if !is_valid(keys) || is_removed(transaction, user, &keys.signing_key)? {
+            return Ok(false);
+        }
+        let put = "INSERT INTO encryption_devices (user_id, device_id, identity_key, signing_key, state, seen_at_ms, absent_at_ms, was_gone, was_never_listed) \
+                   SELECT ?1, ?2, ?3, ?4, 2, ?5, ?5, 1, 1 WHERE (SELECT count(*) FROM encryption_devices WHERE user_id = ?1 AND was_never_listed) < ?6";
+        let values = (Id(user), Id(keys.device_id), &keys.identity_key, &keys.signing_key, now_ms, NEVER_LISTED_MAX);
+        if transaction.prepare_cached(put)?.execute(values)? == 0 {
+            return Ok(false);
+        }
+        self.doubt_numbers(transaction, user)?;
+        Ok(true)
+    }
+}
+
+/// Stores a user's recovery device. There is one at a time, and nothing is kept of an earlier one. Returns whether it
+/// has changed.
+fn store_recovery(
+    transaction: &Transaction<'_>,
+    user: UserId,
+    listed: Option<&DeviceKeys>,
+    now_ms: i64,
+) -> Result<bool, EncryptionError> {
+    let held = KnownDevice::recovery(transaction, user)?;
+    if let (Some(held), Some(keys)) = (&held, listed)
+        && held.address == keys.address()
+    {
+        let refuse = "UPDATE encryption_devices SET state = 3 WHERE user_id = ?1 AND is_recovery AND state <> 3";
+        return Ok(!is_same(held, keys) && transaction.prepare_cached(refuse)?.execute([Id(user)])? > 0);
+    }
+    if let Some(held) = &held {
+        for table in ["encryption_devices", "encryption_olm", "encryption_queue"] {
+            let forget = format!("DELETE FROM {table} WHERE user_id = ?1 AND device_id = ?2");
+            transaction.execute(&forget, (Id(user), Id(held.address.device)))?;
+        }
+    }
+    if let Some(keys) = listed {
+        let put = "INSERT INTO encryption_devices (user_id, device_id, identity_key, signing_key, state, seen_at_ms, absent_at_ms, is_recovery) \
+                   VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?6, 1)";
+        let state = state_column(if is_valid(keys) { DeviceState::Known } else { DeviceState::Refused });
+        let values = (Id(user), Id(keys.device_id), &keys.identity_key, &keys.signing_key, state, now_ms);
+        transaction.prepare_cached(put)?.execute(values)?;
+    }
+    Ok(held.is_some() || listed.is_some())
 }
 
 /// Stores one user's device list. Returns whether it has changed.

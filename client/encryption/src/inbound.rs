@@ -4,7 +4,7 @@ use rusqlite::{Connection, OptionalExtension, Transaction};
 use tertulia_shard_map::ConversationId;
 use vodozemac::megolm::{InboundGroupSession, InboundGroupSessionPickle};
 
-use crate::{DeviceAddress, Encryption, EncryptionError, sql::Id};
+use crate::{DeviceAddress, Encryption, EncryptionError, missing, sql::Id};
 
 /// The device and the conversation that a session belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,22 +13,45 @@ pub struct Origin {
     pub conversation: ConversationId,
 }
 
+/// Where a session comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Source {
+    Owner,
+    /// The backup or the recovery device, where whoever has the secret could have put it.
+    Restored,
+}
+
 pub struct Inbound {
     pub origin: Origin,
     pub session: InboundGroupSession,
+    pub source: Source,
 }
 
-const FIND: &str =
-    "SELECT pickle, conversation_id FROM encryption_inbound WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
-const KEEP: &str = "INSERT INTO encryption_inbound (session_id, user_id, device_id, conversation_id, pickle, is_backed_up) \
-                    VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT (session_id, user_id, device_id) DO UPDATE \
-                    SET pickle = excluded.pickle, is_backed_up = iif(is_backed_up = 3, excluded.is_backed_up, 0)";
-/// Stores an advanced ratchet. A session that has now decrypted a message becomes eligible for the backup.
-const MOVED: &str = "UPDATE encryption_inbound SET pickle = ?4, is_backed_up = iif(is_backed_up = 3 AND EXISTS (SELECT 1 FROM encryption_seen s \
-                     WHERE s.session_id = ?1 AND s.user_id = ?2 AND s.device_id = ?3), 0, is_backed_up) \
-                     WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
+/// Anybody may send any number of sessions. So those that have decrypted nothing are backed up within a budget: of one
+/// other user, and of all. The second limits only strangers.
+pub const UNUSED_OF_ONE_MAX: u32 = 1_000;
+const UNUSED_MAX: u32 = 20_000;
+
+const FIND: &str = "SELECT pickle, conversation_id, is_restored FROM encryption_inbound \
+                    WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
+/// A new session of another user is left out of the backup until `OFFER` or `MOVED` admits it.
+const KEEP: &str = "INSERT INTO encryption_inbound (session_id, user_id, device_id, conversation_id, pickle, is_backed_up, is_restored) \
+                    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT (session_id, user_id, device_id) DO UPDATE \
+                    SET conversation_id = ?4, pickle = ?5, is_backed_up = iif(is_backed_up = 3, ?6, 0), is_restored = is_restored AND ?7";
+const CONFIRM: &str =
+    "UPDATE encryption_inbound SET is_restored = 0 WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
+const OFFER: &str = "UPDATE encryption_inbound SET is_backed_up = 0, is_unused = 1 \
+                     WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3 AND is_backed_up = 3 \
+                     AND (SELECT count(*) FROM encryption_inbound WHERE is_unused AND user_id = ?2) < ?4 \
+                     AND ((SELECT count(*) FROM encryption_inbound WHERE is_unused) < ?5 \
+                     OR EXISTS (SELECT 1 FROM encryption_inbound WHERE user_id = ?2 AND is_backed_up <> 3 AND NOT is_unused))";
+const MOVED: &str =
+    "UPDATE encryption_inbound SET pickle = ?4 WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
+/// A session that has decrypted a message is backed up outside the budget.
+const USED: &str = "UPDATE encryption_inbound SET is_backed_up = iif(is_backed_up = 3, 0, is_backed_up), is_unused = 0 \
+                    WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3 AND (is_unused OR is_backed_up = 3) \
+                    AND EXISTS (SELECT 1 FROM encryption_seen s WHERE s.session_id = ?1 AND s.user_id = ?2 AND s.device_id = ?3)";
 pub const TRY_AGAIN: &str = "UPDATE messages SET decrypt_state = 1 WHERE decrypt_state = 3 AND key_version = ?1";
-const FOUND: &str = "DELETE FROM encryption_missing WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
 
 impl Encryption {
     pub(crate) fn inbound(
@@ -37,40 +60,50 @@ impl Encryption {
         session_id: &str,
         owner: DeviceAddress,
     ) -> Result<Option<Inbound>, EncryptionError> {
-        let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, String>(0)?, row.get::<_, Id<ConversationId>>(1)?));
+        let read =
+            |row: &rusqlite::Row<'_>| Ok((row.get::<_, String>(0)?, row.get::<_, Id<ConversationId>>(1)?, row.get(2)?));
         let mut find = connection.prepare_cached(FIND)?;
         let found = find.query_row((session_id, Id(owner.user), Id(owner.device)), read).optional()?;
-        let Some((pickle, Id(conversation))) = found else { return Ok(None) };
+        let Some((pickle, Id(conversation), is_restored)) = found else { return Ok(None) };
         let pickle = InboundGroupSessionPickle::from_encrypted(&pickle, self.key.bytes());
         let session = InboundGroupSession::from_pickle(pickle.map_err(|_| EncryptionError::WrongKey)?);
-        Ok(Some(Inbound { origin: Origin { owner, conversation }, session }))
+        let source = if is_restored { Source::Restored } else { Source::Owner };
+        Ok(Some(Inbound { origin: Origin { owner, conversation }, session, source }))
     }
 
     /// Stores a session, merging it with a stored copy, and queues the messages that waited for it for decryption.
-    /// Returns whether it adds anything.
+    /// One from its owner confirms or replaces a restored one. Returns whether it decrypts anything new.
     pub(crate) fn keep_inbound(
         &self,
         transaction: &Transaction<'_>,
         origin: Origin,
         mut session: InboundGroupSession,
+        source: Source,
     ) -> Result<bool, EncryptionError> {
         let session_id = session.session_id();
+        let (user, device) = (Id(origin.owner.user), Id(origin.owner.device));
         if let Some(mut held) = self.inbound(transaction, &session_id, origin.owner)? {
+            let is_confirmed = held.source == Source::Restored && source == Source::Owner;
             let reaches_back = session.first_known_index() < held.session.first_known_index();
-            if held.origin.conversation != origin.conversation || !reaches_back {
-                return Ok(false);
+            let fits = held.origin.conversation == origin.conversation;
+            // `None` for a different session that claims the same id.
+            match held.session.merge(&mut session).filter(|_| fits) {
+                Some(merged) if reaches_back => session = merged,
+                Some(_) if is_confirmed => {
+                    transaction.prepare_cached(CONFIRM)?.execute((&session_id, user, device))?;
+                    return Ok(false);
+                }
+                None if is_confirmed => {}
+                _ => return Ok(false),
             }
-            // Ignore a different session that claims the same id.
-            let Some(merged) = held.session.merge(&mut session) else { return Ok(false) };
-            session = merged;
         }
-        let owner = (Id(origin.owner.user), Id(origin.owner.device));
         let pickle = session.pickle().encrypt(self.key.bytes());
-        // Other users can send any number of sessions, so theirs are backed up only once they have decrypted a message.
         let is_backed_up = if origin.owner.user == self.user() { 0 } else { 3 };
-        let values = (&session_id, owner.0, owner.1, Id(origin.conversation), pickle, is_backed_up);
+        let is_restored = source == Source::Restored;
+        let values = (&session_id, user, device, Id(origin.conversation), pickle, is_backed_up, is_restored);
         transaction.prepare_cached(KEEP)?.execute(values)?;
-        transaction.prepare_cached(FOUND)?.execute((&session_id, owner.0, owner.1))?;
+        transaction.prepare_cached(OFFER)?.execute((&session_id, user, device, UNUSED_OF_ONE_MAX, UNUSED_MAX))?;
+        missing::found(transaction, &session_id, origin.owner, source)?;
         transaction.prepare_cached(TRY_AGAIN)?.execute([&session_id])?;
         Ok(true)
     }
@@ -80,6 +113,7 @@ impl Encryption {
         let owner = inbound.origin.owner;
         let pickle = inbound.session.pickle().encrypt(self.key.bytes());
         let values = (inbound.session.session_id(), Id(owner.user), Id(owner.device), pickle);
+        transaction.prepare_cached(USED)?.execute((&values.0, Id(owner.user), Id(owner.device)))?;
         transaction.prepare_cached(MOVED)?.execute(values)?;
         Ok(())
     }

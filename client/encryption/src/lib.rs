@@ -14,6 +14,7 @@
 //! - Each index of a session belongs to one event.
 //! - A session is shared with those who may read the conversation when its messages are encrypted, from that point on.
 //!   A later request gets no more than that.
+//! - A message is encrypted only once the server has its session for every reader ([`Encryption::share`]).
 //! - A device whose removal is signed never gets a key again, whatever the server lists.
 //! - A device is verified only through compared numbers and signatures, never through what the server says.
 //!
@@ -38,6 +39,7 @@ mod pickle;
 mod queue;
 mod receive;
 mod recipients;
+mod recovery;
 mod rollback;
 mod safety;
 mod schema;
@@ -48,6 +50,7 @@ mod statements;
 #[cfg(test)]
 mod tests;
 mod trust;
+mod unreadable;
 
 use tertulia_client_store::StoreError;
 use tertulia_shard_map::{KeyDeviceId, UserId};
@@ -56,7 +59,7 @@ pub use additions::Authorship;
 pub use backup::{BackupHeader, EntryKey, NewBackup, RecoveryKey, RecoveryKeyError};
 pub use body::ALGORITHM;
 pub use decrypt::DECRYPT_BATCH;
-pub use devices::{Changes, DeviceState, KnownDevice};
+pub use devices::{Changes, DeviceState, KnownDevice, SMALL_MEMBERS_MAX};
 pub use exchange::{
     BackupEntry, ClaimedKey, DeviceKeys, DeviceMessage, DeviceUpload, SendResult, SendStatus, SignedKey, WaitingMessage,
 };
@@ -66,6 +69,7 @@ pub use outbound::SealError;
 pub use pickle::PickleKey;
 pub use receive::Received;
 pub use recipients::Recipients;
+pub use recovery::RecoveryDevice;
 pub use safety::{NotTheSame, SafetyNumber, Verification};
 
 #[derive(Debug, thiserror::Error)]

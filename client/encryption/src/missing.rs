@@ -1,13 +1,18 @@
-//! Requests missing sessions from the device that created them, and answers such requests.
+//! Requests missing sessions from the device that created them, and answers such requests. A request that cannot be met
+//! is how a sender learns that somebody cannot read.
+
+use std::collections::BTreeSet;
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use tertulia_shard_map::{ConversationId, UserId};
 
 use crate::{
-    DeviceAddress, Encryption, EncryptionError,
+    DeviceAddress, Encryption, EncryptionError, KnownDevice,
     body::Body,
-    inbound::Origin,
+    devices::created_at_ms,
+    inbound::{Origin, Source},
     sql::{Id, begin},
+    unreadable,
 };
 
 /// The delay before a missing session is first requested, because it may still be in transit.
@@ -21,6 +26,7 @@ const ANSWER_AGAIN_MS: i64 = 10_000;
 /// Selects up to `?2` missing sessions whose request is due at the time `?1`.
 const DUE: &str = "WHERE wait_ms IS NOT NULL AND ?1 NOT BETWEEN since_ms AND since_ms + wait_ms - 1 \
                    ORDER BY since_ms + wait_ms LIMIT ?2";
+const FORGET: &str = "DELETE FROM encryption_missing WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
 
 /// Another device's request for a session.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,24 +34,116 @@ pub struct Request {
     pub from: DeviceAddress,
     pub session_id: String,
     pub conversation: ConversationId,
+    /// The requester has the session from this index on.
+    pub before: Option<u32>,
+}
+
+/// A missing session whose request is due.
+struct Due {
+    session_id: String,
+    origin: Origin,
+    times: u32,
+    /// A message of it is older than this device.
+    is_older: bool,
+    /// It has come. A last request says so.
+    is_found: bool,
+}
+
+/// Records that a session has come. Whoever may be showing its messages as unreadable is notified.
+pub fn found(
+    transaction: &Transaction<'_>,
+    session_id: &str,
+    owner: DeviceAddress,
+    source: Source,
+) -> Result<(), EncryptionError> {
+    let name = (session_id, Id(owner.user), Id(owner.device));
+    let notify = "UPDATE encryption_missing SET is_found = 1, wait_ms = 0 \
+                  WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3 AND times > 0 AND (is_older OR ?4)";
+    if transaction.prepare_cached(notify)?.execute((name.0, name.1, name.2, source == Source::Restored))? == 0 {
+        transaction.prepare_cached(FORGET)?.execute(name)?;
+    }
+    Ok(())
 }
 
 impl Encryption {
     pub(crate) fn is_missing(
         &self,
         transaction: &Transaction<'_>,
-        session_id: &str,
-        origin: Origin,
+        (session_id, origin): (&str, Origin),
+        sent_at_ms: i64,
         now_ms: i64,
     ) -> Result<(), EncryptionError> {
-        let put = "INSERT INTO encryption_missing (session_id, user_id, device_id, conversation_id, since_ms, wait_ms) \
-                   VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING";
+        let put = "INSERT INTO encryption_missing (session_id, user_id, device_id, conversation_id, since_ms, wait_ms, is_older) \
+                   VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT (session_id, user_id, device_id) DO UPDATE \
+                   SET since_ms = ?5, wait_ms = ?6, is_older = ?7, times = 0, is_found = 0 WHERE is_found OR is_older < ?7";
         // If this device created the session, there is nobody to request it from.
         let wait_ms = (origin.owner != self.address()).then_some(GRACE_MS);
-        let owner = (Id(origin.owner.user), Id(origin.owner.device));
-        let values = (session_id, owner.0, owner.1, Id(origin.conversation), now_ms, wait_ms);
+        let (owner, is_older) = (origin.owner, sent_at_ms < created_at_ms(self.device()));
+        let values = (session_id, Id(owner.user), Id(owner.device), Id(origin.conversation), now_ms, wait_ms, is_older);
         transaction.prepare_cached(put)?.execute(values)?;
         Ok(())
+    }
+
+    /// Whether requests are held back because of a block.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn holds_requests(&self, connection: &Connection) -> Result<bool, EncryptionError> {
+        Ok(connection.prepare_cached("SELECT 1 FROM encryption_missing WHERE is_held")?.exists([])?)
+    }
+
+    /// Holds back the requests to the users who are blocked, and starts those to the others anew. The server would
+    /// discard the answers, and repeated requests would reveal the block.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn hold_requests(
+        &self,
+        connection: &mut Connection,
+        blocked: &BTreeSet<UserId>,
+    ) -> Result<(), EncryptionError> {
+        let transaction = begin(connection)?;
+        let users = "SELECT DISTINCT user_id, is_held AND wait_ms IS NULL FROM encryption_missing WHERE is_held OR wait_ms IS NOT NULL";
+        let users: Vec<(Id<UserId>, bool)> = transaction
+            .prepare_cached(users)?
+            .query_map([], |row| Ok((row.get(0)?, row.get(1)?)))?
+            .collect::<Result<_, _>>()?;
+        for (user, is_held) in users {
+            let change = match (blocked.contains(&user.0), is_held) {
+                (true, false) => "UPDATE encryption_missing SET is_held = 1, wait_ms = NULL WHERE user_id = ?1",
+                (false, true) => {
+                    "UPDATE encryption_missing SET is_held = 0, wait_ms = 0, times = 0 WHERE user_id = ?1 AND is_held"
+                }
+                _ => continue,
+            };
+            transaction.prepare_cached(change)?.execute([user])?;
+        }
+        Ok(transaction.commit()?)
+    }
+
+    /// The ids of missing sessions, to look them up in the backup: those whose request is due at this time, or with
+    /// `None` the newest.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn missing_sessions(
+        &self,
+        connection: &Connection,
+        due_at_ms: Option<i64>,
+    ) -> Result<Vec<String>, EncryptionError> {
+        let ids: Vec<String> = match due_at_ms {
+            Some(now_ms) => {
+                due(connection, now_ms)?.into_iter().filter(|it| !it.is_found).map(|it| it.session_id).collect()
+            }
+            None => connection
+                .prepare_cached(
+                    "SELECT session_id FROM encryption_missing WHERE NOT is_found ORDER BY since_ms DESC LIMIT ?1",
+                )?
+                .query_map([BATCH_MAX], |row| row.get(0))?
+                .collect::<Result<_, _>>()?,
+        };
+        // Events can name anything.
+        Ok(ids.into_iter().filter(|id| vodozemac::base64_decode(id).is_ok_and(|key| key.len() == 32)).collect())
     }
 
     /// The users whose devices should be asked for sessions now. Check [`needs`](Self::needs) for them first.
@@ -65,23 +163,35 @@ impl Encryption {
     /// If the database fails.
     pub fn request_sessions(&self, connection: &mut Connection, now_ms: i64) -> Result<(), EncryptionError> {
         let transaction = begin(connection)?;
-        let due =
-            format!("SELECT session_id, user_id, device_id, conversation_id, times FROM encryption_missing {DUE}");
-        let due: Vec<(String, DeviceAddress, ConversationId, usize)> = transaction
-            .prepare_cached(&due)?
-            .query_map((now_ms, BATCH_MAX), |row| {
-                let (Id(user), Id(device), Id(conversation)) = (row.get(1)?, row.get(2)?, row.get(3)?);
-                Ok((row.get(0)?, DeviceAddress { user, device }, conversation, row.get::<_, u32>(4)? as usize))
-            })?
-            .collect::<Result<_, _>>()?;
-        for (session_id, owner, conversation_id, times) in due {
-            let wait_ms = PAUSES_MS.get(times);
-            let body = Body::Request { conversation_id, session_id: session_id.clone() };
-            self.write(&transaction, owner, &body, now_ms)?;
+        for Due { session_id, origin: Origin { owner, conversation }, times, is_older, is_found } in
+            due(&transaction, now_ms)?
+        {
+            let before = self.inbound(&transaction, &session_id, owner)?.map(|it| it.session.first_known_index());
+            let device_id = Some(owner.device);
+            let body =
+                Body::Request { conversation_id: conversation, session_id: session_id.clone(), device_id, before };
+            // The sender's other devices can only show it. That a new device lacks old keys says nothing about a block.
+            if is_older && (times == 0 || is_found) && owner.user != self.user() {
+                for device in KnownDevice::of_user(&transaction, owner.user)? {
+                    self.write(&transaction, device.address, &body, now_ms)?;
+                }
+            } else {
+                self.write(&transaction, owner, &body, now_ms)?;
+            }
+            let (user, device) = (Id(owner.user), Id(owner.device));
+            if is_found {
+                transaction.prepare_cached(FORGET)?.execute((session_id, user, device))?;
+                continue;
+            }
             let asked = "UPDATE encryption_missing SET times = times + 1, since_ms = ?4, wait_ms = ?5 \
                          WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
-            let values = (session_id, Id(owner.user), Id(owner.device), now_ms, wait_ms);
-            transaction.prepare_cached(asked)?.execute(values)?;
+            transaction.prepare_cached(asked)?.execute((
+                session_id,
+                user,
+                device,
+                now_ms,
+                PAUSES_MS.get(times as usize),
+            ))?;
         }
         transaction.commit()?;
         Ok(())
@@ -92,20 +202,24 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn requests(&self, connection: &Connection) -> Result<Vec<Request>, EncryptionError> {
-        let list =
-            "SELECT user_id, device_id, session_id, conversation_id FROM encryption_requests ORDER BY at_ms LIMIT ?1";
+        let list = "SELECT user_id, device_id, session_id, conversation_id, before_index FROM encryption_requests ORDER BY at_ms LIMIT ?1";
         let mut list = connection.prepare_cached(list)?;
         let requests = list.query_map([BATCH_MAX], |row| {
             let (Id(user), Id(device), Id(conversation)) = (row.get(0)?, row.get(1)?, row.get(3)?);
-            Ok(Request { from: DeviceAddress { user, device }, session_id: row.get(2)?, conversation })
+            Ok(Request {
+                from: DeviceAddress { user, device },
+                session_id: row.get(2)?,
+                conversation,
+                before: row.get(4)?,
+            })
         })?;
         Ok(requests.collect::<Result<_, _>>()?)
     }
 
     /// Answers or ignores a request. Only a device of one of these members gets a session, only one that this device
     /// created, and only from the index that it was meant to have. That is the index at which the session was shared
-    /// with it. For a device that the server had not listed yet, it covers what was encrypted since the device was
-    /// created and since the last query that did not list it.
+    /// with it. For a device that a cached list did not have yet, it covers what was encrypted since the device was
+    /// created and since the last query that did not list it. What the requester then still lacks is recorded as unreadable.
     ///
     /// # Errors
     /// If the database fails.
@@ -120,29 +234,56 @@ impl Encryption {
         let DeviceAddress { user, device } = request.from;
         let done = "DELETE FROM encryption_requests WHERE user_id = ?1 AND device_id = ?2 AND session_id = ?3";
         transaction.prepare_cached(done)?.execute((Id(user), Id(device), &request.session_id))?;
-        let is_reader = self.readers(&transaction, user)?.contains(&device);
-        let is_of = "SELECT EXISTS (SELECT 1 FROM encryption_outbound WHERE session_id = ?1 AND conversation_id = ?2)";
-        let values = (&request.session_id, Id(request.conversation));
-        let is_of: bool = transaction.prepare_cached(is_of)?.query_row(values, |row| row.get(0))?;
-        if is_reader && is_of && members.contains(&user) {
-            let absent = "INSERT INTO encryption_shares (session_id, user_id, device_id, from_index, is_given) \
-                          SELECT s.session_id, d.user_id, d.device_id, min(s.message_index), 0 FROM encryption_sent s, encryption_devices d \
-                          WHERE s.session_id = ?1 AND d.user_id = ?2 AND d.device_id = ?3 AND s.sealed_at_ms >= max(d.absent_at_ms, ?5) \
-                          AND (d.user_id = ?4 OR EXISTS (SELECT 1 FROM encryption_shares o WHERE o.session_id = s.session_id AND o.user_id = d.user_id)) \
-                          GROUP BY s.session_id ON CONFLICT DO NOTHING";
-            // The device's id claims its creation time. Backdating it gains nothing from before the last device query.
-            let made_at_ms = i64::try_from(device.to_u128() >> 80).unwrap_or(i64::MAX);
-            let values = (&request.session_id, Id(user), Id(device), Id(self.user()), made_at_ms);
-            transaction.prepare_cached(absent)?.execute(values)?;
+        let is_own = "SELECT 1 FROM encryption_inbound WHERE session_id = ?1 AND user_id = ?2 AND conversation_id = ?3";
+        let is_own = transaction.prepare_cached(is_own)?.exists((
+            &request.session_id,
+            Id(self.user()),
+            Id(request.conversation),
+        ))?;
+        if is_own && members.contains(&user) && self.readers(&transaction, user)?.contains(&device) {
+            let (given_from, before) =
+                (self.share_of(&transaction, request)?, request.before.unwrap_or(unreadable::ALL));
+            if user != self.user() {
+                unreadable::note(&transaction, &request.session_id, user, before.min(given_from))?;
+            }
             let again = "UPDATE encryption_shares SET is_given = 0, answered_at_ms = ?4 WHERE session_id = ?1 AND user_id = ?2 \
-                         AND device_id = ?3 AND answered_at_ms NOT BETWEEN ?5 AND ?4 RETURNING 1";
+                         AND device_id = ?3 AND answered_at_ms NOT BETWEEN ?5 AND ?4";
             let values = (&request.session_id, Id(user), Id(device), now_ms, now_ms - ANSWER_AGAIN_MS + 1);
-            let may: Option<i64> = transaction.prepare_cached(again)?.query_row(values, |row| row.get(0)).optional()?;
-            if may.is_some() {
+            if given_from < before && transaction.prepare_cached(again)?.execute(values)? > 0 {
                 self.share_session(&transaction, &request.session_id, request.conversation, now_ms)?;
             }
         }
         transaction.commit()?;
         Ok(())
     }
+
+    /// The index from which the requester may have the session.
+    fn share_of(&self, transaction: &Transaction<'_>, request: &Request) -> Result<u32, EncryptionError> {
+        let DeviceAddress { user, device } = request.from;
+        let absent = "INSERT INTO encryption_shares (session_id, user_id, device_id, from_index, is_given) \
+                      SELECT s.session_id, d.user_id, d.device_id, min(s.message_index), 0 FROM encryption_sent s, encryption_devices d \
+                      WHERE s.session_id = ?1 AND d.user_id = ?2 AND d.device_id = ?3 AND s.sealed_at_ms >= max(d.absent_at_ms, ?5) \
+                      AND (d.user_id = ?4 OR EXISTS (SELECT 1 FROM encryption_shares o WHERE o.session_id = s.session_id AND o.user_id = d.user_id)) \
+                      GROUP BY s.session_id ON CONFLICT DO NOTHING";
+        // Backdating its id gains a device nothing from before the last device query.
+        let values = (&request.session_id, Id(user), Id(device), Id(self.user()), created_at_ms(device));
+        transaction.prepare_cached(absent)?.execute(values)?;
+        let share =
+            "SELECT from_index FROM encryption_shares WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
+        let name = (&request.session_id, Id(user), Id(device));
+        Ok(transaction.prepare_cached(share)?.query_row(name, |row| row.get(0)).optional()?.unwrap_or(unreadable::ALL))
+    }
+}
+
+fn due(connection: &Connection, now_ms: i64) -> Result<Vec<Due>, EncryptionError> {
+    let due = format!(
+        "SELECT session_id, user_id, device_id, conversation_id, times, is_older, is_found FROM encryption_missing {DUE}"
+    );
+    let mut due = connection.prepare_cached(&due)?;
+    let rows = due.query_map((now_ms, BATCH_MAX), |row| {
+        let (Id(user), Id(device), Id(conversation)) = (row.get(1)?, row.get(2)?, row.get(3)?);
+        let origin = Origin { owner: DeviceAddress { user, device }, conversation };
+        Ok(Due { session_id: row.get(0)?, origin, times: row.get(4)?, is_older: row.get(5)?, is_found: row.get(6)? })
+    })?;
+    Ok(rows.collect::<Result<_, _>>()?)
 }

@@ -3,11 +3,13 @@
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use vodozemac::{
     Curve25519PublicKey,
-    olm::{OlmMessage, Session, SessionConfig, SessionPickle},
+    olm::{OlmMessage, PreKeyMessage, Session, SessionConfig, SessionPickle},
 };
 
 use crate::{
-    ClaimedKey, DeviceAddress, DeviceState, Encryption, EncryptionError, KnownDevice, WaitingMessage,
+    ClaimedKey, DeviceAddress, DeviceKeys, DeviceState, Encryption, EncryptionError, KnownDevice, RecoveryDevice,
+    WaitingMessage,
+    account::self_signature,
     body::{Body, Envelope, Party, from_text, to_text},
     queue::enqueue,
     sign::{self, KeyKind},
@@ -22,6 +24,9 @@ const SESSIONS_MAX: u32 = 5;
 pub const STRANGERS_MAX: u32 = 2_000;
 /// The shortest time between replacements of a broken session, so that garbage messages cannot use up one-time keys.
 const BROKEN_AGAIN_MS: i64 = 60 * 60 * 1_000;
+/// The most messages in one session with a recovery device. Each is decrypted from the session's start, and vodozemac
+/// skips at most 2,000.
+pub const RECOVERY_MESSAGES_MAX: u64 = 1_000;
 
 const FIND: &str = "SELECT pickle FROM encryption_olm WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
 const NEWEST: &str =
@@ -34,6 +39,18 @@ const PRUNE: &str = "DELETE FROM encryption_olm WHERE session_id IN (SELECT sess
 const IS_STRANGERS: &str = "UPDATE encryption_olm SET is_strangers = 1 WHERE session_id = ?1";
 const PRUNE_STRANGERS: &str = "DELETE FROM encryption_olm WHERE session_id IN (SELECT session_id FROM encryption_olm \
                                WHERE is_strangers ORDER BY used_at_ms DESC LIMIT -1 OFFSET ?1)";
+
+/// A decrypted message from another device.
+pub struct Letter {
+    pub envelope: Envelope,
+    /// The server does not list its sender, which has only now become known.
+    pub is_from_new_device: bool,
+}
+
+/// A device as an envelope must name it.
+fn party(address: DeviceAddress, signing_key: String) -> Party {
+    Party { user_id: address.user, device_id: address.device, signing_key }
+}
 
 impl Encryption {
     fn olm(&self, pickle: &str) -> Result<Session, EncryptionError> {
@@ -129,12 +146,13 @@ impl Encryption {
         let (Some(device), Some(mut session)) = (device, self.newest_sessions(transaction, to, 1)?.pop()) else {
             return Ok(false);
         };
-        let signing_key = self.account(transaction)?.ed25519_key().to_base64();
+        let account = self.account(transaction)?;
         let envelope = Envelope {
-            from: Party { user_id: self.user(), device_id: self.device(), signing_key },
-            to: Party { user_id: to.user, device_id: to.device, signing_key: device.signing_key },
+            from: party(self.address(), account.ed25519_key().to_base64()),
+            to: party(to, device.signing_key),
             body: body.clone(),
             statements,
+            signature: Some(self_signature(self.address(), &account)),
         };
         let plaintext = serde_json::to_vec(&envelope).expect("plain data encodes");
         let Ok(message) = session.encrypt(plaintext) else { return Ok(false) };
@@ -142,7 +160,16 @@ impl Encryption {
         // Any device that writes to this one is sent the statements, so they do not turn a stranger into a contact.
         let moved = "UPDATE encryption_olm SET pickle = ?2, is_strangers = is_strangers AND ?3 WHERE session_id = ?1";
         transaction.prepare_cached(moved)?.execute((session.session_id(), pickle, *body == Body::Statements))?;
-        enqueue(transaction, to, &to_text(&message), now_ms)?;
+        if let OlmMessage::PreKey(message) = &message
+            && to.device.is_recovery()
+            && message.message().chain_index() + 1 >= RECOVERY_MESSAGES_MAX
+        {
+            let used_up =
+                "UPDATE encryption_devices SET is_broken = 1, claimed_at_ms = 0 WHERE user_id = ?1 AND device_id = ?2";
+            transaction.prepare_cached(used_up)?.execute((Id(to.user), Id(to.device)))?;
+        }
+        let holds_up = if let Body::Session { conversation_id, .. } = body { Some(*conversation_id) } else { None };
+        enqueue(transaction, to, &to_text(&message), holds_up, now_ms)?;
         Ok(true)
     }
 
@@ -152,23 +179,15 @@ impl Encryption {
         transaction: &Transaction<'_>,
         message: &WaitingMessage,
         now_ms: i64,
-    ) -> Result<Option<Envelope>, EncryptionError> {
-        let device = KnownDevice::find(transaction, message.sender())?.filter(|it| it.state != DeviceState::Refused);
-        let (Some(device), Some(sealed)) = (device, from_text(&message.body)) else { return Ok(None) };
-        if is_removed(transaction, device.address.user, &device.signing_key)? {
-            return Ok(None);
-        }
+    ) -> Result<Option<Letter>, EncryptionError> {
+        let from = message.sender();
+        let Some(sealed) = inspect(transaction, message)?.filter(|_| from != self.address()) else { return Ok(None) };
         let mut is_begun = false;
         let opened = match &sealed {
             OlmMessage::PreKey(first) => {
-                if first.identity_key().to_base64() != device.identity_key {
-                    return Ok(None);
-                }
                 let found: Option<String> = transaction
                     .prepare_cached(FIND)?
-                    .query_row((first.session_id(), Id(device.address.user), Id(device.address.device)), |row| {
-                        row.get(0)
-                    })
+                    .query_row((first.session_id(), Id(from.user), Id(from.device)), |row| row.get(0))
                     .optional()?;
                 match found {
                     // Reuse the session that this pre-key message started. Creating it again would allow a replay.
@@ -179,32 +198,77 @@ impl Encryption {
                     }
                 }
             }
-            OlmMessage::Normal(_) => {
-                self.open_with(self.newest_sessions(transaction, device.address, SESSIONS_MAX)?, &sealed)
-            }
+            OlmMessage::Normal(_) => self.open_with(self.newest_sessions(transaction, from, SESSIONS_MAX)?, &sealed),
         };
         let Some((session, plaintext)) = opened else {
             let broken = "UPDATE encryption_devices SET is_broken = 1 \
                           WHERE user_id = ?1 AND device_id = ?2 AND claimed_at_ms NOT BETWEEN ?3 AND ?4";
-            let values = (Id(device.address.user), Id(device.address.device), now_ms - BROKEN_AGAIN_MS + 1, now_ms);
+            let values = (Id(from.user), Id(from.device), now_ms - BROKEN_AGAIN_MS + 1, now_ms);
             transaction.prepare_cached(broken)?.execute(values)?;
             return Ok(None);
         };
-        self.keep_olm(transaction, device.address, &session, now_ms)?;
-        if is_begun {
-            resend_statements(transaction, device.address)?;
+        let to = party(self.address(), self.signing_key(transaction)?);
+        let letter = self.letter_in(transaction, (&session, &plaintext), (from, to), now_ms)?;
+        if KnownDevice::find(transaction, from)?.is_none() {
+            return Ok(None);
         }
-        if is_begun && device.address.user != self.user() {
+        self.keep_olm(transaction, from, &session, now_ms)?;
+        if is_begun {
+            resend_statements(transaction, from)?;
+        }
+        if is_begun && from.user != self.user() {
             transaction.prepare_cached(IS_STRANGERS)?.execute([session.session_id()])?;
             transaction.prepare_cached(PRUNE_STRANGERS)?.execute([STRANGERS_MAX])?;
         }
-        mark_working(transaction, device.address)?;
-        let Ok(envelope) = serde_json::from_slice::<Envelope>(&plaintext) else { return Ok(None) };
-        let signing_key = self.account(transaction)?.ed25519_key().to_base64();
-        let me = Party { user_id: self.user(), device_id: self.device(), signing_key };
-        let sender =
-            Party { user_id: device.address.user, device_id: device.address.device, signing_key: device.signing_key };
-        Ok((envelope.from == sender && envelope.to == me).then_some(envelope))
+        mark_working(transaction, from)?;
+        Ok(letter)
+    }
+
+    /// The same for a message to the user's recovery device. It has no state, so any device can read any message.
+    pub(crate) fn read_as_recovery(
+        &self,
+        transaction: &Transaction<'_>,
+        recovery: &mut RecoveryDevice,
+        message: &WaitingMessage,
+        now_ms: i64,
+    ) -> Result<Option<Letter>, EncryptionError> {
+        let Some(OlmMessage::PreKey(first)) = inspect(transaction, message)? else { return Ok(None) };
+        let begun = recovery.account.create_inbound_session(SessionConfig::version_1(), first.identity_key(), &first);
+        let Ok(begun) = begun else { return Ok(None) };
+        let to = party(recovery.address, recovery.account.ed25519_key().to_base64());
+        self.letter_in(transaction, (&begun.session, &begun.plaintext), (message.sender(), to), now_ms)
+    }
+
+    /// Checks whom a decrypted message names. A sender that the server does not list proves its keys by its own
+    /// signature.
+    fn letter_in(
+        &self,
+        transaction: &Transaction<'_>,
+        (session, plaintext): (&Session, &[u8]),
+        (from, to): (DeviceAddress, Party),
+        now_ms: i64,
+    ) -> Result<Option<Letter>, EncryptionError> {
+        let Ok(envelope) = serde_json::from_slice::<Envelope>(plaintext) else { return Ok(None) };
+        let signing_key = envelope.from.signing_key.clone();
+        if envelope.to != to || envelope.from != party(from, signing_key.clone()) {
+            return Ok(None);
+        }
+        // That of whoever started the session, which for a new sender is the sender.
+        let identity_key = session.session_keys().identity_key;
+        let known = KnownDevice::find(transaction, from)?;
+        let is_from_new_device = known.is_none() && from != self.address();
+        let is_from = match known {
+            Some(known) => known.signing_key == signing_key,
+            None if !is_from_new_device => self.account(transaction)?.curve25519_key() == identity_key,
+            None => {
+                let (identity_key, signature) =
+                    (identity_key.to_base64(), envelope.signature.clone().unwrap_or_default());
+                let (user_id, device_id) = (from.user, from.device);
+                let keys = DeviceKeys { user_id, device_id, name: None, identity_key, signing_key, signature };
+                self.meet_unlisted(transaction, &keys, now_ms)?
+            }
+        };
+        Ok(is_from.then_some(Letter { envelope, is_from_new_device }))
     }
 
     fn open_with(&self, sessions: Vec<Session>, sealed: &OlmMessage) -> Option<(Session, Vec<u8>)> {
@@ -214,7 +278,7 @@ impl Encryption {
     fn begin_with(
         &self,
         transaction: &Transaction<'_>,
-        first: &vodozemac::olm::PreKeyMessage,
+        first: &PreKeyMessage,
     ) -> Result<Option<(Session, Vec<u8>)>, EncryptionError> {
         let mut account = self.account(transaction)?;
         let identity_key = first.identity_key();
@@ -224,6 +288,18 @@ impl Encryption {
         self.keep_account(transaction, &account)?;
         Ok(Some((begun.session, begun.plaintext)))
     }
+}
+
+/// The Olm message in a device message, unless nothing is taken from its sender.
+fn inspect(transaction: &Transaction<'_>, message: &WaitingMessage) -> Result<Option<OlmMessage>, EncryptionError> {
+    let Some(sealed) = from_text(&message.body).filter(|_| !message.sender_device_id.is_recovery()) else {
+        return Ok(None);
+    };
+    let Some(device) = KnownDevice::find(transaction, message.sender())? else { return Ok(Some(sealed)) };
+    let is_forged = matches!(&sealed, OlmMessage::PreKey(it) if it.identity_key().to_base64() != device.identity_key);
+    let is_refused =
+        device.state == DeviceState::Refused || is_removed(transaction, message.sender_id, &device.signing_key)?;
+    Ok((!is_forged && !is_refused).then_some(sealed))
 }
 
 /// Whether the device has signed this key, as the kind of key that the server claims it is.

@@ -14,11 +14,13 @@ use tertulia_wire::{
 use vodozemac::megolm::{GroupSession, GroupSessionPickle, InboundGroupSession, SessionConfig};
 
 use crate::{
-    DeviceAddress, Encryption, EncryptionError,
+    DeviceAddress, Encryption, EncryptionError, SMALL_MEMBERS_MAX,
     body::{ALGORITHM, Body, Plaintext},
-    inbound::Origin,
+    inbound::{Origin, Source},
     pickle::random,
+    queue::hurry,
     sql::{Id, begin},
+    unreadable::note_readers,
 };
 
 /// A session is rotated after this many messages, or after a time, which limits what a stolen session reveals.
@@ -55,10 +57,47 @@ const SHARE: &str = "INSERT INTO encryption_shares (session_id, user_id, device_
                      ON CONFLICT DO NOTHING";
 
 impl Encryption {
-    /// Encrypts an outbox command for the [`readers`](Self::readers) among these members' devices, and stores the encrypted command in its
-    /// place. The same transaction queues the session for the devices that lack it.
+    /// Queues the conversation's session for the [`readers`](Self::readers) among these members' devices that lack it.
+    /// Returns whether the server has it for all of them. If not, send the queue and call this again.
     ///
     /// Call [`needs`](Self::needs) first: a member whose devices were not fetched gets nothing.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn share(
+        &self,
+        connection: &mut Connection,
+        conversation: ConversationId,
+        members: &[UserId],
+        now_ms: i64,
+    ) -> Result<bool, EncryptionError> {
+        let transaction = begin(connection)?;
+        self.shared_session(&transaction, conversation, members, now_ms)?;
+        let is_waiting = hurry(&transaction, conversation)?;
+        transaction.commit()?;
+        Ok(!is_waiting)
+    }
+
+    fn shared_session(
+        &self,
+        transaction: &Transaction<'_>,
+        conversation: ConversationId,
+        members: &[UserId],
+        now_ms: i64,
+    ) -> Result<GroupSession, EncryptionError> {
+        let recipients = self.devices_written_to(transaction, members)?;
+        let session = self.current(transaction, conversation, &recipients, now_ms)?;
+        let session_id = session.session_id();
+        for device in &recipients {
+            let share = (&session_id, Id(device.user), Id(device.device), session.message_index());
+            transaction.prepare_cached(SHARE)?.execute(share)?;
+        }
+        self.share_session(transaction, &session_id, conversation, now_ms)?;
+        Ok(session)
+    }
+
+    /// Encrypts an outbox command for these members, and stores the encrypted command in its place. Call it right after
+    /// [`share`](Self::share) has returned true.
     ///
     /// # Errors
     /// If the command can never be encrypted, or the database fails. Nothing has changed then.
@@ -73,15 +112,9 @@ impl Encryption {
         let transaction = begin(connection)?;
         let files = self.take_files(&transaction, conversation, command)?;
         let mut plaintext = self.plaintext(conversation, command, files)?;
-        let recipients = self.devices_written_to(&transaction, members)?;
-        let mut session = self.current(&transaction, conversation, &recipients, now_ms)?;
-        let session_id = session.session_id();
-        let index = session.message_index();
-        for device in &recipients {
-            let share = (&session_id, Id(device.user), Id(device.device), index);
-            transaction.prepare_cached(SHARE)?.execute(share)?;
-        }
-        self.share_session(&transaction, &session_id, conversation, now_ms)?;
+        let mut session = self.shared_session(&transaction, conversation, members, now_ms)?;
+        let (session_id, index) = (session.session_id(), session.message_index());
+        note_readers(&transaction, (&session_id, index), members.iter().copied().filter(|it| *it != self.user()))?;
         let disclosure = Disclosure::new(random(), plaintext.content.clone(), plaintext.files.clone());
         let nonce = disclosure.commit(Context { conversation, sender: self.user() }, &index.to_string());
         let nonce = nonce.map_err(|_| SealError::TooLong)?;
@@ -94,7 +127,9 @@ impl Encryption {
         let pickle = session.pickle().encrypt(self.key.bytes());
         transaction.prepare_cached(moved)?.execute((&session_id, pickle))?;
         let sent = "INSERT INTO encryption_sent (session_id, message_index, sealed_at_ms) VALUES (?1, ?2, ?3)";
-        transaction.prepare_cached(sent)?.execute((&session_id, index, now_ms))?;
+        // Where the devices were fetched for this message, no later one is entitled to it.
+        let sealed_at_ms = if members.len() > SMALL_MEMBERS_MAX { now_ms } else { 0 };
+        transaction.prepare_cached(sent)?.execute((&session_id, index, sealed_at_ms))?;
         let sealed = Sealed { ciphertext, session_id, nonce, device: self.device().to_string() };
         let command = sealed.put_into(command.clone());
         keep_sealed(&transaction, order, &command).map_err(EncryptionError::from)?;
@@ -173,7 +208,7 @@ impl Encryption {
         // Keep an inbound copy, to share with other devices and to decrypt this device's own messages if they are
         // refetched.
         let inbound = InboundGroupSession::new(&session.session_key(), SessionConfig::version_1());
-        self.keep_inbound(transaction, Origin { owner: self.address(), conversation }, inbound)?;
+        self.keep_inbound(transaction, Origin { owner: self.address(), conversation }, inbound, Source::Owner)?;
         Ok(session)
     }
 

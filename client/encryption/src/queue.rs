@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use rusqlite::{Connection, Transaction};
-use tertulia_shard_map::{DeviceMessageId, UserId};
+use tertulia_shard_map::{ConversationId, DeviceMessageId, UserId};
 use ulid::Ulid;
 
 use crate::{
@@ -14,23 +14,30 @@ use crate::{
 /// The most messages, and bytes of their bodies, in one request. Both follow from the server's limits.
 const SENT_MAX: u32 = 100;
 const SENT_BYTES: usize = 48 * 1024;
-/// The attempts after which a message to a device is dropped. If the device returns, it requests the keys that it
-/// lacks.
+/// The attempts after which a message that holds nothing up is dropped. If the device returns, it requests the keys that
+/// it lacks.
 const ATTEMPTS_MAX: u32 = 40;
 const RETRY_FIRST_MS: i64 = 2_000;
 const RETRY_MAX_MS: i64 = 10 * 60 * 1_000;
 
+/// New messages of the conversation `holds_up` wait until the server has taken or refused it.
 pub fn enqueue(
     transaction: &Transaction<'_>,
     to: DeviceAddress,
     body: &str,
+    holds_up: Option<ConversationId>,
     now_ms: i64,
 ) -> Result<(), EncryptionError> {
     let id = DeviceMessageId::from_u128(Ulid::generate().0);
-    let put =
-        "INSERT INTO encryption_queue (message_id, user_id, device_id, body, since_ms) VALUES (?1, ?2, ?3, ?4, ?5)";
-    transaction.prepare_cached(put)?.execute((Id(id), Id(to.user), Id(to.device), body, now_ms))?;
+    let put = "INSERT INTO encryption_queue (message_id, user_id, device_id, body, since_ms, holds_up) VALUES (?1, ?2, ?3, ?4, ?5, ?6)";
+    transaction.prepare_cached(put)?.execute((Id(id), Id(to.user), Id(to.device), body, now_ms, holds_up.map(Id)))?;
     Ok(())
+}
+
+/// Whether keys of this conversation have not reached the server yet. They are due at once.
+pub fn hurry(transaction: &Transaction<'_>, conversation: ConversationId) -> Result<bool, EncryptionError> {
+    let due = "UPDATE encryption_queue SET wait_ms = 0 WHERE holds_up = ?1";
+    Ok(transaction.prepare_cached(due)?.execute([Id(conversation)])? > 0)
 }
 
 impl Encryption {
@@ -80,9 +87,13 @@ impl Encryption {
                     }
                     forget(&transaction, result.id)?;
                 }
-                SendStatus::LimitReached | SendStatus::Unavailable | SendStatus::Unknown => {
+                SendStatus::LimitReached => {
+                    // A broken phone's queue stays full for good.
+                    let release = "UPDATE encryption_queue SET holds_up = NULL WHERE message_id = ?1";
+                    transaction.prepare_cached(release)?.execute([Id(result.id)])?;
                     delay(&transaction, result.id, now_ms)?;
                 }
+                SendStatus::Unavailable | SendStatus::Unknown => delay(&transaction, result.id, now_ms)?,
             }
         }
         transaction.commit()?;
@@ -128,7 +139,7 @@ fn delay(transaction: &Transaction<'_>, id: DeviceMessageId, now_ms: i64) -> Res
     let tried = "UPDATE encryption_queue SET attempts = attempts + 1, since_ms = ?2, \
                  wait_ms = min(?4, ?3 << min(attempts, 16)) WHERE message_id = ?1";
     transaction.prepare_cached(tried)?.execute((Id(id), now_ms, RETRY_FIRST_MS, RETRY_MAX_MS))?;
-    let given_up = "DELETE FROM encryption_queue WHERE message_id = ?1 AND attempts >= ?2";
+    let given_up = "DELETE FROM encryption_queue WHERE message_id = ?1 AND attempts >= ?2 AND holds_up IS NULL";
     transaction.prepare_cached(given_up)?.execute((Id(id), ATTEMPTS_MAX))?;
     Ok(())
 }

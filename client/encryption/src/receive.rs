@@ -1,15 +1,16 @@
 //! Handles messages from other devices.
 
-use rusqlite::Connection;
+use rusqlite::{Connection, Transaction};
 use tertulia_client_store::Touched;
 use tertulia_shard_map::{QueuePosition, UserId};
 use vodozemac::megolm::{ExportedSessionKey, InboundGroupSession, SessionConfig};
 
 use crate::{
-    Changes, DeviceAddress, Encryption, EncryptionError, KnownDevice, WaitingMessage,
+    Changes, DeviceAddress, Encryption, EncryptionError, KnownDevice, RecoveryDevice, WaitingMessage,
     additions::keep_addition,
     body::Body,
-    inbound::Origin,
+    inbound::{Origin, Source},
+    olm::Letter,
     queue::is_new,
     sql::{Id, begin},
 };
@@ -22,7 +23,7 @@ const REQUESTS_MAX: i64 = 256;
 pub struct Received {
     /// The position that can be acknowledged.
     pub up_to: Option<QueuePosition>,
-    /// The users with new approvals or removals.
+    /// The users with new approvals, removals or devices.
     pub changes: Changes,
     /// The groups with a newly confirmed addition.
     pub touched: Touched,
@@ -40,7 +41,8 @@ impl Encryption {
     ) -> Result<Vec<UserId>, EncryptionError> {
         let mut strangers = Vec::new();
         for message in messages {
-            let is_known = KnownDevice::find(connection, message.sender())?.is_some();
+            let is_known =
+                message.sender() == self.address() || KnownDevice::find(connection, message.sender())?.is_some();
             if !is_known && !strangers.contains(&message.sender_id) {
                 strangers.push(message.sender_id);
             }
@@ -65,30 +67,15 @@ impl Encryption {
             if !is_new(&transaction, message.sender_id, message.id)? {
                 continue;
             }
+            let Some(letter) = self.read(&transaction, message, now_ms)? else { continue };
             let sender = message.sender();
-            let Some(envelope) = self.read(&transaction, message, now_ms)? else { continue };
-            if self.take_statements(&transaction, sender.user, &envelope.statements)? {
-                received.changes.users.insert(sender.user);
-            }
-            match envelope.body {
-                Body::Session { conversation_id, session_key, conversation_key } => {
-                    // Only a direct conversation's sender can be checked here, because a group's members are not known.
-                    if conversation_id.is_direct()
-                        && sender.user != self.user()
-                        && !self.is_with(&transaction, conversation_id, sender.user, conversation_key.as_deref())?
-                    {
-                        continue;
-                    }
-                    let Ok(key) = ExportedSessionKey::from_base64(&session_key) else { continue };
-                    let session = InboundGroupSession::import(&key, SessionConfig::version_1());
-                    let origin = Origin { owner: sender, conversation: conversation_id };
-                    self.keep_inbound(&transaction, origin, session)?;
-                }
-                Body::Request { conversation_id, session_id } => {
+            match self.take_changes(&transaction, letter, &mut received.changes)? {
+                body @ Body::Session { .. } => self.take_session(&transaction, sender, body, Source::Owner)?,
+                Body::Request { conversation_id, session_id, before, .. } => {
                     let DeviceAddress { user, device } = sender;
-                    let put = "INSERT INTO encryption_requests (user_id, device_id, session_id, conversation_id, at_ms) \
-                               VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING";
-                    let values = (Id(user), Id(device), session_id, Id(conversation_id), now_ms);
+                    let put = "INSERT INTO encryption_requests (user_id, device_id, session_id, conversation_id, at_ms, before_index) \
+                               VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT (user_id, device_id, session_id) DO UPDATE SET before_index = ?6";
+                    let values = (Id(user), Id(device), session_id, Id(conversation_id), now_ms, before);
                     transaction.prepare_cached(put)?.execute(values)?;
                     let old = "DELETE FROM encryption_requests WHERE (user_id, device_id, session_id) IN (SELECT user_id, device_id, session_id \
                                FROM encryption_requests ORDER BY at_ms DESC LIMIT -1 OFFSET ?1)";
@@ -101,6 +88,69 @@ impl Encryption {
                 Body::Statements | Body::Unknown => {}
             }
         }
+        self.finish(transaction, received)
+    }
+
+    /// Takes the sessions in messages to the user's recovery device. Acknowledge them only once the backup has all
+    /// sessions.
+    ///
+    /// # Errors
+    /// If the database fails. No message is processed then.
+    pub fn collect(
+        &self,
+        connection: &mut Connection,
+        recovery: &mut RecoveryDevice,
+        messages: &[WaitingMessage],
+        now_ms: i64,
+    ) -> Result<Received, EncryptionError> {
+        let mut received = Received { up_to: messages.iter().map(|it| it.position).max(), ..Received::default() };
+        let transaction = begin(connection)?;
+        for message in messages {
+            let Some(letter) = self.read_as_recovery(&transaction, recovery, message, now_ms)? else { continue };
+            // Statements count here too. Otherwise a server could deliver a user's keys, and withhold their removals.
+            let body = self.take_changes(&transaction, letter, &mut received.changes)?;
+            self.take_session(&transaction, message.sender(), body, Source::Restored)?;
+        }
+        self.finish(transaction, received)
+    }
+
+    /// Takes what a letter shows of its user's devices, and returns its body.
+    fn take_changes(
+        &self,
+        transaction: &Transaction<'_>,
+        Letter { envelope, is_from_new_device }: Letter,
+        changes: &mut Changes,
+    ) -> Result<Body, EncryptionError> {
+        let user = envelope.from.user_id;
+        if self.take_statements(transaction, user, &envelope.statements)? || is_from_new_device {
+            changes.users.insert(user);
+        }
+        Ok(envelope.body)
+    }
+
+    /// Stores the session in a body, if it has one.
+    fn take_session(
+        &self,
+        transaction: &Transaction<'_>,
+        owner: DeviceAddress,
+        body: Body,
+        source: Source,
+    ) -> Result<(), EncryptionError> {
+        let Body::Session { conversation_id: conversation, session_key, conversation_key } = body else {
+            return Ok(());
+        };
+        // Only a direct conversation's sender can be checked here, because a group's members are not known.
+        let is_strangers = conversation.is_direct()
+            && owner.user != self.user()
+            && !self.is_with(transaction, conversation, owner.user, conversation_key.as_deref())?;
+        if !is_strangers && let Ok(key) = ExportedSessionKey::from_base64(&session_key) {
+            let session = InboundGroupSession::import(&key, SessionConfig::version_1());
+            self.keep_inbound(transaction, Origin { owner, conversation }, session, source)?;
+        }
+        Ok(())
+    }
+
+    fn finish(&self, transaction: Transaction<'_>, mut received: Received) -> Result<Received, EncryptionError> {
         if !received.changes.users.is_empty() {
             received.changes.unverified = self.forget_wrong_numbers(&transaction)?;
         }

@@ -12,8 +12,7 @@ use crate::{Encryption, EncryptionError, sql::Id};
 /// encrypt again, so all its indexes count as known.
 const OUTBOUND: &str = "SELECT o.pickle IS NULL OR EXISTS (SELECT 1 FROM encryption_sent s WHERE s.session_id = o.session_id AND s.message_index = ?2) \
                         FROM encryption_outbound o WHERE o.session_id = ?1";
-const OWN_COPY: &str =
-    "SELECT EXISTS (SELECT 1 FROM encryption_inbound WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3)";
+const OWN_COPY: &str = "SELECT EXISTS (SELECT 1 FROM encryption_inbound WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3 AND NOT is_restored)";
 /// Records an unknown session as rotated, so that it triggers only one reset.
 const LOST: &str = "INSERT INTO encryption_outbound (session_id, conversation_id, pickle, began_at_ms) VALUES (?1, ?2, NULL, ?3) \
                     ON CONFLICT DO NOTHING";

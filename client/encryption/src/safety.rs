@@ -10,6 +10,8 @@ use crate::{DeviceState, Encryption, EncryptionError, KnownDevice, sql::Id};
 
 /// Replaces the stored number once it has changed. It matches no real number.
 const CHANGED: &str = "";
+/// Replaces it until a change is checked. It matches no real number either.
+const DOUBTED: &str = "?";
 
 /// The number of digits in each user's half of a safety number.
 const DIGITS: usize = 30;
@@ -163,6 +165,13 @@ impl Encryption {
         let devices = KnownDevice::of_user(connection, other)?;
         let is_refused = devices.iter().any(|it| it.state == DeviceState::Refused);
         Ok(if is_refused { Verification::Changed } else { Verification::Unverified })
+    }
+
+    /// This user has a device that no safety number has shown. From now on an unchanged number is no proof.
+    pub(crate) fn doubt_numbers(&self, transaction: &Transaction<'_>, user: UserId) -> Result<(), EncryptionError> {
+        let doubt = "UPDATE encryption_users SET verified = ?1 WHERE verified <> ?2 AND (user_id = ?3 OR ?4)";
+        transaction.execute(doubt, (DOUBTED, CHANGED, Id(user), user == self.user()))?;
+        Ok(())
     }
 
     /// Records which verifications a change of devices has ended or restored. Returns the users who are no longer

@@ -5,19 +5,20 @@ use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior};
 use crate::EncryptionError;
 
 /// The migration at index N upgrades the tables from version N to N + 1. Released migrations never change.
-const MIGRATIONS: [&str; 5] = [
+const MIGRATIONS: [&str; 6] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
     include_str!("../migrations/3.sql"),
     include_str!("../migrations/4.sql"),
     include_str!("../migrations/5.sql"),
+    include_str!("../migrations/6.sql"),
 ];
 
 const VERSION: &str =
     "CREATE TABLE IF NOT EXISTS encryption_version (one INTEGER PRIMARY KEY CHECK (one = 1), version INTEGER NOT NULL)";
 
 /// All tables of this crate, except `encryption_verified_only`.
-const TABLES: [&str; 21] = [
+const TABLES: [&str; 22] = [
     "encryption_account",
     "encryption_users",
     "encryption_devices",
@@ -38,6 +39,7 @@ const TABLES: [&str; 21] = [
     "encryption_own_additions",
     "encryption_additions",
     "encryption_files",
+    "encryption_unreadable",
     "encryption_version",
 ];
 

@@ -21,7 +21,7 @@ const USERS_MAX: u32 = 50;
 
 const LAST: &str = "SELECT coalesce(max(place), 0) FROM encryption_statements WHERE user_id = ?1";
 /// Devices that lack statements, and that share a session with this one or belong to this user or a verified one.
-const LACKING_STATEMENTS: &str = "FROM encryption_devices d WHERE state = 1 AND told < ?1 AND (\
+const LACKING_STATEMENTS: &str = "FROM encryption_devices d WHERE state = 1 AND told < ?1 AND NOT is_recovery AND (\
         EXISTS (SELECT 1 FROM encryption_olm s WHERE s.user_id = d.user_id AND s.device_id = d.device_id) \
         OR (claimed_at_ms NOT BETWEEN ?3 AND ?4 \
             AND (user_id = ?2 OR EXISTS (SELECT 1 FROM encryption_compared c WHERE c.other_id = d.user_id))))";
@@ -62,8 +62,7 @@ impl Encryption {
         let last = self.last_statement(&transaction)?;
         let mut is_queued = false;
         for user in users {
-            let behind =
-                "SELECT device_id, told FROM encryption_devices WHERE user_id = ?1 AND state = 1 AND told < ?2";
+            let behind = "SELECT device_id, told FROM encryption_devices WHERE user_id = ?1 AND state = 1 AND told < ?2 AND NOT is_recovery";
             let behind: Vec<(DeviceAddress, i64)> = transaction
                 .prepare_cached(behind)?
                 .query_map((Id(*user), last), |row| {

@@ -101,7 +101,9 @@ fn remove(transaction: &Transaction<'_>, user: UserId, key: &str) -> Result<bool
     transaction.prepare_cached(unsent)?.execute((Id(user), key))?;
     let gone =
         "UPDATE encryption_devices SET state = 2, was_gone = 1 WHERE user_id = ?1 AND signing_key = ?2 AND state <> 3";
-    let is_held = transaction.prepare_cached(gone)?.execute((Id(user), key))? > 0;
+    let recovery = "SELECT 1 FROM encryption_devices WHERE user_id = ?1 AND identity_key = ?2 AND is_recovery";
+    let is_held = transaction.prepare_cached(gone)?.execute((Id(user), key))? > 0
+        || transaction.prepare_cached(recovery)?.exists((Id(user), key))?;
     Ok(is_held && !is_removed(transaction, user, key)?)
 }
 

@@ -11,6 +11,8 @@ mod keys;
 mod lies;
 mod messages;
 mod phone;
+mod recovery;
 mod server;
 mod trust;
+mod unreadable;
 mod vectors;

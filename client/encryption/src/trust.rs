@@ -12,11 +12,13 @@ use tertulia_shard_map::{KeyDeviceId, UserId};
 use crate::{
     Changes, DeviceAddress, DeviceState, Encryption, EncryptionError, KnownDevice, NotTheSame, SafetyNumber,
     sql::{Id, begin},
-    statements::{KEEPS_MAX, Statement, Statements},
+    statements::{KEEPS_MAX, Statement, Statements, is_removed},
 };
 
 const ROOTS: &str = "SELECT signing_key FROM encryption_compared WHERE other_id = ?1 AND user_id = ?1 AND is_counted";
 const COMPARED: &str = "SELECT device_id, is_counted FROM encryption_compared WHERE other_id = ?1 AND user_id = ?2";
+/// Whether a number was compared with this user, or with anybody.
+const IS_COMPARED: &str = "SELECT 1 FROM encryption_users WHERE verified IS NOT NULL AND (user_id = ?1 OR ?2)";
 const RETURNED: &str = "SELECT device_id FROM encryption_devices WHERE user_id = ?1 AND state = 1 AND was_gone";
 
 /// What is known about the devices of one user.
@@ -64,16 +66,45 @@ impl Encryption {
         Ok(address == self.address() || self.verified_devices(connection, address.user)?.contains(&address.device))
     }
 
-    /// A user's devices that may be given keys, except this one.
+    /// A user's devices that may be given keys, with the recovery device and without this one.
     ///
     /// # Errors
     /// If the database fails.
     pub fn readers(&self, connection: &Connection, user: UserId) -> Result<Vec<KeyDeviceId>, EncryptionError> {
-        if self.is_verified_only(connection)? {
-            return self.verified_devices(connection, user);
+        let mut readers = if self.is_verified_only(connection)? {
+            self.verified_devices(connection, user)?
+        } else {
+            let devices = KnownDevice::of_user(connection, user)?;
+            devices.iter().filter(|it| it.state == DeviceState::Known).map(|it| it.address.device).collect()
+        };
+        if let Some(recovery) = KnownDevice::recovery(connection, user)?.filter(|it| it.state == DeviceState::Known)
+            && self.accepts_recovery(connection, user, &recovery.identity_key)?
+        {
+            readers.push(recovery.address.device);
         }
-        let devices = KnownDevice::of_user(connection, user)?;
-        Ok(devices.iter().filter(|it| it.state == DeviceState::Known).map(|it| it.address.device).collect())
+        Ok(readers)
+    }
+
+    /// A recovery device is in no safety number. So once a number was compared, it needs the approval of a device that
+    /// gets keys itself.
+    fn accepts_recovery(&self, connection: &Connection, user: UserId, key: &str) -> Result<bool, EncryptionError> {
+        let is_own = user == self.user();
+        if is_removed(connection, user, key)? || (is_own && self.lists_other_recovery(connection)?) {
+            return Ok(false);
+        }
+        let is_compared = connection.prepare_cached(IS_COMPARED)?.exists((Id(user), is_own))?;
+        let is_verified_only = self.is_verified_only(connection)?;
+        if !is_compared && !is_verified_only {
+            return Ok(true);
+        }
+        let Trust { devices, statements, approved, .. } = self.trust(connection, user)?;
+        if is_own || is_verified_only {
+            return Ok(approved.contains(key));
+        }
+        let mut roots: Vec<String> =
+            connection.prepare_cached(ROOTS)?.query_map([Id(user)], |row| row.get(0))?.collect::<Result<_, _>>()?;
+        roots.extend(devices.into_iter().filter(|it| it.state == DeviceState::Known).map(|it| it.signing_key));
+        Ok(roots.iter().any(|root| statements.reach(root).contains(key)))
     }
 
     /// Whether only verified devices are given keys.
@@ -152,7 +183,8 @@ impl Encryption {
     }
 
     fn own(&self, connection: &Connection, device: KeyDeviceId) -> Result<Option<KnownDevice>, EncryptionError> {
-        KnownDevice::find(connection, DeviceAddress { user: self.user(), device })
+        let found = KnownDevice::find(connection, DeviceAddress { user: self.user(), device })?;
+        Ok(found.filter(|_| !device.is_recovery()))
     }
 
     fn state(
@@ -169,7 +201,7 @@ impl Encryption {
     pub(crate) fn keep_compared(&self, connection: &Connection, other: UserId) -> Result<(), EncryptionError> {
         connection.execute("DELETE FROM encryption_compared WHERE other_id = ?1", [Id(other)])?;
         let all = "INSERT INTO encryption_compared SELECT ?1, user_id, device_id, signing_key, state = 1 \
-                   FROM encryption_devices WHERE user_id IN (?1, ?2)";
+                   FROM encryption_devices WHERE user_id IN (?1, ?2) AND NOT is_recovery";
         connection.execute(all, (Id(other), Id(self.user())))?;
         let this = "INSERT INTO encryption_compared VALUES (?1, ?2, ?3, ?4, 1)";
         connection.execute(this, (Id(other), Id(self.user()), Id(self.device()), self.signing_key(connection)?))?;

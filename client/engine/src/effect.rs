@@ -2,8 +2,8 @@
 
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_wire::client::{
-    BlockChanged, Command, CommandId, ConversationRow, ConversationSettings, ErrorReply, Event, KeptConversation,
-    PresenceState, Profile, Receipt, Reply, Signal, TypingState,
+    BlockChanged, Command, CommandId, ConversationRow, ConversationSettings, EncryptionPolicy, ErrorReply, Event,
+    KeptConversation, PresenceState, Profile, Receipt, Reply, Signal, TypingState,
 };
 
 use crate::Order;
@@ -99,6 +99,8 @@ pub enum Change {
     DropOutbox(ConversationId),
     /// The conversation rows and settings that an earlier release stored are being fetched again.
     Rereading,
+    /// The cluster's policy, for conversations that have none of their own.
+    EncryptionPolicy(EncryptionPolicy),
 }
 
 /// Events of one conversation, in ascending order and without a gap.

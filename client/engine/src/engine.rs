@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use tertulia_shard_map::{ConversationId, Level, UserId};
-use tertulia_wire::client::{ClientInfo, Command, CommandId, ErrorReply, Event, Outbound, Push, Reply};
+use tertulia_wire::client::{
+    ClientInfo, Command, CommandId, EncryptionPolicy, ErrorReply, Event, Outbound, Push, Reply,
+};
 
 use crate::{
     Change, Effect, Input, Loaded, Moment, Notice, Rng, Ticket,
@@ -80,6 +82,8 @@ pub struct Engine {
     /// Whether the cluster has previews, streams and slow mode.
     pub(crate) has_app_rules: bool,
     pub(crate) level: Level,
+    /// The cluster's policy, from the last `welcome`.
+    pub(crate) encryption: EncryptionPolicy,
     pub(crate) permissions: Option<Permissions>,
     /// Whether key exchange or push registration is in progress. A background flush waits for it.
     keys_underway: bool,
@@ -121,6 +125,7 @@ impl Engine {
             streams: Streams::default(),
             has_app_rules: false,
             level: Level::ZERO,
+            encryption: EncryptionPolicy::Unset,
             permissions: None,
             keys_underway: false,
             windows,

@@ -35,7 +35,7 @@ pub struct OutboxCommand {
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum Payload {
-    /// The final command, which every attempt sends unchanged.
+    /// The final command, which every attempt sends unchanged, apart from `seen_seq`.
     Ready(Box<Command>),
     /// The command needs encryption or file uploads. That is done once, when its turn comes.
     Unsealed(UnsealedKind),
@@ -330,7 +330,7 @@ impl Engine {
             && self.outbox.sent < SENT_MAX
             && let Some(&(order, conversation)) = self.outbox.ready.iter().find(|it| self.may_send(it.0, it.1))
         {
-            if self.rules.of(conversation).requires_encryption
+            if self.requires_encryption(conversation)
                 && let Some(Entry { command, .. }) = self.outbox.entries.get_mut(&order)
                 && let Some(plain) = command.payload.plain_text()
             {
@@ -341,7 +341,8 @@ impl Engine {
             self.outbox.set_head_state(conversation, HeadState::Underway(order));
             match self.outbox.payload(order) {
                 Some(Payload::Ready(command)) => {
-                    let command = command.as_ref().clone();
+                    let seen = self.windows.get(&conversation).map(Window::read_by_user).unwrap_or_default();
+                    let command = command.as_ref().clone().with_seen_seq(Some(seen));
                     self.send_command(command, InFlight::Outbox(order), step);
                 }
                 Some(Payload::Unsealed(_)) => step.effects.push(Effect::Seal(order)),

@@ -3,24 +3,20 @@
 use std::collections::BTreeMap;
 
 use tertulia_shard_map::{ConversationId, Seq};
-use tertulia_wire::client::{ClientEventKind, ConversationSettings};
+use tertulia_wire::client::{ClientEventKind, ConversationSettings, EncryptionPolicy};
 
 use crate::{Change, LoadedConversation, WindowEnd, engine::Engine};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SendingRules {
     pub has_slow_mode: bool,
-    /// The server refuses plain text.
-    pub requires_encryption: bool,
+    /// The conversation's own policy.
+    pub encryption: EncryptionPolicy,
 }
 
 impl SendingRules {
     const fn of(settings: &ConversationSettings) -> Self {
-        #[cfg(feature = "v0_4")]
-        let requires_encryption = settings.encrypted;
-        #[cfg(not(feature = "v0_4"))]
-        let requires_encryption = false;
-        Self { has_slow_mode: settings.slow_mode_s > 0, requires_encryption }
+        Self { has_slow_mode: settings.slow_mode_s > 0, encryption: settings.encryption_policy() }
     }
 }
 
@@ -69,6 +65,11 @@ impl Engine {
                 _ => {}
             }
         }
+    }
+
+    /// Whether the server refuses plain text.
+    pub(crate) fn requires_encryption(&self, conversation: ConversationId) -> bool {
+        self.rules.of(conversation).encryption.or(self.encryption) == EncryptionPolicy::Required
     }
 
     /// Whether a `rate_limited` for a message may come from slow mode, rather than from the user's own limit.

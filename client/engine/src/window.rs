@@ -36,6 +36,8 @@ pub struct Window {
     pub delivered: Seq,
     pub read: Seq,
     pub seen: Seq,
+    /// The newest of the user's own events that have marked all before them as read.
+    written: Seq,
     /// The floor: events up to here were cleared or deleted.
     cleared: Seq,
     /// The last event that deleted the conversation.
@@ -64,6 +66,7 @@ impl Window {
             delivered: Seq::ZERO,
             read: Seq::ZERO,
             seen: Seq::ZERO,
+            written: Seq::ZERO,
             cleared: Seq::ZERO,
             deleted: Seq::ZERO,
             is_newly_cleared: false,
@@ -106,6 +109,11 @@ impl Window {
     /// The last event that the device has stored, or that the user has cleared.
     pub fn end(&self) -> Seq {
         self.last.max(self.cleared)
+    }
+
+    /// How far the user has read, on this device or another.
+    pub fn read_by_user(&self) -> Seq {
+        self.seen.max(self.read).max(self.written)
     }
 
     /// Whether an event is known, after the last deletion if there was one.
@@ -255,7 +263,7 @@ impl Window {
             self.first = first.seq;
         }
         self.last = last.seq;
-        self.note_incoming(&events, user);
+        self.note_senders(&events, user);
         changes.push(Change::Take(TakenEvents {
             conversation: self.conversation,
             events,
@@ -298,15 +306,17 @@ impl Window {
             events.push(event);
         }
         if !events.is_empty() {
-            self.note_incoming(&events, user);
+            self.note_senders(&events, user);
             let conversation = self.conversation;
             changes.push(Change::Take(TakenEvents { conversation, events, as_of: None, place: WindowEnd::After }));
         }
     }
 
-    fn note_incoming(&mut self, events: &[Event], user: UserId) {
+    fn note_senders(&mut self, events: &[Event], user: UserId) {
         let others = events.iter().filter(|event| event.sender_id != user).map(|event| event.seq);
         self.newest_incoming = others.max().map_or(self.newest_incoming, |seq| self.newest_incoming.max(seq));
+        let own = events.iter().rfind(|event| event.sender_id == user && event.is_reading());
+        self.written = own.map_or(self.written, |event| self.written.max(event.seq));
     }
 
     fn newest_aside(&self) -> Seq {

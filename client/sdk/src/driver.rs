@@ -398,7 +398,7 @@ impl Driver {
                 if connection == Connection::Online {
                     self.setup.problem.set(None);
                     self.setup.live.state().permissions = self.engine.permissions();
-                    self.encrypter.online(&self.router, self.engine.token().unwrap_or_default());
+                    self.encrypter.online(&self.router, self.engine.token().unwrap_or_default(), self.engine.level());
                 } else {
                     self.encrypter.offline();
                     self.uploads.offline();
@@ -431,14 +431,21 @@ impl Driver {
                 return;
             }
             Notice::OwnProfile(profile) => ClientEvent::OwnProfile(profile),
-            Notice::Block(block) => ClientEvent::Block(block),
+            Notice::Block(block) => {
+                self.encrypter.blocks_changed();
+                ClientEvent::Block(block)
+            }
             Notice::Flushed { settled } => {
                 self.app_state.flushed();
                 ClientEvent::Flushed { settled }
             }
             Notice::TokenRenewed => return self.encrypter.set_token(self.engine.token().unwrap_or_default()),
             // A resync means that server pushes were lost. One of them may have announced new encryption keys.
-            Notice::Resync | Notice::KeysWaiting => return self.encrypter.keys_waiting(),
+            Notice::Resync => {
+                self.encrypter.blocks_changed();
+                return self.encrypter.keys_waiting();
+            }
+            Notice::KeysWaiting => return self.encrypter.keys_waiting(),
         };
         self.announcer.notify(event);
     }

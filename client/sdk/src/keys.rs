@@ -14,8 +14,8 @@ use crate::{
 
 /// The timeout of a call that needs the server.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(60);
-/// A restore gets longer, because a backup can have many pages.
-const RESTORE_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+/// Creating and restoring a backup get longer, because it can have many pages.
+const BACKUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 impl Client {
     pub(crate) fn keys<T>(
@@ -44,8 +44,9 @@ impl Client {
 
     /// Turns encryption of this conversation's texts and [files](Self::send_files) on or off. They are encrypted for
     /// the devices of all members; mentions and reply targets stay visible to the server. Encryption turns on
-    /// automatically when an encrypted message arrives, even an unreadable one. Only this method turns it off, unless the
-    /// conversation's settings require encryption.
+    /// automatically when an encrypted message arrives, even an unreadable one. Only this method turns it off, unless
+    /// [the policy](Self::encryption_policy) requires encryption. It affects only this device: to turn encryption on for
+    /// all members, [update](Self::update_conversation) the setting `encryption_on`.
     ///
     /// # Errors
     /// If the database cannot be written.
@@ -130,12 +131,13 @@ impl Client {
     }
 
     /// Creates a key backup, replacing any existing one, and backs up all keys from now on. Returns the recovery key.
-    /// It is stored nowhere else, so the user must write it down.
+    /// It is stored nowhere else, so the user must write it down. It also opens what is sent while the user has no
+    /// working device.
     ///
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn create_backup(&self) -> Result<RecoveryKey, ClientError> {
-        self.keys(SERVER_TIMEOUT, |answer| KeysRequest::CreateBackup { answer })
+        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::CreateBackup { answer })
     }
 
     /// Whether the server has a backup for this user, which [`create_backup`](Self::create_backup) would replace.
@@ -161,7 +163,7 @@ impl Client {
     /// If the recovery key is invalid or belongs to another backup, there is no backup, or there is no connection.
     pub fn restore_backup(&self, recovery_key: &str) -> Result<u64, ClientError> {
         let recovery: RecoveryKey = recovery_key.parse()?;
-        self.keys(RESTORE_TIMEOUT, |answer| KeysRequest::RestoreBackup { recovery, answer })
+        self.keys(BACKUP_TIMEOUT, |answer| KeysRequest::RestoreBackup { recovery, answer })
     }
 
     /// Removes one of the user's devices, which then receives no more keys. This device signs the removal of any that

@@ -60,7 +60,8 @@ impl Client {
     }
 
     /// Returns the device that an encrypted message comes from, or that created an encrypted group or added members to
-    /// it. `None` means that there is only the server's word for the event.
+    /// it. `None` means that there is only the server's word for the event. A message whose key was restored is not
+    /// verified.
     ///
     /// # Errors
     /// If the database cannot be read.
@@ -68,6 +69,19 @@ impl Client {
         self.with_keys(move |keys, store| {
             let Some(event) = store.reads().message(id)? else { return Ok(None) };
             Ok(keys.encryption().authorship(store.connection(), &event)?)
+        })
+    }
+
+    /// Returns the members who cannot read an encrypted message of the user's: they had no device with keys, or a new one
+    /// lacks the key. Offer to send its text again. Ask again after
+    /// [`ClientEvent::Conversation`](crate::ClientEvent::Conversation).
+    ///
+    /// # Errors
+    /// If the database cannot be read.
+    pub fn unreadable_by(&self, id: MessageId) -> Result<Vec<UserId>, ClientError> {
+        self.with_keys(move |keys, store| {
+            let Some(message) = store.reads().message(id)? else { return Ok(Vec::new()) };
+            Ok(keys.encryption().unreadable_by(store.connection(), &message)?)
         })
     }
 

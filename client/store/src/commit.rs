@@ -16,6 +16,7 @@ use crate::{
     badge, kept,
     message::{FAILED, put},
     outbox::{SAID_AT, unseal},
+    policy::policy_of,
     removal,
     sql::{Count, Id, Json, count},
     unread,
@@ -163,6 +164,11 @@ impl Commit<'_> {
             }
             Change::DropOutbox(conversation) => Ok(removal::drop_outbox(self.transaction, *conversation)?),
             Change::Rereading => Ok(self.transaction.execute_batch(REREADING)?),
+            Change::EncryptionPolicy(policy) => {
+                let set = "UPDATE sync_state SET encryption = ?1 WHERE encryption <> ?1";
+                self.touched.list |= self.transaction.prepare_cached(set)?.execute([policy.as_str()])? > 0;
+                Ok(())
+            }
         }
     }
 
@@ -359,9 +365,12 @@ impl Commit<'_> {
     }
 
     fn settings(&mut self, id: ConversationId, settings: &ConversationSettings) -> Result<(), StoreError> {
-        let newer = "UPDATE conversations SET settings = ?2, direct_key = coalesce(direct_key, ?2 ->> 'key'), \
-                         encrypts = encrypts OR ?2 ->> 'encrypted' IS 1 \
-                     WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3 AND deleted_seq < ?3";
+        let newer = concat!(
+            "UPDATE conversations SET settings = ?2, direct_key = coalesce(direct_key, ?2 ->> 'key'), \
+                 encrypts = encrypts OR ?2 ->> 'encrypted' IS 1 OR (?2 ->> 'encryption_on' IS 1 AND ?3 > plain_seq AND ",
+            policy_of!("?2"),
+            " <> 'never') WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3 AND deleted_seq < ?3"
+        );
         self.transaction.prepare_cached(newer)?.execute((Id(id), Json(settings), count(settings.seq)))?;
         self.touched.conversation(id);
         Ok(())

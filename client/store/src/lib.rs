@@ -21,6 +21,7 @@ mod kept;
 mod load;
 mod message;
 mod outbox;
+mod policy;
 mod push;
 mod query;
 mod removal;

@@ -6,12 +6,14 @@ use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
 use crate::{
     Reads, StoreError,
     outbox::payload,
+    policy,
     sql::{Count, Id},
 };
 
 const CONVERSATIONS: &str = "SELECT conversation_id, peer_id, joined_seq, left_seq IS NULL, last_seq, last_at_ms, first_seq, held_seq, \
     said_delivered_seq, said_read_seq, seen_seq, told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq, \
-    cleared_seq, deleted_seq, coalesce(settings ->> 'slow_mode_s', 0) > 0, settings ->> 'encrypted' IS 1 \
+    cleared_seq, deleted_seq, coalesce(settings ->> 'slow_mode_s', 0) > 0, \
+    iif(settings ->> 'encrypted' IS 1, 'required', coalesce(settings ->> 'encryption', 'unset')) \
     FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1 OR cleared_seq > 0";
 const OUTBOX: &str =
     "SELECT place, conversation_id, temp_id, command, sealed, attempts FROM outbox WHERE failed = 0 ORDER BY place";
@@ -43,7 +45,7 @@ impl Reads<'_> {
                 row_newest: Some(seq(11)?).zip(row.get::<_, Option<Id<EventId>>>(12)?.map(|Id(id)| id)),
                 is_unconfirmed: row.get(13)?,
                 settings: seq(14)?,
-                rules: SendingRules { has_slow_mode: row.get(18)?, requires_encryption: row.get(19)? },
+                rules: SendingRules { has_slow_mode: row.get(18)?, encryption: policy::named(row.get(19)?) },
                 row_settings: seq(15)?,
                 cleared: seq(16)?,
                 deleted: seq(17)?,

@@ -6,8 +6,8 @@ use tertulia_shard_map::{ConversationId, EventId, UserId};
 use tertulia_wire::{
     ENCRYPTED_FILE_TYPE, ReactionChange,
     client::{
-        ClientEventKind, Command, ConversationKind, ErrorReply, FileAttachment, Format, SendMessage, decode_commands,
-        encode_commands,
+        ClientEventKind, Command, ConversationKind, EncryptionPolicy, ErrorReply, FileAttachment, Format, SendMessage,
+        SettingsChange, decode_commands, encode_commands,
     },
 };
 
@@ -17,6 +17,7 @@ use crate::{
     files::{self, NewFile, Uploading},
     kept::Drafts,
     message::{DecryptState, Extra, MessageId, PENDING, kind_column},
+    policy,
     sql::{Count, Id},
 };
 
@@ -319,8 +320,8 @@ fn encrypt_again(
     order: i64,
     command: &Command,
 ) -> Result<bool, StoreError> {
-    let required = "SELECT 1 FROM conversations WHERE conversation_id = ?1 AND settings ->> 'encrypted' IS 1";
-    let encrypts = has_content(command) && transaction.prepare_cached(required)?.exists([Id(conversation)])?;
+    let encrypts =
+        has_content(command) && policy::of_conversation(transaction, conversation)? == EncryptionPolicy::Required;
     if encrypts {
         unseal(transaction, Order(order))?;
     }
@@ -347,15 +348,23 @@ fn begin(
         Command::Create(create) => (ConversationKind::Group, None, Some(create.name.as_str())),
         Command::Send(_) if conversation.is_direct() => (ConversationKind::Direct, None, None),
         Command::Send(_) => (ConversationKind::Group, None, None),
+        Command::Update(update) if turns_encryption_on(update.change.settings.as_ref()) => {
+            return remember_encrypted(transaction, conversation);
+        }
         _ => return Ok(()),
     };
     let values = (Id(conversation), conversation_kind_column(kind), peer.map(Id), name, now_ms);
     transaction.prepare_cached(BEGIN)?.execute(values)?;
-    // Read through JSON, because the field exists only with a Cargo feature of another crate.
-    if matches!(command, Command::Create(create) if serde_json::json!(create.settings)["encrypted"] == true) {
+    if matches!(command, Command::Create(create) if turns_encryption_on(create.settings.as_ref())) {
         remember_encrypted(transaction, conversation)?;
     }
     Ok(())
+}
+
+/// Reads through JSON, because the fields exist only with Cargo features of another crate.
+fn turns_encryption_on(settings: Option<&SettingsChange>) -> bool {
+    let settings = serde_json::json!(settings);
+    settings["encrypted"] == true || settings["encryption_on"] == true
 }
 
 fn show(

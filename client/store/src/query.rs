@@ -5,7 +5,7 @@ use tertulia_client_engine::Order;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
-    client::{ClientEventKind, ConversationKind, ConversationSettings, Kept, RoleName},
+    client::{ClientEventKind, ConversationKind, ConversationSettings, EncryptionPolicy, Kept, RoleName},
 };
 
 use crate::{
@@ -57,13 +57,17 @@ pub struct ConversationSummary {
     pub last_message_no: MessageNo,
 }
 
-pub(crate) const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, nullif(c.settings ->> 'title', ''), p.name) AS title, \
+pub(crate) const SUMMARY: &str = concat!(
+    "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, nullif(c.settings ->> 'title', ''), p.name) AS title, \
         c.left_seq IS NULL AS is_member, \
-        c.encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
+        c.encrypts OR ",
+    crate::policy::policy_of!("c.settings"),
+    " = 'required' AS encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
         max(c.joined_seq, c.begins_at_seq, c.cleared_seq + (c.cleared_seq > 0)) AS joined_seq, \
         c.last_message_no, c.seen_seq, c.settings, c.kept, c.own_draft, \
         (SELECT o.command FROM outbox o WHERE o.conversation_id = c.conversation_id AND o.temp_id = '') AS keeping \
-    FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id";
+    FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id"
+);
 
 const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR (c.last_at_ms = ?1 AND c.conversation_id > ?2)) \
     AND (c.last_message_no > 0 OR c.said_at_ms > 0 OR c.settings ->> 'hidden_until_message' IS NOT 1) \
@@ -135,7 +139,9 @@ impl Reads<'_> {
     /// If the database fails.
     pub fn encrypts(self, id: ConversationId) -> Result<bool, StoreError> {
         let sql = "SELECT encrypts FROM conversations WHERE conversation_id = ?1";
-        Ok(self.connection.prepare_cached(sql)?.query_row([Id(id)], |row| row.get(0)).optional()?.unwrap_or(false))
+        let is_on: Option<bool> =
+            self.connection.prepare_cached(sql)?.query_row([Id(id)], |row| row.get(0)).optional()?;
+        Ok(is_on == Some(true) || self.encryption_policy(id)? == EncryptionPolicy::Required)
     }
 
     /// The newest known event, or 0.

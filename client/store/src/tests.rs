@@ -222,13 +222,8 @@ fn what_comes_encrypted_has_its_answer_encrypted_at_once_unless_the_user_has_dec
 fn a_pending_change_is_shown_before_the_server_has_it() {
     let mut store = store();
     store.commit(&[taken(vec![message(1, "hola")], None, WindowEnd::After)]).expect("committed");
-    let react = ReactToMessage {
-        conversation_id: conversation(),
-        message_id: EventId::from_u128(1),
-        temp_id: String::new(),
-        emoji: "👍".into(),
-        change: ReactionChange::Add,
-    };
+    let react =
+        ReactToMessage::new(conversation(), EventId::from_u128(1), String::new(), "👍".into(), ReactionChange::Add);
     let draft = Draft { conversation: conversation(), command: Command::React(react), encrypts: false };
     let (command, none) = store.enqueue(draft.clone(), "t1", 5).expect("it is kept");
     assert_eq!(none, None);

@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -12,7 +12,7 @@ use tertulia_runtime::{
     telemetry::{Recurring, Trouble},
 };
 use tertulia_shard_map::{ConversationId, Epoch, Level, MapVersion, NodeId, ShardMap, Slot, SlotCount, UserId};
-use tertulia_wire::{Trace, cluster::Call};
+use tertulia_wire::{Trace, client::EncryptionPolicy, cluster::Call};
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout_at},
@@ -112,6 +112,7 @@ pub struct Routes {
     /// Limits the log lines about owners that are connected but fail requests.
     failing_owners: Recurring,
     stored_texts: Arc<StoredExternalIds>,
+    encryption: OnceLock<EncryptionPolicy>,
 }
 
 impl Routes {
@@ -122,7 +123,18 @@ impl Routes {
             newest_known: watch::Sender::new(MapVersion::ZERO),
             failing_owners: Recurring::default(),
             stored_texts: Arc::default(),
+            encryption: OnceLock::new(),
         })
+    }
+
+    /// Records the configured policy. Only the first call has an effect.
+    pub fn set_encryption_policy(&self, policy: EncryptionPolicy) {
+        self.encryption.get_or_init(|| policy);
+    }
+
+    /// The cluster's policy, for conversations that have none of their own.
+    pub fn encryption_policy(&self) -> EncryptionPolicy {
+        self.encryption.get().copied().unwrap_or_default()
     }
 
     pub fn stored_texts(&self) -> &Arc<StoredExternalIds> {

@@ -63,6 +63,7 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
         PeerName::Node(_) => vec![
             receivers,
             ("cluster.level_max", cluster.level_max.map_or_else(|| "not set".to_owned(), |it| it.to_string())),
+            ("conversations.encryption", conversations.encryption.as_str().to_owned()),
             ("conversations.users_require_encryption", conversations.users_require_encryption.to_string()),
             ("push.enabled", config.push.enabled.to_string()),
             ("retention.days", retention.days.to_string()),
@@ -72,6 +73,7 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
         ],
         PeerName::Router(_) => vec![
             ("attachments.bucket", if attachments.enabled { attachments.bucket.clone() } else { "off".to_owned() }),
+            ("conversations.encryption", conversations.encryption.as_str().to_owned()),
             ("conversations.users_create_groups", conversations.users_create_groups.to_string()),
             ("conversations.users_open_direct", conversations.users_open_direct.to_string()),
         ],

@@ -5,7 +5,7 @@ mod open_direct;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, SessionId, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, Seq, SessionId, UserId};
 
 pub use self::action::{Action, HandOver};
 pub use self::open_direct::{OPENED, OpenDirect};
@@ -53,6 +53,11 @@ impl Append {
 
     pub fn is_silent(&self) -> bool {
         self.terms.get().is_some_and(|terms| terms.silent)
+    }
+
+    /// How far the sender has seen the conversation. `None` if the client did not say, or the sender is not present.
+    pub fn seen_seq(&self) -> Option<Seq> {
+        self.terms.get().filter(|terms| !terms.on_behalf && self.authority == Authority::Member)?.seen_seq
     }
 
     /// Records moderation's decision, and raises the cluster level that the append needs.
@@ -126,12 +131,18 @@ pub struct Terms {
     /// The settings that a group begins with. Since level 8.
     #[serde(skip_serializing_if = "Open::is_empty")]
     pub settings: Open<SettingsChange>,
+    /// The last event that the sender has seen. Ignored when a retry is compared with the original. Since level 18.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
     /// The configured default for how much history a new group shows to members who join. The slot's owner sets it.
     #[serde(skip)]
     pub default_history: HistoryAccess,
     /// The timer that an imported message came with.
     #[serde(skip)]
     pub imported_timer: Option<crate::timer::Timer>,
+    /// Whether an imported event came with `keeps_unread`.
+    #[serde(skip)]
+    pub imported_keeps_unread: bool,
 }
 
 /// What moderation has decided about an append.

@@ -141,13 +141,16 @@ pub struct Since {
     /// For a message that has taken no `message_no`. Since level 8.
     #[serde(default)]
     pub silent: bool,
+    /// For an event whose sender had not seen all messages before it. Since level 18.
+    #[serde(default)]
+    pub keeps_unread: bool,
 }
 
 /// Fields are positional between processes, so only those at the end can be left out.
 impl Serialize for Since {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { edited_at_ms, deleted_at_ms, reactions, replies, timer, on_behalf, silent } = self;
-        let optional = [replies.is_some(), timer.is_some(), *on_behalf, *silent]
+        let Self { edited_at_ms, deleted_at_ms, reactions, replies, timer, on_behalf, silent, keeps_unread } = self;
+        let optional = [replies.is_some(), timer.is_some(), *on_behalf, *silent, *keeps_unread]
             .iter()
             .rposition(|is_set| *is_set)
             .map_or(0, |last| last + 1);
@@ -166,6 +169,9 @@ impl Serialize for Since {
         }
         if optional >= 4 {
             fields.serialize_field("silent", silent)?;
+        }
+        if optional >= 5 {
+            fields.serialize_field("keeps_unread", keeps_unread)?;
         }
         fields.end()
     }
@@ -187,6 +193,15 @@ impl EventRecord {
 
     pub fn is_silent(&self) -> bool {
         self.since.as_ref().is_some_and(|it| it.silent)
+    }
+
+    pub fn keeps_unread(&self) -> bool {
+        self.since.as_ref().is_some_and(|it| it.keeps_unread)
+    }
+
+    /// Whether it marks the events before it as read by its sender.
+    pub fn is_reading(&self) -> bool {
+        !self.is_on_behalf() && !self.keeps_unread()
     }
 
     /// Whether it has advanced `message_no`, and so `unread`.
@@ -242,7 +257,9 @@ mod tests {
     }
 
     #[test]
-    fn on_behalf_and_silent_are_sent_last() {
+    fn the_flags_are_sent_last() {
+        let unseen = Since { keeps_unread: true, ..Since::default() };
+        assert_eq!(rmp_serde::to_vec(&unseen).unwrap(), b"\x98\xc0\xc0\x90\xc0\xc0\xc2\xc2\xc3");
         let silent = Since { silent: true, ..Since::default() };
         assert_eq!(rmp_serde::to_vec(&silent).unwrap(), b"\x97\xc0\xc0\x90\xc0\xc0\xc2\xc3");
         let (since, sent) = (Since { on_behalf: true, ..Since::default() }, b"\x96\xc0\xc0\x90\xc0\xc0\xc3");

@@ -21,7 +21,8 @@ use tertulia_shard_map::Level;
 /// - 15: [`REQUIRED_ENCRYPTION`].
 /// - 16: [`WRITE_BEHIND`].
 /// - 17: [`CROWDS`].
-pub const LEVEL: Level = CROWDS;
+/// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`] and [`ENCRYPTION_POLICY`].
+pub const LEVEL: Level = RECOVERY_DEVICES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -85,3 +86,12 @@ pub const WRITE_BEHIND: Level = Level::new(16);
 
 /// The level at which a node collects the events of a crowded room, and names its sessions once for all of them.
 pub const CROWDS: Level = Level::new(17);
+
+/// The level of recovery devices, and of conditional writes to a key backup.
+pub const RECOVERY_DEVICES: Level = Level::new(18);
+
+/// The level at which a write says how far its sender has seen the conversation.
+pub const SEEN_POSITION: Level = Level::new(18);
+
+/// The level of a conversation's `encryption` and `encryption_on`.
+pub const ENCRYPTION_POLICY: Level = Level::new(18);

@@ -41,7 +41,7 @@ pub use encoding::BodyError;
 pub use event::{
     EventKind, EventRecord, GroupBody, GroupMember, LaterKind, ReactionBody, ReactionChange, ReactionCount, Since,
     Succession, Target, decode_group, decode_message, decode_reaction, encode_group, encode_message, encode_reaction,
-    without_hints,
+    has_ciphertext, without_hints,
 };
 pub use invariant::Invariant;
 pub use jobs::{

@@ -88,6 +88,50 @@ fields! {
     /// Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500
     /// members. The back end sets it, or a user who creates a group.
     encrypted: bool = false, since crate::level::REQUIRED_ENCRYPTION, in "v0_4";
+    /// The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back
+    /// end sets it.
+    encryption: EncryptionPolicy = EncryptionPolicy::Unset, since crate::level::ENCRYPTION_POLICY, in "v0_5";
+    /// Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it
+    /// off.
+    encryption_on: bool = false, since crate::level::ENCRYPTION_POLICY, in "v0_5";
+}
+
+/// Whether messages may be, or must be, end-to-end encrypted.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum EncryptionPolicy {
+    /// A conversation follows the cluster. If neither has a policy, any member can send ciphertext.
+    #[default]
+    Unset,
+    /// The server refuses ciphertext.
+    Never,
+    /// The server refuses ciphertext in a group or a locked conversation until it has `encryption_on`.
+    Allowed,
+    /// The server refuses plain text.
+    Required,
+}
+
+impl EncryptionPolicy {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Unset => "unset",
+            Self::Never => "never",
+            Self::Allowed => "allowed",
+            Self::Required => "required",
+        }
+    }
+
+    pub const fn is_unset(&self) -> bool {
+        matches!(self, Self::Unset)
+    }
+
+    /// This policy, or `default` if it is unset.
+    #[must_use]
+    pub const fn or(self, default: Self) -> Self {
+        if self.is_unset() { default } else { self }
+    }
 }
 
 /// What a new member of a group can read.
@@ -109,6 +153,19 @@ impl ConversationSettings {
             0 => None,
             after_s => Some(Timer { after_s, from: self.disappear_from }),
         }
+    }
+
+    /// The conversation's own policy, which takes precedence over the cluster's.
+    pub const fn encryption_policy(&self) -> EncryptionPolicy {
+        #[cfg(feature = "v0_4")]
+        if self.encrypted {
+            return EncryptionPolicy::Required;
+        }
+        #[cfg(feature = "v0_5")]
+        if !self.encryption.is_unset() {
+            return self.encryption;
+        }
+        EncryptionPolicy::Unset
     }
 }
 
@@ -143,6 +200,10 @@ impl SettingsChange {
                 hidden_until_message: _,
             #[cfg(feature = "v0_4")]
                 encrypted: _,
+            #[cfg(feature = "v0_5")]
+                encryption: _,
+            #[cfg(feature = "v0_5")]
+                encryption_on: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -159,6 +220,10 @@ impl SettingsChange {
     pub const fn needs_back_end(&self) -> bool {
         #[cfg(feature = "v0_4")]
         if self.has_app_data() || self.encrypted.is_some() {
+            return true;
+        }
+        #[cfg(feature = "v0_5")]
+        if self.encryption.is_some() {
             return true;
         }
         self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()

@@ -25,12 +25,13 @@ use crate::{
     verify::store::{conversation, event, seq, user},
 };
 
-/// Uses the partition's index on (conversation_id, seq). A store of the previous release has no `on_behalf` or
-/// `silent`, and may still have the reactions of a deleted message.
+/// Uses the partition's index on (conversation_id, seq). A store of an earlier release has no `on_behalf`, `silent`
+/// or `keeps_unread`, and may still have the reactions of a deleted message.
 pub const EVENTS: &str = "SELECT e.conversation_id, e.id, e.temp_id, e.kind, e.sender_id, e.created_at_ms, e.target_id, \
         CASE WHEN e.kind = 4 AND (SELECT t.deleted_at_ms IS NOT NULL FROM event_s{slot} t WHERE t.id = e.target_id) THEN '' ELSE e.body END, \
         e.seq, {is_exported}, e.timer_s, (SELECT (SELECT on_behalf FROM (SELECT e.*) own) FROM (SELECT false AS on_behalf) absent), \
-        (SELECT (SELECT silent FROM (SELECT e.*) own) FROM (SELECT false AS silent) absent) \
+        (SELECT (SELECT silent FROM (SELECT e.*) own) FROM (SELECT false AS silent) absent), \
+        (SELECT (SELECT keeps_unread FROM (SELECT e.*) own) FROM (SELECT false AS keeps_unread) absent) \
      FROM event_s{slot} e JOIN {conversation} c ON c.id = e.conversation_id \
      WHERE e.seq > c.floor_seq ORDER BY e.conversation_id, e.seq";
 
@@ -44,6 +45,7 @@ struct Event<'a> {
     sender: Id,
     at: Time,
     on_behalf: Option<bool>,
+    keeps_unread: Option<bool>,
     body: &'a [u8],
 }
 
@@ -70,6 +72,7 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportS
             sender: names.user(sender),
             at: Time::of_ms(row.try_get(5)?),
             on_behalf: row.try_get::<_, bool>(11)?.then_some(true),
+            keeps_unread: row.try_get::<_, bool>(13)?.then_some(true),
             body: row.try_get(7)?,
         };
         lines.extend(own(row, it, start, names, so_far).with_context(|| format!("event {id} of conversation {of}"))?);
@@ -112,16 +115,28 @@ fn own(
             line.message.is_some().then_some(Line::Edit(line))
         }
         EventKind::Delete => {
-            let Event { conversation, id, sender, at, on_behalf, .. } = it;
-            target.map(|message| Line::Delete(DeleteLine { conversation, at, sender, message, id, on_behalf }))
+            let Event { conversation, id, sender, at, on_behalf, keeps_unread, .. } = it;
+            target.map(|message| {
+                Line::Delete(DeleteLine { conversation, at, sender, message, id, on_behalf, keeps_unread })
+            })
         }
         EventKind::Reaction if it.body.is_empty() => None,
         EventKind::Reaction => {
-            let Event { conversation, id, sender, at, body, on_behalf, .. } = it;
+            let Event { conversation, id, sender, at, body, on_behalf, keeps_unread, .. } = it;
             let body = decode_reaction(body)?;
             let (emoji, change) = (body.emoji, Some(body.change).filter(|it| *it != ReactionChange::Add));
             target.map(|message| {
-                Line::Reaction(ReactionLine { conversation, at, sender, message, emoji, id, change, on_behalf })
+                Line::Reaction(ReactionLine {
+                    conversation,
+                    at,
+                    sender,
+                    message,
+                    emoji,
+                    id,
+                    change,
+                    on_behalf,
+                    keeps_unread,
+                })
             })
         }
         EventKind::Created
@@ -232,6 +247,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
     let SendMessage {
         if_last_message_no: _,
         silent: _,
+        seen_seq: _,
         conversation_id: _,
         to: _,
         temp_id: _,
@@ -280,6 +296,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         erased,
         timer: None,
         silent: None,
+        keeps_unread: event.keeps_unread,
         on_behalf: event.on_behalf,
     })
 }

@@ -258,8 +258,14 @@ impl Start {
         let mut lines = Vec::new();
         for id in ids {
             let (conversation, at, sender) = (self.conversation(), self.at.clone(), sender.clone());
-            let deletion =
-                DeleteLine { conversation, at, sender, message: id.clone(), id: Some(id.clone()), on_behalf: None };
+            let deletion = DeleteLine {
+                conversation,
+                at,
+                sender,
+                message: id.clone(),
+                id: Some(id.clone()),
+                ..DeleteLine::default()
+            };
             let DeleteLine { conversation, at, sender, id, .. } = deletion.clone();
             let timer = Some(Timer { after_s: 1, from: TimerStart::Sending });
             let message =

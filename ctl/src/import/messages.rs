@@ -68,9 +68,7 @@ impl Translator {
         let (emoji, change) = (line.emoji, line.change.unwrap_or(ReactionChange::Add));
         let (conversation_id, message_id, temp_id) =
             (header.conversation, EventId::from_u128(0), ANY_TEMP_ID.to_owned());
-        ReactToMessage { conversation_id, message_id, temp_id, emoji: emoji.clone(), change }
-            .validate()
-            .map_err(reason)?;
+        ReactToMessage::new(conversation_id, message_id, temp_id, emoji.clone(), change).validate().map_err(reason)?;
         let message = self.name(header.conversation, &line.message);
         let what = [line.message.0.as_bytes(), emoji.as_bytes(), &[u8::from(change == ReactionChange::Add)]];
         Ok(header.entry(EventKind::Reaction, &what, ImportAction::React { message, emoji: emoji.clone(), change }))
@@ -100,6 +98,7 @@ impl Translator {
         let send = SendMessage {
             if_last_message_no: None,
             silent: false,
+            seen_seq: None,
             conversation_id: Some(conversation),
             to: None,
             temp_id: ANY_TEMP_ID.to_owned(),

@@ -100,7 +100,7 @@ impl Translator {
 
     /// The error is a message for the operator.
     pub fn line(&mut self, line: Line) -> Result<Translated, String> {
-        let is_on_behalf = line.is_on_behalf();
+        let (is_on_behalf, keeps_unread) = (line.is_on_behalf(), line.keeps_unread());
         let mut entries = match line {
             Line::Format { .. } => Vec::new(),
             Line::User(line) => return Ok(Translated { profile: Some(self.profile(line)?), ..Translated::default() }),
@@ -123,6 +123,9 @@ impl Translator {
         };
         if is_on_behalf {
             entries.iter_mut().for_each(|entry| entry.fields.change(|it| it.on_behalf = true));
+        }
+        if keeps_unread {
+            entries.iter_mut().for_each(|entry| entry.fields.change(|it| it.keeps_unread = true));
         }
         Ok(Translated { entries, ..Translated::default() })
     }

@@ -80,11 +80,14 @@ line_structs! {
         app_data: Custom, media: Vec<Option<Media>>, link: Box<Link>,
         /// Its content is gone. A message is deleted even if no `delete` line follows.
         erased: bool,
-        timer: Timer, on_behalf: bool, silent: bool,
+        timer: Timer, on_behalf: bool, silent: bool, keeps_unread: bool,
     }
     Forwarded { sender: Id, at: Time,; }
-    DeleteLine { conversation: Id, at: Time, sender: Id, message: Id,; id: Id, on_behalf: bool, }
-    ReactionLine { conversation: Id, at: Time, sender: Id, message: Id, emoji: String,; id: Id, change: ReactionChange, on_behalf: bool, }
+    DeleteLine { conversation: Id, at: Time, sender: Id, message: Id,; id: Id, on_behalf: bool, keeps_unread: bool, }
+    ReactionLine {
+        conversation: Id, at: Time, sender: Id, message: Id, emoji: String,;
+        id: Id, change: ReactionChange, on_behalf: bool, keeps_unread: bool,
+    }
     MergeLine { conversation: Id, at: Time, from: Id, into: Id,; id: Id, }
     MarkLine { conversation: Id, user: Id,; read: Id, delivered: Id, cleared: Id, }
     BlockLine { user: Id, blocked: Id,; }
@@ -164,6 +167,17 @@ impl Line {
             | Self::Edit(MessageLine { on_behalf, .. })
             | Self::Delete(DeleteLine { on_behalf, .. })
             | Self::Reaction(ReactionLine { on_behalf, .. }) => *on_behalf == Some(true),
+            _ => false,
+        }
+    }
+
+    /// Whether its sender had not seen all earlier messages.
+    pub fn keeps_unread(&self) -> bool {
+        match self {
+            Self::Message(MessageLine { keeps_unread, .. })
+            | Self::Edit(MessageLine { keeps_unread, .. })
+            | Self::Delete(DeleteLine { keeps_unread, .. })
+            | Self::Reaction(ReactionLine { keeps_unread, .. }) => *keeps_unread == Some(true),
             _ => false,
         }
     }

@@ -34,8 +34,9 @@ pub struct ExpectedRow {
     pub others_read_seq: Seq,
     /// Retention has deleted the events up to here. The user may have written any of them, and so have read it.
     pub removed_seq: Seq,
-    /// How many events were made on the user's behalf. A row counts such messages as read, wherever its read mark is.
-    pub on_behalf: u64,
+    /// How many of the user's events have `on_behalf` or `keeps_unread`. A row counts such messages as read, wherever
+    /// its read mark is.
+    pub not_reading: u64,
 }
 
 /// A position in the log. Its event is absent if the log has a gap, which is not the row's fault.
@@ -107,7 +108,7 @@ pub fn judge(due: &ExpectedRow, observation: &Observation) -> RowVerdict {
     compared.between("others_read_seq", row.others_read_seq, read, now.others_read_seq);
     compared.at("last", row.last_seq, Some(row.last_event), row.last_message_no, observation.last);
     let ahead = observation.read.message_no.and_then(|logged| row.read_message_no.get().checked_sub(logged.get()));
-    if ahead.is_none_or(|ahead| ahead > now.on_behalf + now.removed_seq.get()) {
+    if ahead.is_none_or(|ahead| ahead > now.not_reading + now.removed_seq.get()) {
         compared.at("read", row.read_seq, None, row.read_message_no, observation.read);
     }
     compared.verdict()
@@ -195,7 +196,7 @@ mod tests {
             others_delivered_seq: Seq::new(1),
             others_read_seq: Seq::ZERO,
             removed_seq: Seq::ZERO,
-            on_behalf: 0,
+            not_reading: 0,
         }
     }
 
@@ -285,7 +286,7 @@ mod tests {
 
     #[test]
     fn a_row_counts_no_more_as_read_than_was_sent_on_its_users_behalf() {
-        let due = ExpectedRow { on_behalf: 1, ..due(3) };
+        let due = ExpectedRow { not_reading: 1, ..due(3) };
         let read = |number| judged(&due, Row { read_message_no: MessageNo::new(number), ..row(3) }, due);
         assert!(matches!([0, 2, 3].map(read), [RowVerdict::Wrong(_), RowVerdict::Right, RowVerdict::Wrong(_)]));
     }

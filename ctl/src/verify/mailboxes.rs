@@ -48,16 +48,17 @@ macro_rules! expected_rows {
             "WITH newest AS (SELECT e.conversation_id, max(e.seq) AS seq FROM event_s{slot} e WHERE ",
             $of_events,
             " GROUP BY e.conversation_id), \
-             own AS (SELECT m.conversation_id, m.user_id, max(e.seq) FILTER (WHERE NOT e.on_behalf) AS seq, \
-                    count(*) FILTER (WHERE e.on_behalf) AS on_behalf FROM {member} m \
-                CROSS JOIN (SELECT false AS on_behalf) before_v18 \
-                JOIN LATERAL (SELECT x.conversation_id, x.sender_id, x.seq, on_behalf FROM event_s{slot} x) e \
+             own AS (SELECT m.conversation_id, m.user_id, max(e.seq) FILTER (WHERE e.is_reading) AS seq, \
+                    count(*) FILTER (WHERE NOT e.is_reading) AS not_reading FROM {member} m \
+                CROSS JOIN (SELECT false AS on_behalf, false AS keeps_unread) older_schema \
+                JOIN LATERAL (SELECT x.conversation_id, x.sender_id, x.seq, NOT (on_behalf OR keeps_unread) AS is_reading \
+                              FROM event_s{slot} x) e \
                     ON e.conversation_id = m.conversation_id AND e.sender_id = m.user_id \
                     AND e.seq <= coalesce(m.left_seq, e.seq) \
                 WHERE m.slot = {slot} AND ",
             $of_members,
             " GROUP BY m.conversation_id, m.user_id), \
-             due AS (SELECT m.user_id, m.conversation_id, c.large, own.on_behalf, \
+             due AS (SELECT m.user_id, m.conversation_id, c.large, own.not_reading, \
                     greatest(coalesce((to_jsonb(m) ->> 'first_seq')::bigint, m.joined_seq), gone.deleted_seq) AS joined_seq, \
                     CASE WHEN m.left_seq IS NOT NULL THEN greatest(m.left_seq, gone.deleted_seq) END AS left_seq, \
                     greatest(coalesce(m.left_seq, n.seq), gone.deleted_seq) AS last_seq, \
@@ -80,7 +81,7 @@ macro_rules! expected_rows {
             " WINDOW w AS (PARTITION BY m.conversation_id)) \
              SELECT d.user_id, d.conversation_id, d.large, d.joined_seq, d.left_seq, d.last_seq, l.id, l.message_no, \
                     d.read_seq, CASE d.read_seq WHEN 0 THEN 0 ELSE r.message_no END, d.exact, d.others_delivered_seq, \
-                    d.others_read_seq, coalesce(x.removed_seq, 0), coalesce(d.on_behalf, 0) \
+                    d.others_read_seq, coalesce(x.removed_seq, 0), coalesce(d.not_reading, 0) \
              FROM due d LEFT JOIN {retention} x ON x.id = d.conversation_id \
              LEFT JOIN event_s{slot} l ON l.conversation_id = d.conversation_id AND l.seq = d.last_seq \
              LEFT JOIN event_s{slot} r ON r.conversation_id = d.conversation_id AND r.seq = d.read_seq"
@@ -411,6 +412,6 @@ fn due(row: &tokio_postgres::Row) -> anyhow::Result<ExpectedRow> {
         others_delivered_seq: seq(row, 11)?,
         others_read_seq: seq(row, 12)?,
         removed_seq: seq(row, 13)?,
-        on_behalf: number(row, 14)?,
+        not_reading: number(row, 14)?,
     })
 }

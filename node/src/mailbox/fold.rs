@@ -12,8 +12,8 @@ use tertulia_wire::{
 
 use super::deletion;
 
-/// How many messages sent on a user's behalf an inbox row tracks. Older ones may count as unread until the user has
-/// caught up.
+/// How many of a user's own messages after the read mark an inbox row tracks. Older ones may count as unread until the
+/// user has caught up.
 const SENT_ON_BEHALF_MAX: usize = 32;
 
 /// What a row needs to know of an event.
@@ -28,6 +28,8 @@ pub struct EventFacts {
     pub kind: EventKind,
     pub is_imported: bool,
     pub is_on_behalf: bool,
+    /// Whether it marks the events before it as read by its sender.
+    pub is_reading: bool,
     pub counts_as_message: bool,
     pub view: ConversationView,
     /// The seq of the conversation's current settings, if the event updates them or adds members.
@@ -66,6 +68,7 @@ impl EventFacts {
             kind: record.kind,
             is_imported: record.is_imported(),
             is_on_behalf: record.is_on_behalf(),
+            is_reading: record.is_reading(),
             counts_as_message: false,
             view,
             settings_seq: None,
@@ -333,10 +336,10 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
     changed
 }
 
-/// Folds the user's own event, which marks everything before it as read. A message sent on the user's behalf leaves the
-/// unread count unchanged.
+/// Folds the user's own event, which marks everything before it as read. A message that was sent on the user's behalf,
+/// or before the user had seen everything, leaves the unread count unchanged.
 fn fold_own(row: &mut InboxRow, event: &EventFacts) {
-    if !event.is_on_behalf {
+    if event.is_reading {
         read_up_to(row, event.seq, event.message_no);
     } else if event.counts_as_message && event.seq > row.read_seq {
         row.read_message_no = row.read_message_no.next().min(event.message_no);

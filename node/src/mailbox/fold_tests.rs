@@ -76,6 +76,17 @@ fn unread_is_what_others_wrote_since_one_wrote_or_read() {
 }
 
 #[test]
+fn a_message_that_keeps_others_unread_is_not_unread_itself() {
+    let stays = Membership::Stays;
+    let row = folded(Some(&folded(None, stays, &event(direct(), BEA, 1))), stays, &event(direct(), BEA, 2));
+    let since = Some(Box::new(tertulia_wire::Since { keeps_unread: true, ..Default::default() }));
+    let own = EventRecord { since, ..record(pair().conversation_id(), ANA, 3, 3) };
+    let row = folded(Some(&row), stays, &EventFacts::new(&own, direct()));
+    assert_eq!((row.unread(), row.read_seq), (2, Seq::ZERO));
+    assert_eq!(stand(&row, ANA, &standing(ANA, 1)).expect("it is news").unread(), 1);
+}
+
+#[test]
 fn what_was_seen_changes_nothing_and_a_hole_is_noticed() {
     let stays = Membership::Stays;
     let row = folded(Some(&folded(None, stays, &event(direct(), BEA, 1))), stays, &event(direct(), BEA, 2));

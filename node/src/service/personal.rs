@@ -6,7 +6,10 @@ use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind, Refusal},
+    cluster::{
+        Answer, ENCRYPTION_POLICY, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind,
+        Refusal,
+    },
 };
 
 use super::{NodeService, Shared};
@@ -116,7 +119,12 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
         PersonalCall::Reports { user, after } => {
             store.own_reports(owned, user, after).await.map(PersonalAnswer::Reports)
         }
-        PersonalCall::Parties { conversation } => store.parties(owned, conversation).await.map(PersonalAnswer::Parties),
+        PersonalCall::Parties { conversation } => store.parties(owned, conversation).await.map(|mut parties| {
+            if shared.peers.level() < ENCRYPTION_POLICY {
+                parties.iter_mut().for_each(|party| party.must_encrypt = false);
+            }
+            PersonalAnswer::Parties(parties)
+        }),
         _ => return Err(Refusal::Internal),
     };
     answer.map(Answer::Personal).map_err(|error| shared.refusal(&error))

@@ -44,16 +44,16 @@ const LOG: &str = concat!(
     ", c.deleted_seq FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
                     0::bigint AS read_message_no, false AS blocks_peer, x.id, x.conversation_id, x.seq, x.message_no, x.kind, \
                     x.sender_id, x.created_at_ms, x.temp_id, x.body, x.target_seq, x.target_id, x.edited_at_ms, x.deleted_at_ms, \
-                    x.timer_s, x.on_behalf, x.silent \
+                    x.timer_s, x.on_behalf, x.silent, x.keeps_unread \
              FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3) \
             UNION ALL \
             (SELECT true, m.user_id, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
-                    m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false \
+                    m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false, false \
              FROM member m WHERE m.slot = $1 AND m.standing_id > $2 ORDER BY m.standing_id LIMIT $3) \
             UNION ALL \
             (SELECT true, j.user_id, greatest(j.delivered_seq, m.delivered_seq), greatest(j.read_seq, m.read_seq), \
                     greatest(j.read_message_no, m.read_message_no), m.blocks_peer, \
-                    j.standing_id, j.conversation_id, 0, 0, 0::smallint, j.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false \
+                    j.standing_id, j.conversation_id, 0, 0, 0::smallint, j.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false, false \
              FROM journaled_marks($1) j CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 \
                  AND y.conversation_id = j.conversation_id AND y.user_id = j.user_id LIMIT 1) m \
              WHERE j.key > $2 AND j.standing_id > $2 AND (m.standing_id < j.standing_id) IS NOT FALSE \
@@ -336,4 +336,4 @@ fn view(row: &Row, first: usize) -> Result<ConversationView, StoreError> {
     Ok(ConversationView::Group { name: row.try_get(first + 3)?, size: size(row.try_get(first + 4)?) })
 }
 
-const _: () = assert!(RECORD_COLUMNS == 16, "LOG names the same columns");
+const _: () = assert!(RECORD_COLUMNS == 17, "LOG names the same columns");

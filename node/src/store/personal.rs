@@ -3,6 +3,7 @@
 use tertulia_shard_map::{ConversationId, Epoch, ReportId, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, GroupBody, Open,
+    client::ConversationSettings,
     cluster::{ERASURES_PAGE_MAX, Involvement, Party, PersonalAnswer, PersonalJob, PersonalJobKind},
     decode_group, encode_group,
     reports::{ReportKind, ReportRecord},
@@ -82,7 +83,8 @@ const REPORTS: &str = concat!(
 const PARTIES: &str = concat!(
     "SELECT ",
     owner!(),
-    ", m.user_id, m.blocks_peer FROM (VALUES (1)) one LEFT JOIN (SELECT x.user_id, x.blocks_peer FROM member x \
+    ", m.user_id, m.blocks_peer, (SELECT c.settings FROM conversation c WHERE c.slot = $1 AND c.id = $5) \
+     FROM (VALUES (1)) one LEFT JOIN (SELECT x.user_id, x.blocks_peer FROM member x \
          WHERE x.slot = $1 AND x.conversation_id = $5 AND (x.left_seq IS NULL \
              OR x.left_seq = (SELECT c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5)) LIMIT 2) m ON true"
 );
@@ -99,7 +101,11 @@ impl Store {
         if owned(&rows)?.try_get::<_, Option<Uuid>>(1)?.is_none() {
             return Ok(Vec::new());
         }
-        rows.iter().map(|row| Ok(Party { user: user_from(row.try_get(1)?), blocks_peer: row.try_get(2)? })).collect()
+        let settings: Open<ConversationSettings> = open(owned(&rows)?, 3)?;
+        let must_encrypt = settings.get().is_some_and(|it| it.encrypted);
+        rows.iter()
+            .map(|row| Ok(Party { user: user_from(row.try_get(1)?), blocks_peer: row.try_get(2)?, must_encrypt }))
+            .collect()
     }
 
     /// A page of the user's own reports, without moderators' notes or other users' text.

@@ -112,6 +112,8 @@ fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, 
             title: set(settings.title),
             hidden_until_message: settings.hidden_until_message,
             encrypted: settings.encrypted,
+            encryption: Some(settings.encryption).filter(|policy| !policy.is_unset()),
+            encryption_on: settings.encryption_on,
         }),
     })
 }

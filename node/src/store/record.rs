@@ -15,13 +15,13 @@ use super::{
 macro_rules! record_columns {
     () => {
         "e.id, e.conversation_id, e.seq, e.message_no, e.kind, e.sender_id, e.created_at_ms, e.temp_id, e.body, \
-         e.target_seq, e.target_id, e.edited_at_ms, e.deleted_at_ms, e.timer_s, e.on_behalf, e.silent"
+         e.target_seq, e.target_id, e.edited_at_ms, e.deleted_at_ms, e.timer_s, e.on_behalf, e.silent, e.keeps_unread"
     };
 }
 pub(super) use record_columns;
 
 /// The number of columns in [`record_columns`].
-pub(super) const RECORD_COLUMNS: usize = 16;
+pub(super) const RECORD_COLUMNS: usize = 17;
 
 /// Reads [`record_columns`] from column `first` on. Without reactions.
 pub(super) fn record(row: &Row, first: usize) -> Result<EventRecord, StoreError> {
@@ -30,8 +30,10 @@ pub(super) fn record(row: &Row, first: usize) -> Result<EventRecord, StoreError>
     let edited_at_ms: Option<i64> = row.try_get(first + 11)?;
     let deleted_at_ms: Option<i64> = row.try_get(first + 12)?;
     let timer = row.try_get::<_, Option<i32>>(first + 13)?.map(timer_from);
-    let (on_behalf, silent) = (row.try_get(first + 14)?, row.try_get(first + 15)?);
-    let changed = edited_at_ms.is_some() || deleted_at_ms.is_some() || timer.is_some() || on_behalf || silent;
+    let (on_behalf, silent): (bool, bool) = (row.try_get(first + 14)?, row.try_get(first + 15)?);
+    let keeps_unread: bool = row.try_get(first + 16)?;
+    let is_flagged = on_behalf || silent || keeps_unread;
+    let changed = edited_at_ms.is_some() || deleted_at_ms.is_some() || timer.is_some() || is_flagged;
     Ok(EventRecord {
         id: event_from(row.try_get(first)?),
         conversation: conversation_from(row.try_get(first + 1)?),
@@ -43,8 +45,9 @@ pub(super) fn record(row: &Row, first: usize) -> Result<EventRecord, StoreError>
         temp_id: row.try_get(first + 7)?,
         body: Bytes::copy_from_slice(row.try_get(first + 8)?),
         target: target_id.zip(target_seq).map(|(id, seq)| Target { id: event_from(id), seq: Seq::new(counter(seq)) }),
-        since: changed
-            .then(|| Box::new(Since { edited_at_ms, deleted_at_ms, timer, on_behalf, silent, ..Since::default() })),
+        since: changed.then(|| {
+            Box::new(Since { edited_at_ms, deleted_at_ms, timer, on_behalf, silent, keeps_unread, ..Since::default() })
+        }),
     })
 }
 

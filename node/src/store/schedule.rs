@@ -75,6 +75,8 @@ impl KeptTerms {
             // Not stored: these are decided when the message is sent.
             treatment: _,
             on_behalf: _,
+            // Not stored: the sender is not present when the message is sent.
+            seen_seq: _,
             // These do not apply to a user's own message.
             unwilling: _,
             former_ids: _,
@@ -83,6 +85,7 @@ impl KeptTerms {
             settings: _,
             default_history: _,
             imported_timer: _,
+            imported_keeps_unread: _,
         } = terms;
         (!silent).then_some(Self { thread, mentions_all, if_last_message_no })
     }

@@ -31,6 +31,8 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V22__topology"
     "V23__level_13"
     "V24__mark_journal"
+    "V25__key_device_use"
+    "V26__keeps_unread"
 );
 
 macro_rules! functions {
@@ -195,6 +197,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (24, "9cee803672e5fffe"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (26, "63805072e9ab1eb2"), "the hash may change only with the number");
     }
 }

@@ -52,12 +52,12 @@ const THREADS: &str = concat!(
     record_columns!(),
     " FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.seq = lately.target_seq AND lately.target_seq >= head.first_seq \
              UNION ALL SELECT lately.target_id, $5, lately.target_seq, 0, 1::smallint, '00000000-0000-0000-0000-000000000000', \
-                 committed_at_ms(lately.target_id), '', '', NULL, NULL, NULL, committed_at_ms(lately.target_id), NULL, false, false \
+                 committed_at_ms(lately.target_id), '', '', NULL, NULL, NULL, committed_at_ms(lately.target_id), NULL, false, false, false \
              WHERE lately.target_seq < head.first_seq LIMIT 1) f \
          CROSS JOIN LATERAL (SELECT array_agg(y.seq) FILTER (WHERE y.sender_id <> $6 AND NOT y.silent AND NOT (ascii(y.temp_id) = 1 AND y.seq <= \
                                         (SELECT greatest(m.read_seq, $13) FROM member m WHERE m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6))) AS of_others, \
                                     bool_or(y.sender_id = $6) AS has_own, \
-                                    max(y.seq) FILTER (WHERE y.sender_id = $6 AND NOT y.on_behalf) AS read FROM event y \
+                                    max(y.seq) FILTER (WHERE y.sender_id = $6 AND NOT y.on_behalf AND NOT y.keeps_unread) AS read FROM event y \
                              WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_seq = f.seq AND y.kind = 1 \
                                AND y.seq + 0 >= head.first_seq) replies \
          WHERE f.sender_id = $6 OR replies.has_own ORDER BY lately.newest DESC LIMIT $12) e ON true ",

@@ -27,7 +27,7 @@ const PAGE: &str = "SELECT x.id, x.conversation_id, x.seq, x.created_at_ms, \
              AND (SELECT p.sender_id <> m.user_id AND p.created_at_ms > x.created_at_ms - $5 FROM event p \
                   WHERE p.slot = $1 AND p.conversation_id = x.conversation_id AND p.seq < x.seq \
                     AND p.seq >= greatest(m.read_seq + 1, m.joined_seq, x.seq - $6) \
-                    AND CASE WHEN p.sender_id = m.user_id THEN NOT p.on_behalf \
+                    AND CASE WHEN p.sender_id = m.user_id THEN NOT p.on_behalf AND NOT p.keeps_unread \
                              ELSE p.kind = 1 AND NOT p.silent AND p.body <> '' AND ascii(p.temp_id) <> 1 END \
                   ORDER BY p.seq DESC LIMIT 1) IS NOT TRUE) END \
      FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3";

@@ -229,7 +229,7 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         unread_mentions,
         fields,
     } = record;
-    let PreviewFields { title, hidden_until_message, encrypted } = fields.value();
+    let PreviewFields { title, hidden_until_message, encrypted, encryption, encryption_on } = fields.value();
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
         shown(&message)
@@ -245,6 +245,8 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         title,
         hidden_until_message,
         encrypted,
+        encryption,
+        encryption_on,
     }
 }
 

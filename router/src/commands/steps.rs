@@ -6,7 +6,7 @@ use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
 use tertulia_wire::{
     Open, Trace,
-    client::{Invitation, Kept, KeptChange, WhoAddsMe},
+    client::{EncryptionPolicy, Invitation, Kept, KeptChange, WhoAddsMe},
     cluster::{
         Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, Mark, Mute, OPEN_FIELDS,
         ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
@@ -225,13 +225,15 @@ impl Steps<'_> {
             return Ok(());
         }
         let read = ConversationRead { conversation, reader: Reader::Member(user) };
-        match self.ask(Key::Conversation(conversation), read).await {
-            Ok(found) if found.settings.get().is_some_and(|it| it.encrypted) => {
-                Err(Failure::Refused(Refusal::not_encrypted()))
-            }
-            Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => Ok(()),
-            Err(failure) => Err(failure),
+        let own = match self.ask(Key::Conversation(conversation), read).await {
+            Ok(found) => found.settings.value().encryption_policy(),
+            Err(Failure::Refused(Refusal::NotFound)) => EncryptionPolicy::Unset,
+            Err(failure) => return Err(failure),
+        };
+        if own.or(self.routes.encryption_policy()) == EncryptionPolicy::Required {
+            return Err(Failure::Refused(Refusal::not_encrypted()));
         }
+        Ok(())
     }
 
     /// Changes notification settings, and copies a mute to the inbox row. The mute also applies if there is no row yet.

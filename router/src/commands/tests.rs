@@ -80,7 +80,7 @@ fn commands_that_make_an_event_become_its_action() {
     let Action::Edit { message, body } = action(edit) else { panic!() };
     assert_eq!((message, decode_message(&body).unwrap().content.as_deref()), (MESSAGE, Some("new")));
 
-    let delete = DeleteMessage { conversation_id: GROUP, message_id: MESSAGE, temp_id: "t".into() };
+    let delete = DeleteMessage::new(GROUP, MESSAGE, "t".into());
     assert_eq!(action(Command::Delete(delete)), Action::Delete { message: MESSAGE });
 
     for (change, want) in

@@ -57,6 +57,8 @@ pub struct NewReaction {
     #[serde(default = "add")]
     #[schema(nullable)]
     change: ReactionChange,
+    /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
+    seen_seq: Option<Seq>,
 }
 
 const fn add() -> ReactionChange {
@@ -159,8 +161,8 @@ impl ConversationUpdate {
 
 impl NewReaction {
     pub fn to(self, conversation_id: ConversationId, message_id: EventId) -> Command {
-        let Self { temp_id, emoji, change } = self;
-        Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change })
+        let Self { temp_id, emoji, change, seen_seq } = self;
+        Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change, seen_seq })
     }
 }
 

@@ -15,7 +15,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     audit::Actor,
-    client::{Command, ErrorCode, ErrorReply, Relayed, ReplyData},
+    client::{Command, ErrorCode, ErrorReply, Relayed, ReplyData, SettingsChange},
     cluster::{Authority, RelayOrigin},
 };
 
@@ -52,6 +52,7 @@ pub struct AsApp {
     staff: Option<StaffRole>,
     reads_messages: bool,
     writes_app_data: bool,
+    writes_encryption: bool,
     pending_audit: PendingAudit,
     api: Api,
     trace: Option<Trace>,
@@ -106,6 +107,20 @@ impl AsApp {
         Err(Problem::new(ErrorCode::Forbidden, detail))
     }
 
+    /// The settings of encryption need the scope `encryption:write`, beside that of their route. For `encrypted`,
+    /// `app-data:write` is enough.
+    pub fn allow_encryption_settings(&self, change: &SettingsChange) -> Result<(), Problem> {
+        let needs_scope = change.encryption.is_some()
+            || change.encryption_on.is_some()
+            || change.encrypted == Some(true) && !self.writes_app_data;
+        if needs_scope && !self.writes_encryption {
+            let detail =
+                "`encryption`, `encryption_on` and `encrypted` need an API key with the scope `encryption:write`";
+            return Err(Problem::new(ErrorCode::Forbidden, detail));
+        }
+        Ok(())
+    }
+
     /// The caller's role at the desk. `None` for an API key.
     pub const fn staff(&self) -> Option<StaffRole> {
         self.staff
@@ -115,6 +130,9 @@ impl AsApp {
     pub async fn command<T: ReplyData>(&self, sender: Option<UserId>, command: Command) -> Result<T, Problem> {
         if scopes::writes_app_data(&command) {
             self.require_app_data()?;
+        }
+        if let Some(change) = scopes::settings_of(&command) {
+            self.allow_encryption_settings(change)?;
         }
         if let Some(user) = sender {
             self.pending_audit.on_behalf_of(user);
@@ -179,10 +197,13 @@ impl AsApp {
         let shown = bearer(&parts.headers)?;
         let key = api.keys.find(shown);
         let from = key.as_ref().zip(parts.extensions.get::<ClientAddress>());
-        let [reads_messages, writes_app_data] =
-            [(Resource::Messages, Access::Read), (Resource::AppData, Access::Write)]
-                .map(|(resource, access)| Scope { resource, access })
-                .map(|scope| from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok()));
+        let [reads_messages, writes_app_data, writes_encryption] = [
+            (Resource::Messages, Access::Read),
+            (Resource::AppData, Access::Write),
+            (Resource::Encryption, Access::Write),
+        ]
+        .map(|(resource, access)| Scope { resource, access })
+        .map(|scope| from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok()));
         let (pending_audit, account, staff) = if let Some(key) = key {
             (authorise(&key, parts).await?, Account::ApiKey(key.hash()), None)
         } else if let Some(staff) = api.desk.verify(shown, unix_ms()).transpose()? {
@@ -194,7 +215,16 @@ impl AsApp {
         permit_cell(parts)?.put(api.admission.request_permit(admitted, account)?);
         let (trace, left) =
             (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<AllowanceCell>().cloned());
-        Ok(Self { staff, reads_messages, writes_app_data, pending_audit, api: api.clone(), trace, left })
+        Ok(Self {
+            staff,
+            reads_messages,
+            writes_app_data,
+            writes_encryption,
+            pending_audit,
+            api: api.clone(),
+            trace,
+            left,
+        })
     }
 }
 

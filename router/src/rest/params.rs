@@ -151,6 +151,13 @@ pub struct OnceParams {
     pub temp_id: String,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeletionParams {
+    pub temp_id: String,
+    pub seen_seq: Option<Seq>,
+}
+
 /// A page of a device's queued messages.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -237,6 +244,10 @@ described! {
         optional("after", schemas::backup_entry_id()).description(Some("The last id of the previous page.")),
         optional("limit", schemas::backup_limit());
     OnceParams: once();
+    DeletionParams:
+        once(),
+        optional("seen_seq", schemas::seq())
+            .description(Some("The last event that the user has seen. Later messages stay unread."));
     ActingParams: acting();
     ActingOnceParams: acting(), once();
 }

@@ -130,6 +130,13 @@ pub fn backup_body() -> ObjectBuilder {
     opaque(limits::BACKUP_ENTRY_BYTES).description(Some("Opaque to the server."))
 }
 
+pub fn backup_condition() -> ObjectBuilder {
+    let header = ObjectBuilder::new().max_length(Some(limits::BACKUP_HEADER_BYTES)).pattern(Some(PRINTABLE_ASCII));
+    or_null(header, Type::String).description(Some(
+        "Fail with `conflict` unless the backup has this header, or, if this is empty, none. Needs level 18.",
+    ))
+}
+
 pub fn backup_entry_id() -> ObjectBuilder {
     opaque(limits::BACKUP_ENTRY_ID_BYTES)
 }

@@ -49,3 +49,12 @@ pub fn writes_app_data(command: &Command) -> bool {
 pub fn sets_app_data(conversation: ConversationId, change: &SettingsChange) -> bool {
     change.has_app_data() || conversation.is_direct() && change.picture_url.is_some()
 }
+
+/// The settings that a command gives or changes.
+pub fn settings_of(command: &Command) -> Option<&SettingsChange> {
+    match command {
+        Command::Create(it) => it.settings.as_ref(),
+        Command::Update(it) => it.change.settings.as_ref(),
+        _ => None,
+    }
+}

@@ -44,6 +44,7 @@ scenarios![
     Anything messages::reactions_come_and_go_once_each,
     Anything messages::replies_attachments_and_mentions_pass_through,
     Anything messages::placeholders_travel_beside_attachments_and_a_retry_may_drop_them,
+    Anything messages::a_write_marks_nothing_as_read_beyond_what_was_seen,
     Anything messages::encrypted_content_is_relayed_as_it_came,
     Anything messages::notes_to_oneself_work,
     Anything messages::bad_input_is_refused_by_name,

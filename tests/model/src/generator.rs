@@ -190,7 +190,8 @@ impl Plan {
         }
         let via = ways.choose(rng).copied().unwrap_or(Via::Backend);
         let by = if ways.is_empty() || via == Via::Backend && rng.random_bool(0.4) { User::App } else { by };
-        let step = Step { no: self.next(), by, via, action };
+        let mut step = Step { no: self.next(), by, via, action, seen: None };
+        step.seen = self.seen(&step);
         let (model, objections) = self.model.after(&step)?;
         if objections.is_empty() || objections.contains("held") || rng.random_bool(REFUSALS_TAKEN) {
             self.push(step, model);
@@ -198,8 +199,15 @@ impl Plan {
         Some(())
     }
 
+    /// Every third write says that its sender has seen one of the last three messages.
+    fn seen(&self, step: &Step) -> Option<No> {
+        let chat = self.model.chat_written(&step.action).filter(|_| step.no.is_multiple_of(3))?;
+        let seen = self.model.select(|it| it.chat == chat).into_iter().rev().nth(self.model.turn() % 3);
+        self.model.after(&Step { seen, ..step.clone() }).and(seen)
+    }
+
     fn as_app(&mut self, action: Action) {
-        let step = Step { no: self.next(), by: User::App, via: Via::Backend, action };
+        let step = Step { no: self.next(), by: User::App, via: Via::Backend, action, seen: None };
         if let Some((model, _)) = self.model.after(&step) {
             self.push(step, model);
         }

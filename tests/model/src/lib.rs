@@ -45,7 +45,8 @@ const SEEDS_PER_STAGE: usize = 25;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
 /// Played beside the seeds, in which these seldom succeed: a user's removal of exactly one member over REST, the lifting of a ban,
-/// scheduled messages that slow mode holds back, and the erasure of an edit that a change of `app_data` has repeated.
+/// scheduled messages that slow mode holds back, the erasure of an edit that a change of `app_data` has repeated, and writes that
+/// start the timer of one message and not of the next.
 const RARE_STEPS: &str = r#"
     {"no":1,"by":"Ana","via":"Socket","do":{"Create":["Bea","Cai"]}}
     {"no":2,"by":"Ana","via":"Rest","do":{"Remove":[1,["Bea"]]}}
@@ -68,7 +69,15 @@ const RARE_STEPS: &str = r#"
     {"no":19,"by":"App","via":"Backend","do":{"SetAppData":15}}
     {"no":20,"by":"Bea","via":"Socket","do":{"Edit":[15,[]]}}
     {"no":21,"by":"App","via":"Backend","do":{"Erase":"Cai"}}
-    {"no":22,"by":"App","via":"Backend","do":"Check"}"#;
+    {"no":22,"by":"Dan","via":"Socket","do":{"Send":[["Dan","Eva"],[]]}}
+    {"no":23,"by":"Dan","via":"Socket","do":{"Update":[["Dan","Eva"],{"Timer":"reading"}]}}
+    {"no":24,"by":"Dan","via":"Socket","do":{"Send":[["Dan","Eva"],[]]}}
+    {"no":25,"by":"Dan","via":"Socket","do":{"Send":[["Dan","Eva"],[{"Thread":22},{"Mention":"Eva"}]]}}
+    {"no":26,"by":"Eva","via":"Socket","do":{"Send":[["Dan","Eva"],[{"Thread":22}]]},"seen":24}
+    {"no":27,"by":"Eva","via":"Rest","do":{"React":22},"seen":22}
+    {"no":28,"by":"Eva","via":"Rest","do":{"Edit":[26,[]]},"seen":22}
+    {"no":29,"by":"Eva","via":"Rest","do":{"Delete":26},"seen":22}
+    {"no":30,"by":"App","via":"Backend","do":"Check"}"#;
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.
 pub async fn run(seeds: Range<u64>) -> Vec<String> {

@@ -12,6 +12,9 @@ pub struct Step {
     pub via: Via,
     #[serde(rename = "do")]
     pub action: Action,
+    /// The last message that the user has seen, if the request says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen: Option<No>,
 }
 
 /// In the order of their ids. Ana's is a ULID, and the others' are text.

@@ -156,6 +156,10 @@ class EncryptedPart(TypedDict):
     height: int | None
 
 
+EncryptionPolicy: TypeAlias = Literal["unset", "never", "allowed", "required"]
+"""Whether messages may be, or must be, end-to-end encrypted."""
+
+
 class _Event(TypedDict):
     id: str
     """Unique in the cluster."""
@@ -528,6 +532,10 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it."""
     encrypted: bool
     """Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group."""
+    encryption: EncryptionPolicy
+    """The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it."""
+    encryption_on: bool
+    """Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off."""
 
 
 class _Device(TypedDict):
@@ -789,6 +797,8 @@ class Event(_Event, total=False):
     """For `joined`: the first event that the new members may read, if they may read the past."""
     deleted: bool
     """For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it."""
+    keeps_unread: bool
+    """Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`."""
 
 
 class HistoryPage(TypedDict):
@@ -836,6 +846,10 @@ class ConversationPreview(_ConversationPreview, total=False):
     hidden_until_message: bool
     """From the conversation's settings."""
     encrypted: bool
+    """From the conversation's settings."""
+    encryption: EncryptionPolicy
+    """From the conversation's settings."""
+    encryption_on: bool
     """From the conversation's settings."""
 
 

@@ -76,6 +76,12 @@ pub struct ConversationSettings {
     /// The server refuses plain text here, and this client encrypts.
     #[uniffi(default = false)]
     pub encrypted: bool,
+    /// The conversation's own policy: `never`, `allowed`, `required` or `unset`. See `encryption_policy`.
+    #[uniffi(default = "unset")]
+    pub encryption: String,
+    /// Somebody has turned encryption on for all members.
+    #[uniffi(default = false)]
+    pub encryption_on: bool,
 }
 
 /// A message pinned for all members.
@@ -124,6 +130,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             locked,
             hidden_until_message,
             encrypted,
+            encryption,
+            encryption_on,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -160,6 +168,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             locked,
             hidden_until_message,
             encrypted,
+            encryption: encryption.as_str().to_owned(),
+            encryption_on,
         }
     }
 }
@@ -209,6 +219,9 @@ pub struct ConversationChange {
     /// Requires encryption, for good. Only for `create_group_with`.
     #[uniffi(default = None)]
     pub encrypted: Option<bool>,
+    /// Turns encryption on for all members.
+    #[uniffi(default = None)]
+    pub encryption_on: Option<bool>,
 }
 
 impl ConversationChange {
@@ -231,6 +244,7 @@ impl ConversationChange {
             slow_mode_s: self.slow_mode_s,
             history: self.history_all.map(|all| if all { HistoryAccess::All } else { HistoryAccess::Joined }),
             encrypted: self.encrypted,
+            encryption_on: self.encryption_on,
             // Only the back end sets these.
             r#type: None,
             closed: None,
@@ -239,6 +253,7 @@ impl ConversationChange {
             app_data: None,
             locked: None,
             hidden_until_message: None,
+            encryption: None,
         };
         Ok(tertulia_client::ConversationChange {
             name: self.name,

@@ -98,24 +98,28 @@ impl NewBackup {
     /// # Errors
     /// If the recovery key belongs to another backup.
     pub fn open(header: BackupHeader, recovery: &RecoveryKey) -> Result<Self, RecoveryKeyError> {
-        let own = Replaced { salt: header.salt.clone(), check: header.check.clone(), key: None };
-        let mut keys: Vec<EntryKey> = Vec::new();
-        for Replaced { salt, check, key } in std::iter::once(&own).chain(&header.replaced) {
-            let key = match keys.last() {
-                Some(newer) => key.as_ref().and_then(|sealed| Sealing::new(&newer.key).open(sealed, REPLACED)),
-                None => {
-                    let salt = base64_decode(salt).map_err(|_| RecoveryKeyError::Unreadable)?;
-                    let key = recovery.entry_key(&salt);
-                    Sealing::new(&key).open(check, CHECK).map(|_| key.to_vec())
-                }
-            };
-            match key.and_then(|key| key.try_into().ok()) {
-                Some(key) => keys.push(EntryKey { backup: salt.clone(), key }),
-                None if keys.is_empty() => {}
-                None => break,
+        let older = header.replaced.iter().map(|it| (&it.salt, &it.check));
+        for (salt, check) in std::iter::once((&header.salt, &header.check)).chain(older) {
+            let key = recovery.entry_key(&base64_decode(salt).map_err(|_| RecoveryKeyError::Unreadable)?);
+            if Sealing::new(&key).open(check, CHECK).is_some() {
+                return Ok(Self::with_key(header.clone(), EntryKey { backup: salt.clone(), key }));
             }
         }
-        if keys.is_empty() { Err(RecoveryKeyError::OfAnother) } else { Ok(Self { header, keys }) }
+        Err(RecoveryKeyError::OfAnother)
+    }
+
+    /// Opens a backup with its entry key, or with that of a backup that it replaced.
+    pub fn with_key(header: BackupHeader, newest: EntryKey) -> Self {
+        let first = header.replaced.iter().position(|it| it.salt == newest.backup).map_or(0, |place| place + 1);
+        let mut keys = vec![newest];
+        for Replaced { salt, key, .. } in &header.replaced[first..] {
+            let newer = Sealing::new(&keys[keys.len() - 1].key);
+            let Some(key) = key.as_ref().and_then(|sealed| newer.open(sealed, REPLACED)?.try_into().ok()) else {
+                break;
+            };
+            keys.push(EntryKey { backup: salt.clone(), key });
+        }
+        Self { header, keys }
     }
 
     /// The key for new entries, or `None` if the backup was opened with an older recovery key.

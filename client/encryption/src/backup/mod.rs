@@ -17,7 +17,7 @@ pub use recovery::{RecoveryKey, RecoveryKeyError};
 
 use crate::{
     BackupEntry, DeviceAddress, Encryption, EncryptionError,
-    inbound::Origin,
+    inbound::{Origin, Source},
     pickle::Sealing,
     sql::{Id, begin},
 };
@@ -31,16 +31,17 @@ struct Entry {
     session_key: String,
 }
 
-/// The id includes the user and the device, because another user can choose the same session and device ids.
-fn entry_id(session_id: &str, owner: DeviceAddress) -> String {
-    format!("{session_id}.{}.{}", owner.user, owner.device)
+/// The id includes the user and the device, because another user can choose the same session and device ids. A session
+/// that lacks its start has an id of its own, so that it never replaces a longer one.
+fn entry_id(session_id: &str, owner: DeviceAddress, first_index: u32) -> String {
+    let id = format!("{session_id}.{}.{}", owner.user, owner.device);
+    if first_index > 0 { format!("{id}.{first_index}") } else { id }
 }
 
 /// The session that an entry's id names, and the device that made it.
 fn parts(id: &str) -> Option<(&str, DeviceAddress)> {
-    let (rest, device) = id.rsplit_once('.')?;
-    let (session_id, user) = rest.rsplit_once('.')?;
-    Some((session_id, DeviceAddress { user: user.parse().ok()?, device: device.parse().ok()? }))
+    let mut parts = id.split('.');
+    Some((parts.next()?, DeviceAddress { user: parts.next()?.parse().ok()?, device: parts.next()?.parse().ok()? }))
 }
 
 fn about(user: UserId, backup: &str, entry: &str) -> Vec<u8> {
@@ -48,8 +49,7 @@ fn about(user: UserId, backup: &str, entry: &str) -> Vec<u8> {
 }
 
 impl Encryption {
-    /// Backs up sessions to this backup from now on, starting with the device's own and those that have decrypted
-    /// something. A backup opened with an older recovery key is not written to.
+    /// Backs up sessions to this backup from now on, starting with those that it has. A backup opened with an older recovery key is not written to.
     ///
     /// # Errors
     /// If the database fails.
@@ -154,7 +154,8 @@ impl Encryption {
                 device_id,
                 session_key: session.export_at_first_known_index().to_base64(),
             };
-            let id = entry_id(&session_id, DeviceAddress { user: sender_id, device: device_id });
+            let owner = DeviceAddress { user: sender_id, device: device_id };
+            let id = entry_id(&session_id, owner, session.first_known_index());
             let plaintext = serde_json::to_vec(&entry).expect("plain data encodes");
             entries.push(BackupEntry { body: sealing.seal(&plaintext, &about(self.user(), &backup, &id)), id });
         }
@@ -228,13 +229,14 @@ impl Encryption {
             let owner = DeviceAddress { user: entry.sender_id, device: entry.device_id };
             let origin = Origin { owner, conversation: entry.conversation_id };
             let session_id = session.session_id();
-            if self.keep_inbound(&transaction, origin, session)? {
+            if self.keep_inbound(&transaction, origin, session, Source::Restored)? {
                 restored += 1;
                 // The new device must encrypt in this conversation too, whatever the server shows it first.
                 remember_encrypted(&transaction, origin.conversation)?;
             }
             // A restored session goes into the next backup too, even if it has not decrypted anything here.
-            let again = "UPDATE encryption_inbound SET is_backed_up = 0 WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3 AND is_backed_up = 3";
+            let again = "UPDATE encryption_inbound SET is_backed_up = iif(is_backed_up = 3, 0, is_backed_up), is_unused = 0 \
+                         WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
             transaction.prepare_cached(again)?.execute((session_id, Id(owner.user), Id(owner.device)))?;
         }
         transaction.commit()?;
@@ -250,8 +252,9 @@ mod tests {
     fn an_entry_names_its_session_and_whose_it_is() {
         let device = KeyDeviceId::from_u128(7);
         let owners = [1, 2].map(|user| DeviceAddress { user: UserId::from_u128(user), device });
-        let ids = owners.map(|owner| entry_id("se/ss+ion", owner));
-        assert_ne!(ids[0], ids[1], "anybody may give a device this id");
+        let ids = [entry_id("se/ss+ion", owners[0], 0), entry_id("se/ss+ion", owners[1], 5)];
+        assert_ne!(ids[0], entry_id("se/ss+ion", owners[1], 0), "anybody may give a device this id");
+        assert_ne!(ids[0], entry_id("se/ss+ion", owners[0], 5), "it must not replace the longer session");
         assert_eq!([parts(&ids[0]), parts(&ids[1])], owners.map(|owner| Some(("se/ss+ion", owner))));
     }
 }

@@ -66,10 +66,10 @@ impl fmt::Display for RecoveryKey {
 impl FromStr for RecoveryKey {
     type Err = RecoveryKeyError;
 
-    /// Case, spaces and dashes do not matter; `O`, `I` and `L` are taken for the digits that they look like.
+    /// Only letters and digits matter, in any case and width; `O`, `I` and `L` are taken for the digits that they look like.
     fn from_str(text: &str) -> Result<Self, RecoveryKeyError> {
         let mut values = Vec::new();
-        for letter in text.chars().filter(|letter| !letter.is_whitespace() && *letter != '-') {
+        for letter in text.chars().map(narrow).filter(char::is_ascii_alphanumeric) {
             let letter = match letter.to_ascii_uppercase() {
                 'O' => '0',
                 'I' | 'L' => '1',
@@ -88,4 +88,10 @@ impl FromStr for RecoveryKey {
         let is_right = digest(&SHA256, secret).as_ref()[..CHECK_BYTES] == bytes[SECRET_BYTES..];
         is_right.then_some(Self(*secret)).ok_or(RecoveryKeyError::NotOne)
     }
+}
+
+/// The ASCII character for a full-width one, as East Asian keyboards type it.
+fn narrow(letter: char) -> char {
+    let ascii = u32::from(letter).checked_sub(0xFEE0).and_then(char::from_u32).filter(char::is_ascii_graphic);
+    ascii.unwrap_or(letter)
 }

@@ -1,14 +1,17 @@
 //! Backing up and restoring sessions.
 
+use tertulia_client_store::Id;
+
 use crate::{
     BackupHeader, NewBackup, RecoveryKey, RecoveryKeyError,
+    inbound::UNUSED_OF_ONE_MAX,
     tests::{
         phone::{ANA, BEA, CARO, GROUP, HOUR_MS, Phone, direct},
         server::Server,
     },
 };
 
-fn back_up(phone: &mut Phone, server: &mut Server) -> usize {
+pub fn back_up(phone: &mut Phone, server: &mut Server) -> usize {
     let mut count = 0;
     loop {
         let backup = phone.encryption.backup_id(phone.store.connection()).unwrap().unwrap();
@@ -105,27 +108,35 @@ fn a_header_stays_short_however_often_a_backup_is_replaced() {
 }
 
 #[test]
-fn what_strangers_send_takes_no_place_in_the_backup() {
+fn sessions_that_have_opened_nothing_are_backed_up_within_a_budget() {
     let mut server = Server::default();
     let (mut bea, mut caro) = (Phone::new(&mut server, BEA), Phone::new(&mut server, CARO));
     let backup = NewBackup::begin(&RecoveryKey::random());
     bea.encryption.use_backup(bea.store.connection(), &backup).unwrap();
     let members = [BEA, CARO];
-    let event = caro.send(&mut server, GROUP, &members, "of a group", 1);
+    caro.send(&mut server, GROUP, &members, "of a group", 1);
     caro.send(&mut server, direct(), &members, "where Caro is not", 1);
     bea.fetch(&mut server);
     let sessions: i64 =
         bea.store.connection().query_row("SELECT count(*) FROM encryption_inbound", [], |row| row.get(0)).unwrap();
     assert_eq!(sessions, 1, "of Ana's and Bea's conversation Caro has none");
+    assert_eq!(back_up(&mut bea, &mut server), 1, "although the group was never opened");
+
+    let many = "INSERT INTO encryption_inbound (session_id, user_id, device_id, conversation_id, pickle, is_backed_up, is_unused) \
+                WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < ?1) SELECT i, ?2, ?2, ?2, '', 1, 1 FROM n";
+    bea.store.connection().execute(many, (UNUSED_OF_ONE_MAX, Id(CARO))).unwrap();
+    caro.later(8 * 24 * HOUR_MS);
+    let event = caro.send(&mut server, GROUP, &members, "of the next session", 1);
+    bea.fetch(&mut server);
     assert_eq!(back_up(&mut bea, &mut server), 0, "it has opened nothing");
     bea.take(&[&event]);
     assert_eq!(back_up(&mut bea, &mut server), 1);
 
     // A restored session goes into the next backup too, even if it has decrypted nothing on this device.
     let mut new = Phone::new(&mut server, BEA);
-    assert_eq!(new.encryption.restore(new.store.connection(), &backup, &server.entries()).unwrap(), 1);
+    assert_eq!(new.encryption.restore(new.store.connection(), &backup, &server.entries()).unwrap(), 2);
     new.encryption.use_backup(new.store.connection(), &NewBackup::begin(&RecoveryKey::random())).unwrap();
-    assert_eq!(back_up(&mut new, &mut server), 1);
+    assert_eq!(back_up(&mut new, &mut server), 2);
 }
 
 #[test]
@@ -168,6 +179,10 @@ fn a_recovery_key_is_text_and_a_slip_of_the_pen_is_noticed() {
     assert_eq!((text.len(), text.split('-').count()), (14 * 4 + 13, 14));
     let key: RecoveryKey = text.parse().unwrap();
     assert_eq!(key.to_string(), text);
+    let wide: String = text.chars().filter_map(|it| char::from_u32(u32::from(it) + 0xFEE0)).collect();
+    for typed in [text.replace('-', "\u{2013}"), format!("\u{200f}“{}”", text.replace('-', "\u{2011}")), wide] {
+        assert_eq!(typed.parse(), Ok(key.clone()), "{typed}");
+    }
     for place in [0, 17, 68] {
         let mut wrong = text.clone().into_bytes();
         wrong[place] = if wrong[place] == b'7' { b'8' } else { b'7' };

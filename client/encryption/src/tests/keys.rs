@@ -6,31 +6,14 @@ use tertulia_client_store::DecryptState;
 use tertulia_shard_map::UserId;
 
 use crate::{
-    Need,
+    Need, SMALL_MEMBERS_MAX, SendResult, SendStatus, Verification,
     body::Body,
     olm::STRANGERS_MAX,
     tests::{
-        phone::{ANA, BEA, CARO, GROUP, HOUR_MS, Phone, direct},
+        phone::{ANA, BEA, CARO, GROUP, HOUR_MS, Phone, answer, compare, direct, request_sessions},
         server::Server,
     },
 };
-
-/// Answers the phone's pending session requests.
-fn answer(phone: &mut Phone, server: &mut Server, members: &[UserId]) {
-    for request in phone.encryption.requests(phone.store.connection()).unwrap() {
-        phone.prepare(server, members);
-        phone.encryption.answer(phone.store.connection(), &request, members, phone.now_ms).unwrap();
-    }
-    phone.deliver(server);
-}
-
-/// Sends the phone's due requests for missing sessions.
-fn request_sessions(phone: &mut Phone, server: &mut Server) {
-    let users = phone.encryption.users_to_request_from(phone.store.connection(), phone.now_ms).unwrap();
-    phone.prepare(server, &users);
-    phone.encryption.request_sessions(phone.store.connection(), phone.now_ms).unwrap();
-    phone.deliver(server);
-}
 
 #[test]
 fn sessions_that_strangers_begin_have_a_limit_and_those_that_were_answered_stay() {
@@ -154,19 +137,19 @@ fn a_clock_that_is_set_back_keeps_nothing_waiting() {
     assert_eq!(server.waiting(ana.address()).len(), 2);
 }
 
-#[test]
-fn a_device_missing_from_the_last_query_gets_the_keys_since_then() {
+/// The texts that a device reads which appears between Ana's last query and her second message, in a group of this size.
+fn texts_of_a_late_device(size: usize) -> Vec<Option<String>> {
     let mut server = Server::default();
-    let (mut ana, bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
-    let members = [ANA, BEA];
-    let before = ana.send(&mut server, direct(), &members, "before", 1);
+    let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    let members: Vec<UserId> = (1..=size as u128).map(UserId::from_u128).collect();
+    let before = ana.send(&mut server, GROUP, &members, "before", 1);
     ana.later(6 * 60_000);
     ana.prepare(&mut server, &members);
     ana.later(1_000);
     let mut tablet = Phone::at(&mut server, BEA, ana.now_ms);
-    let since = ana.send(&mut server, direct(), &members, "since", 2);
+    let since = ana.send(&mut server, GROUP, &members, "since", 2);
     tablet.take(&[&before, &since]);
-    assert_eq!(tablet.texts(direct()), [None, None]);
+    assert_eq!(tablet.texts(GROUP), [None, None]);
     // The server can cause this, by answering a device message with `not_found`.
     ana.encryption.expire_device_list(ana.store.connection(), BEA).unwrap();
     for _ in 0..2 {
@@ -176,9 +159,82 @@ fn a_device_missing_from_the_last_query_gets_the_keys_since_then() {
         ana.fetch(&mut server);
         answer(&mut ana, &mut server, &members);
         tablet.fetch(&mut server);
-        assert_eq!(tablet.texts(direct()), [None, Some("since".to_owned())], "and never more");
     }
-    drop(bea);
+    tablet.texts(GROUP)
+}
+
+#[test]
+fn a_device_missing_from_the_last_query_gets_the_keys_since_then_only_where_lists_are_cached() {
+    assert_eq!(texts_of_a_late_device(SMALL_MEMBERS_MAX + 1), [None, Some("since".to_owned())]);
+    assert_eq!(texts_of_a_late_device(SMALL_MEMBERS_MAX), [None, None]);
+}
+
+#[test]
+fn a_message_waits_until_the_server_has_taken_or_refused_its_keys() {
+    let mut server = Server::default();
+    let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    ana.prepare(&mut server, &[ANA, BEA]);
+    let (encryption, connection) = (&ana.encryption, ana.store.connection());
+    let mut is_ready_after = |status| {
+        assert!(!encryption.share(connection, direct(), &[ANA, BEA], ana.now_ms).unwrap());
+        let id = encryption.unsent(connection, ana.now_ms).unwrap()[0].id;
+        encryption.sent(connection, &[SendResult { id, status }], ana.now_ms).unwrap();
+        encryption.share(connection, direct(), &[ANA, BEA], ana.now_ms).unwrap()
+    };
+    assert!((0..50).all(|_| !is_ready_after(SendStatus::Unavailable)), "they are never given up");
+    assert!(is_ready_after(SendStatus::LimitReached), "a full queue holds nobody up");
+}
+
+#[test]
+fn requests_to_a_blocked_user_begin_when_the_block_ends() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    let event = ana.send(&mut server, GROUP, &[ANA, BEA], "discarded", 1);
+    server.acknowledge(bea.address(), server.waiting(bea.address())[0].position);
+    bea.take(&[&event]);
+    for _ in 0..10 {
+        bea.later(48 * HOUR_MS);
+        bea.encryption.hold_requests(bea.store.connection(), &[ANA].into()).unwrap();
+        request_sessions(&mut bea, &mut server);
+    }
+    assert!(server.waiting(ana.address()).is_empty());
+    bea.encryption.hold_requests(bea.store.connection(), &[].into()).unwrap();
+    request_sessions(&mut bea, &mut server);
+    ana.fetch(&mut server);
+    answer(&mut ana, &mut server, &[ANA, BEA]);
+    bea.fetch(&mut server);
+    assert_eq!(bea.texts(GROUP), [Some("discarded".to_owned())]);
+    assert_eq!(ana.unreadable_by(&event), [], "the block stays secret");
+}
+
+#[test]
+fn the_key_of_a_device_that_has_signed_out_is_accepted_and_nothing_goes_to_that_device() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    compare(&mut server, &mut bea, &mut ana);
+    let mut browser = Phone::new(&mut server, ANA);
+    let event = browser.send(&mut server, direct(), &[ANA, BEA], "and gone", 1);
+    server.remove(browser.address());
+    bea.fetch(&mut server);
+    bea.take(&[&event]);
+    assert_eq!(bea.texts(direct()), [Some("and gone".to_owned())]);
+    assert!(!bea.authorship(direct(), 1).unwrap().is_verified);
+    assert_eq!(bea.encryption.verification(bea.store.connection(), ANA).unwrap(), Verification::Changed);
+    assert_eq!(bea.encryption.readers(bea.store.connection(), ANA).unwrap(), [ana.address().device]);
+}
+
+#[test]
+fn the_key_of_an_unlisted_device_is_refused_once_its_removal_is_known() {
+    let mut server = Server::default();
+    let [mut ana, mut stolen, mut bea] = [ANA, ANA, BEA].map(|user| Phone::new(&mut server, user));
+    ana.look(&mut server, &[ANA]);
+    ana.encryption.remove(ana.store.connection(), stolen.address().device).unwrap();
+    server.remove(stolen.address());
+    let honest = ana.send(&mut server, direct(), &[ANA, BEA], "with the removal", 1);
+    let forged = stolen.send(&mut server, direct(), &[ANA, BEA], "of the thief", 2);
+    bea.fetch(&mut server);
+    bea.take(&[&honest, &forged]);
+    assert_eq!(bea.texts(direct()), [Some("with the removal".to_owned()), None]);
 }
 
 #[test]
@@ -261,9 +317,9 @@ fn a_broken_session_is_replaced() {
     let first = ana.send(&mut server, direct(), &members, "first", 1);
     bea.fetch(&mut server);
     bea.take(&[&first]);
-    let answer = bea.send(&mut server, direct(), &members, "answer", 2);
+    let reply = bea.send(&mut server, direct(), &members, "answer", 2);
     ana.fetch(&mut server);
-    ana.take(&[&answer]);
+    ana.take(&[&reply]);
     // Bea's phone has lost its Olm session with Ana's.
     bea.store.connection().execute("DELETE FROM encryption_olm", []).unwrap();
     ana.later(8 * 24 * HOUR_MS);

@@ -230,6 +230,20 @@ fn a_verification_in_a_released_database_verifies_the_device() {
         DROP TABLE encryption_verified_only; DROP TABLE encryption_own_additions; DROP TABLE encryption_additions; \
         DROP INDEX encryption_devices_told; ALTER TABLE encryption_devices DROP COLUMN told; \
         ALTER TABLE encryption_devices DROP COLUMN was_gone; UPDATE encryption_version SET version = 3";
+    let tables_of_6 =
+        "DROP TABLE encryption_unreadable; DROP INDEX encryption_inbound_unused; DROP INDEX encryption_missing_held";
+    ana.store.connection().execute_batch(tables_of_6).unwrap();
+    for (table, columns) in [
+        ("devices", &["is_recovery", "was_never_listed"][..]),
+        ("queue", &["holds_up"]),
+        ("inbound", &["is_restored", "is_unused"]),
+        ("missing", &["is_older", "is_held", "is_found"]),
+        ("requests", &["before_index"]),
+    ] {
+        for column in columns {
+            ana.store.connection().execute(&format!("ALTER TABLE encryption_{table} DROP {column}"), []).unwrap();
+        }
+    }
     ana.store.connection().execute_batch(to_version_3).unwrap();
     ana.encryption = Encryption::open(ana.store.connection(), ANA, PickleKey::new([7; 32])).unwrap();
     ana.later(HOUR_MS);

@@ -189,6 +189,13 @@ impl Phone {
         self.encryption.authorship(self.store.connection(), &event).unwrap()
     }
 
+    /// Who cannot read a message that this device's user has sent.
+    pub fn unreadable_by(&mut self, event: &Event) -> Vec<UserId> {
+        self.take(&[event]);
+        let message = self.message(event.conversation_id, event.seq.get());
+        self.encryption.unreadable_by(self.store.connection(), &message).unwrap()
+    }
+
     /// Fetches these users' devices, even if the cached lists are fresh.
     pub fn look(&mut self, server: &mut Server, users: &[UserId]) {
         self.encryption.store_device_lists(self.store.connection(), users, &server.query(users), self.now_ms).unwrap();
@@ -212,6 +219,23 @@ impl Phone {
         self.deliver(server);
         is_told
     }
+}
+
+/// Answers the phone's pending session requests.
+pub fn answer(phone: &mut Phone, server: &mut Server, members: &[UserId]) {
+    for request in phone.encryption.requests(phone.store.connection()).unwrap() {
+        phone.prepare(server, members);
+        phone.encryption.answer(phone.store.connection(), &request, members, phone.now_ms).unwrap();
+    }
+    phone.deliver(server);
+}
+
+/// Sends the phone's due requests for missing sessions.
+pub fn request_sessions(phone: &mut Phone, server: &mut Server) {
+    let users = phone.encryption.users_to_request_from(phone.store.connection(), phone.now_ms).unwrap();
+    phone.prepare(server, &users);
+    phone.encryption.request_sessions(phone.store.connection(), phone.now_ms).unwrap();
+    phone.deliver(server);
 }
 
 /// Two devices of one user approve each other.

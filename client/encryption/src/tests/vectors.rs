@@ -3,14 +3,22 @@
 use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tertulia_shard_map::KeyDeviceId;
 use vodozemac::{
     base64_decode,
     megolm::{ExportedSessionKey, InboundGroupSession, MegolmMessage, SessionConfig},
 };
 
-use crate::{BackupHeader, FilePart, NewBackup, SafetyNumber, body::Plaintext, decrypt_file};
+use crate::{
+    BackupHeader, FilePart, NewBackup, SafetyNumber,
+    body::Plaintext,
+    decrypt_file,
+    tests::{
+        phone::{ANA, Phone},
+        server::Server,
+    },
+};
 
 fn at<T: DeserializeOwned>(pointer: &str) -> T {
     let vectors: Value = serde_json::from_str(include_str!("../../../vectors/encryption.json")).unwrap();
@@ -44,8 +52,15 @@ fn two_devices_have_the_same_number() {
 }
 
 #[test]
-fn the_recovery_key_opens_its_backup() {
+fn the_recovery_key_opens_its_backup_and_its_recovery_device() {
     let header = BackupHeader::from_body(&at::<Value>("/backup/header").to_string()).unwrap();
     let backup = NewBackup::open(header, &text("/backup/recovery_key").parse().unwrap()).unwrap();
-    assert!(backup.current().is_some());
+    let mut phone = Phone::new(&mut Server::default(), ANA);
+    let device = phone.encryption.recovery_device(&backup.header.to_body(), backup.current().unwrap());
+    let keys = phone.encryption.approve_recovery(phone.store.connection(), &device).unwrap();
+    let derived = json!({
+        "device_id": device.address.device, "identity_key": keys.identity_key, "signing_key": keys.signing_key,
+        "fallback_key": keys.fallback_key.unwrap().key,
+    });
+    assert_eq!(derived, at::<Value>("/backup/recovery_device"));
 }

@@ -107,8 +107,7 @@ fn a_draft_waits_for_the_messages_that_were_missed() {
 fn what_is_so_already_is_done() {
     let mut rig = Rig::online(0);
     let (order, conversation) = (Order(1), conversation());
-    let delete =
-        DeleteMessage { conversation_id: conversation, message_id: EventId::from_u128(1), temp_id: "t1".into() };
+    let delete = DeleteMessage::new(conversation, EventId::from_u128(1), "t1".into());
     let payload = Payload::Ready(Box::new(Command::Delete(delete)));
     rig.take(Input::Enqueued(OutboxCommand { order, conversation, temp_id: "t1".into(), payload }));
     rig.enqueue(2, "2");

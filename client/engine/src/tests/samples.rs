@@ -23,6 +23,8 @@ pub fn welcome(user: UserId, rev: u64) -> Reply {
         uploads: None,
         #[cfg(feature = "v0_4")]
         users_require_encryption: None,
+        #[cfg(feature = "v0_5")]
+        encryption: None,
         users_open_direct: None,
         users_create_groups: None,
         slots: Some(SlotCount::DEFAULT),

@@ -156,7 +156,7 @@ impl Client {
     /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
     pub fn delete(&self, id: MessageId) -> Result<(), ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
-        let delete = DeleteMessage { conversation_id, message_id, temp_id: String::new() };
+        let delete = DeleteMessage::new(conversation_id, message_id, String::new());
         self.enqueue(conversation_id, Command::Delete(delete)).map(|_| ())
     }
 
@@ -166,8 +166,7 @@ impl Client {
     /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
     pub fn react(&self, id: MessageId, emoji: &str, change: ReactionChange) -> Result<(), ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
-        let react =
-            ReactToMessage { conversation_id, message_id, temp_id: String::new(), emoji: emoji.to_owned(), change };
+        let react = ReactToMessage::new(conversation_id, message_id, String::new(), emoji.to_owned(), change);
         self.enqueue(conversation_id, Command::React(react)).map(|_| ())
     }
 

@@ -18,6 +18,17 @@ impl Client {
         Ok(self.0.always_encrypt || self.read(|reads| reads.encrypts(conversation))?)
     }
 
+    /// Returns the conversation's policy for encryption, or else the cluster's, as last received.
+    ///
+    /// A policy never turns this device's encryption off. Where the server refuses ciphertext, messages fail until
+    /// [`set_encrypted`](Self::set_encrypted) does that; ask the user first.
+    ///
+    /// # Errors
+    /// If the database cannot be read.
+    pub fn encryption_policy(&self, conversation: ConversationId) -> Result<crate::EncryptionPolicy, ClientError> {
+        self.read(|reads| reads.encryption_policy(conversation))
+    }
+
     /// Runs a read on a database connection, opening it on first use.
     fn read_with<T>(
         &self,

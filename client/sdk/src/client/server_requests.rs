@@ -119,7 +119,7 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn block(&self, user_id: UserId) -> Result<(), ClientError> {
-        self.call(Command::Block(BlockQuery { user_id })).map(|_| ())
+        self.change_block(Command::Block(BlockQuery { user_id }))
     }
 
     /// Unblocks a user.
@@ -127,7 +127,15 @@ impl Client {
     /// # Errors
     /// If there is no connection, or the server refuses the request.
     pub fn unblock(&self, user_id: UserId) -> Result<(), ClientError> {
-        self.call(Command::Unblock(BlockQuery { user_id })).map(|_| ())
+        self.change_block(Command::Unblock(BlockQuery { user_id }))
+    }
+
+    fn change_block(&self, command: Command) -> Result<(), ClientError> {
+        self.call(command)?;
+        self.with_keys(|keys, _| {
+            keys.blocks_changed();
+            Ok(())
+        })
     }
 
     /// Fetches the users whom this user has blocked.

@@ -8,11 +8,13 @@
 //!   is stored, and an outgoing one leaves the queue after the server has confirmed it.
 //! - One task of each kind runs at a time, and belongs to the current connection. If that is lost, the next connection
 //!   repeats the request.
+//! - A command is encrypted only once the server has its keys.
 //! - Every request from the engine to encrypt is answered, with the command or with an error.
 
 mod jobs;
 mod key_file;
 mod members;
+mod recovery;
 mod requests;
 mod rest;
 mod results;
@@ -22,14 +24,14 @@ mod tasks;
 #[cfg(test)]
 mod tests;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use rustls::ClientConfig;
 use tertulia_client_encryption::{Encryption, EncryptionError};
 use tertulia_client_engine::{Change, Input, Order, RequestFailure, SealFailure, Ticket};
 use tertulia_client_store::{Store, Touched};
-use tertulia_shard_map::QueuePosition;
-use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
+use tertulia_shard_map::{Level, QueuePosition, UserId};
+use tertulia_wire::client::{ErrorCode, ErrorReply, Reply};
 use tokio::time::Instant;
 
 pub use key_file::{beside, remove_beside};
@@ -39,6 +41,7 @@ pub use tasks::TaskResult;
 
 use crate::{backoff::FailureBackoff, changes::Announcer, clock::now_ms};
 use members::Members;
+use recovery::Recovery;
 use requests::DeviceQuery;
 use sealing::Waiting;
 use steps::ENTRIES_MAX;
@@ -69,10 +72,12 @@ pub struct Encrypter {
     is_backup_full: bool,
     /// The state of fetching this device's queued messages.
     fetches: Fetch,
+    /// Whether a fetch has ended on this connection. Approvals and removals must arrive before anything is encrypted.
+    has_fetched: bool,
+    recovery: Recovery,
+    blocks: Blocks,
     // Pending work.
     waiting: Vec<Waiting>,
-    /// Encrypted commands, passed to the engine once their keys have reached the server.
-    sealed: Vec<(Order, Command)>,
     questions: Vec<DeviceQuery>,
     /// Requests that need the server and wait for this device to be published.
     early: Vec<KeysRequest>,
@@ -95,6 +100,16 @@ enum Fetch {
     Underway,
     /// A fetch is in flight, and more messages have arrived since it started.
     UnderwayAndDue,
+}
+
+/// Whom the user has blocked. It is fetched only while sessions are missing.
+enum Blocks {
+    Unknown,
+    /// A request is in flight.
+    Underway,
+    /// One is in flight, and its result may be from before a change.
+    Outdated,
+    Known(BTreeSet<UserId>),
 }
 
 impl Encrypter {
@@ -122,8 +137,10 @@ impl Encrypter {
             entries_at_once: ENTRIES_MAX,
             is_backup_full: false,
             fetches: Fetch::Nothing,
+            has_fetched: false,
+            recovery: Recovery::default(),
+            blocks: Blocks::Unknown,
             waiting: Vec::new(),
-            sealed: Vec::new(),
             questions: Vec::new(),
             early: Vec::new(),
             backoff_until: None,
@@ -145,18 +162,17 @@ impl Encrypter {
     // --- the connection ---
 
     /// Reports a new connection. Key requests go to the same router.
-    pub fn online(&mut self, socket: &str, token: &str) {
+    pub fn online(&mut self, socket: &str, token: &str, level: Level) {
         self.offline();
-        self.server = Server::new(self.http.clone(), socket, token.to_owned());
+        self.server = Server::new(self.http.clone(), socket, token.to_owned(), level);
         self.backoff_until = None;
         self.begin();
     }
 
     fn begin(&mut self) {
         (self.is_due, self.refused) = (true, None);
-        if let Some(server) = self.server.clone().filter(|_| !self.is_erased) {
+        if self.server.is_some() && !self.is_erased {
             self.fetches = Fetch::Due;
-            self.tasks.check_backup(server);
         }
     }
 
@@ -170,7 +186,6 @@ impl Encrypter {
     pub fn offline(&mut self) {
         self.server = None;
         self.forget(&ErrorReply::new(ErrorCode::Unavailable, "not connected"));
-        self.release_sealed();
     }
 
     /// Pauses after a database failure. Work in flight is dropped and repeated later; an immediate retry would loop.
@@ -194,7 +209,8 @@ impl Encrypter {
         self.members.forget();
         (self.is_published, self.is_querying, self.is_sending, self.is_backing_up) = (false, false, false, false);
         self.is_backup_full = false;
-        self.fetches = Fetch::Nothing;
+        (self.fetches, self.has_fetched, self.blocks) = (Fetch::Nothing, false, Blocks::Unknown);
+        std::mem::take(&mut self.recovery).give_up();
         self.is_due = true;
         self.looked_for_questions(false);
         self.give_up_sealing(why);
@@ -216,13 +232,20 @@ impl Encrypter {
         self.is_decrypt_due = true;
     }
 
-    /// Schedules a fetch of this device's queued messages, as after a push.
+    /// Schedules a fetch of the messages for this device and for the recovery device, as after a push.
     pub fn keys_waiting(&mut self) {
+        self.recovery.expect();
         self.fetches = match self.fetches {
             Fetch::Nothing | Fetch::Due => Fetch::Due,
             Fetch::Underway | Fetch::UnderwayAndDue => Fetch::UnderwayAndDue,
         };
         self.is_due = true;
+    }
+
+    /// Reports that the user may have blocked or unblocked somebody.
+    pub fn blocks_changed(&mut self) {
+        let is_asked = matches!(self.blocks, Blocks::Underway | Blocks::Outdated);
+        (self.blocks, self.is_due) = (if is_asked { Blocks::Outdated } else { Blocks::Unknown }, true);
     }
 
     /// The server, if there is a connection.
@@ -295,7 +318,7 @@ impl Encrypter {
             return Some(Duration::ZERO);
         }
         self.server.as_ref()?;
-        let next = if self.is_published && self.fetches != Fetch::Due {
+        let next = if self.is_published && self.fetches != Fetch::Due && self.backoff_until.is_none() {
             self.encryption.due_in(store.connection(), now_ms()).ok().flatten()?
         } else if !self.is_published && (self.is_removed || !self.tasks.is_empty()) {
             return None;
@@ -323,7 +346,8 @@ impl Encrypter {
         }
         self.decrypt(store)?;
         let now_ms = now_ms();
-        let is_due = std::mem::take(&mut self.is_due) || self.fetches == Fetch::Due;
+        let has_waited = self.backoff_until.take_if(|until| *until <= Instant::now()).is_some();
+        let is_due = std::mem::take(&mut self.is_due) || has_waited || self.fetches == Fetch::Due;
         if !is_due && (self.is_erased || self.encryption.due_in(store.connection(), now_ms)? != Some(Duration::ZERO)) {
             return Ok(());
         }
@@ -343,10 +367,7 @@ impl Encrypter {
             self.send(&server, store, now_ms)?;
             self.back_up(&server, store)?;
         }
-        if !self.is_sending {
-            self.release_sealed();
-        }
-        Ok(())
+        self.recover_keys(store)
     }
 
     /// Decrypts a batch of the stored, undecrypted messages.
@@ -361,11 +382,6 @@ impl Encrypter {
             self.is_decrypt_due = is_more;
         }
         Ok(())
-    }
-
-    fn release_sealed(&mut self) {
-        let sealed = std::mem::take(&mut self.sealed);
-        self.inputs.extend(sealed.into_iter().map(|(order, command)| Input::Sealed { order, command }));
     }
 
     fn fail(&mut self, order: Order, failure: SealFailure) {

@@ -131,7 +131,7 @@ fn number(encryption: &Encryption, store: &mut Store, user: UserId) -> Result<Sa
 impl Encrypter {
     pub fn handle_request(&mut self, request: KeysRequest, store: &mut Store) {
         self.is_due = true;
-        if request.wants_server() && self.is_publishing() {
+        if request.wants_server() && self.is_starting() {
             return self.early.push(request);
         }
         match request {
@@ -188,13 +188,8 @@ impl Encrypter {
                 Some(server) => self.tasks.look_for_backup(server, answer),
                 None => drop(answer.send(Err(ClientError::Offline))),
             },
-            KeysRequest::CreateBackup { answer } => match self.server.clone() {
-                Some(server) => match self.encryption.backup_key(store.connection()) {
-                    Ok(known) => self.tasks.begin_backup(server, known, answer),
-                    Err(error) => drop(answer.send(Err(error.into()))),
-                },
-                None => drop(answer.send(Err(ClientError::Offline))),
-            },
+            KeysRequest::CreateBackup { answer } if self.server.is_some() => self.recovery.replace(answer),
+            KeysRequest::CreateBackup { answer } => drop(answer.send(Err(ClientError::Offline))),
             KeysRequest::RestoreBackup { recovery, answer } => match self.server.clone() {
                 Some(server) => self.tasks.restore(server, recovery, answer),
                 None => drop(answer.send(Err(ClientError::Offline))),
@@ -219,9 +214,15 @@ impl Encrypter {
         }
     }
 
-    /// Handles the requests that arrived before this device was published, or fails them if there is no connection.
+    /// Whether this device is being published, or is fetching its messages for the first time on this connection. Those
+    /// of a device that the user is about to remove would be refused afterwards.
+    fn is_starting(&self) -> bool {
+        self.is_publishing() || (self.server().is_some() && !self.has_fetched && !self.is_backing_off())
+    }
+
+    /// Handles the requests that arrived while this device was starting, or fails them if there is no connection.
     pub(super) fn answer_early(&mut self, store: &mut Store) {
-        if !self.is_publishing() {
+        if !self.is_starting() {
             std::mem::take(&mut self.early).into_iter().for_each(|request| self.handle_request(request, store));
         }
     }

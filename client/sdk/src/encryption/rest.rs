@@ -3,7 +3,7 @@
 mod files;
 mod progress;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use reqwest::{
     Method, StatusCode,
@@ -16,8 +16,11 @@ use tertulia_client_encryption::{
     BackupEntry, ClaimedKey, DeviceAddress, DeviceKeys, DeviceMessage, DeviceUpload, SendResult, WaitingMessage,
 };
 use tertulia_client_engine::SealFailure;
-use tertulia_shard_map::{DeviceId, KeyDeviceId, QueuePosition, UserId};
-use tertulia_wire::client::{ErrorCode, ErrorReply};
+use tertulia_shard_map::{DeviceId, KeyDeviceId, Level, QueuePosition, UserId};
+use tertulia_wire::{
+    client::{ErrorCode, ErrorReply},
+    cluster::RECOVERY_DEVICES,
+};
 
 pub use files::TRANSFER_TIMEOUT;
 pub use progress::Progress;
@@ -29,6 +32,10 @@ const ANSWER_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The page size for device messages and backup entries.
 const MESSAGES_PAGE: u32 = 50;
 const ENTRIES_PAGE: u32 = 200;
+/// The entries that are read to find those of one session.
+const SOUGHT_ENTRIES: u32 = 8;
+/// The most pages of blocked users that are read.
+const BLOCK_PAGES_MAX: usize = 20;
 
 #[derive(Debug, thiserror::Error)]
 pub enum RestError {
@@ -78,6 +85,7 @@ pub struct Server {
     base: String,
     /// Shared by all clones: an upload can outlast the token with which it began.
     token: tokio::sync::watch::Sender<String>,
+    level: Level,
 }
 
 #[derive(Deserialize)]
@@ -91,8 +99,22 @@ struct Devices {
 }
 
 #[derive(Deserialize)]
-struct Keys {
-    keys: Vec<ClaimedKey>,
+pub struct Claimed {
+    pub keys: Vec<ClaimedKey>,
+    /// The devices whose keys must be claimed again.
+    #[serde(default)]
+    pub unavailable: Vec<DeviceName>,
+}
+
+#[derive(Deserialize)]
+pub struct DeviceName {
+    pub device_id: KeyDeviceId,
+}
+
+#[derive(Deserialize)]
+struct Blocks {
+    user_ids: Vec<UserId>,
+    has_more: bool,
 }
 
 #[derive(Deserialize)]
@@ -120,7 +142,7 @@ pub struct EntryPage {
 
 impl Server {
     /// Derives the API's address from the router's WebSocket URL.
-    pub fn new(http: reqwest::Client, socket: &str, token: String) -> Option<Self> {
+    pub fn new(http: reqwest::Client, socket: &str, token: String, level: Level) -> Option<Self> {
         let (scheme, rest) = socket.split_once("://")?;
         let scheme = match scheme {
             "wss" => "https",
@@ -128,7 +150,13 @@ impl Server {
             _ => return None,
         };
         let authority = rest.split(['/', '?', '#']).next()?;
-        Some(Self { http, base: format!("{scheme}://{authority}/v1"), token: tokio::sync::watch::Sender::new(token) })
+        let token = tokio::sync::watch::Sender::new(token);
+        Some(Self { http, base: format!("{scheme}://{authority}/v1"), token, level })
+    }
+
+    /// Whether the cluster has recovery devices, and conditional writes to a backup.
+    pub fn has_recovery(&self) -> bool {
+        self.level >= RECOVERY_DEVICES
     }
 
     pub fn set_token(&self, token: &str) {
@@ -185,16 +213,18 @@ impl Server {
     }
 
     pub async fn devices(&self, users: &[UserId]) -> Result<Vec<DeviceKeys>, RestError> {
-        let query = json!({ "user_ids": users });
+        let mut query = json!({ "user_ids": users });
+        if self.has_recovery() {
+            query["recovery"] = true.into();
+        }
         let found: Devices = self.read(Method::POST, "keys/query", Some(query.to_string())).await?;
         Ok(found.devices)
     }
 
-    pub async fn claim(&self, devices: &[DeviceAddress]) -> Result<Vec<ClaimedKey>, RestError> {
+    pub async fn claim(&self, devices: &[DeviceAddress]) -> Result<Claimed, RestError> {
         let devices: Vec<_> = devices.iter().map(|it| json!({ "user_id": it.user, "device_id": it.device })).collect();
         let claim = json!({ "devices": devices });
-        let claimed: Keys = self.read(Method::POST, "keys/claim", Some(claim.to_string())).await?;
-        Ok(claimed.keys)
+        self.read(Method::POST, "keys/claim", Some(claim.to_string())).await
     }
 
     pub async fn send(&self, messages: &[DeviceMessage]) -> Result<Vec<SendResult>, RestError> {
@@ -221,19 +251,52 @@ impl Server {
         }
     }
 
-    /// Replaces the backup's header. Entries are unchanged.
-    pub async fn begin_backup(&self, header: &str) -> Result<(), RestError> {
-        self.call(Method::PUT, "keys/backup", Some(json!({ "body": header }).to_string())).await.map(|_| ())
+    /// Replaces the backup's header, unless it is another than `replaced` by now. Entries are unchanged.
+    pub async fn begin_backup(&self, header: &str, replaced: Option<&str>) -> Result<(), RestError> {
+        let put = self.if_header(json!({ "body": header }), replaced);
+        self.call(Method::PUT, "keys/backup", Some(put)).await.map(|_| ())
     }
 
-    pub async fn back_up(&self, entries: &[BackupEntry]) -> Result<(), RestError> {
-        let put = json!({ "entries": entries });
-        self.call(Method::POST, "keys/backup/entries", Some(put.to_string())).await.map(|_| ())
+    /// Stores entries, unless the backup has another header by now.
+    pub async fn back_up(&self, entries: &[BackupEntry], header: &str) -> Result<(), RestError> {
+        let put = self.if_header(json!({ "entries": entries }), Some(header));
+        self.call(Method::POST, "keys/backup/entries", Some(put)).await.map(|_| ())
+    }
+
+    fn if_header(&self, mut body: serde_json::Value, header: Option<&str>) -> String {
+        if self.has_recovery() {
+            body["if_header"] = header.unwrap_or_default().into();
+        }
+        body.to_string()
     }
 
     pub async fn entries(&self, after: Option<&str>) -> Result<EntryPage, RestError> {
         let after = after.map(|after| format!("&after={}", escaped(after))).unwrap_or_default();
         self.read(Method::GET, &format!("keys/backup/entries?limit={ENTRIES_PAGE}{after}"), None).await
+    }
+
+    /// The backup's entries for these sessions.
+    pub async fn entries_of(&self, sessions: &[String]) -> Result<Vec<BackupEntry>, RestError> {
+        let mut found = Vec::new();
+        for session in sessions {
+            let path = format!("keys/backup/entries?limit={SOUGHT_ENTRIES}&after={}", escaped(session));
+            let page: EntryPage = self.read(Method::GET, &path, None).await?;
+            found.extend(page.entries.into_iter().filter(|it| it.id.starts_with(session.as_str())));
+        }
+        Ok(found)
+    }
+
+    /// The users whom this user has blocked.
+    pub async fn blocked(&self) -> Result<BTreeSet<UserId>, RestError> {
+        let (mut blocked, mut after) = (BTreeSet::new(), String::new());
+        for _ in 0..BLOCK_PAGES_MAX {
+            let page: Blocks = self.read(Method::GET, &format!("blocks?limit=500{after}"), None).await?;
+            let last = page.user_ids.last().copied().filter(|_| page.has_more);
+            blocked.extend(page.user_ids);
+            let Some(last) = last else { break };
+            after = format!("&after={last}");
+        }
+        Ok(blocked)
     }
 }
 
@@ -266,13 +329,14 @@ fn refusal(status: StatusCode, body: &[u8]) -> RestError {
 
 #[cfg(test)]
 mod tests {
-    use super::{Server, escaped, http};
+    use super::{Level, Server, escaped, http};
     use crate::tls::{Trust, config};
 
     #[test]
     fn keys_are_where_the_socket_is() {
         let http = http(&config(&Trust::WebPki).unwrap()).unwrap();
-        let base = |socket: &str| Server::new(http.clone(), socket, String::new()).map(|server| server.base);
+        let base =
+            |socket: &str| Server::new(http.clone(), socket, String::new(), Level::ZERO).map(|server| server.base);
         assert_eq!(base("wss://chat.example/v1/ws").as_deref(), Some("https://chat.example/v1"));
         assert_eq!(base("ws://127.0.0.1:80/v1/ws?x").as_deref(), Some("http://127.0.0.1:80/v1"));
         assert_eq!(base("chat.example"), None);

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use tertulia_client_encryption::{BackupHeader, DeviceKeys, EncryptionError, Received};
+use tertulia_client_encryption::{DeviceKeys, EncryptionError, Received, SendStatus};
 use tertulia_client_store::Store;
 use tertulia_shard_map::UserId;
 use tertulia_wire::client::{ErrorCode, ErrorReply};
 use tokio::time::Instant;
 
 use super::{
-    Encrypter, Fetch, RestError, TaskResult,
-    rest::{EntryPage, MessagePage},
+    Blocks, Encrypter, Fetch, RestError, TaskResult,
+    rest::{Claimed, EntryPage, MessagePage},
     steps::ENTRIES_MAX,
     tasks::Restoring,
 };
@@ -46,38 +46,52 @@ impl Encrypter {
                     Err(error) => self.not_answered(error, store),
                 }
             }
-            TaskResult::Keys { asked, claimed } => {
+            TaskResult::Keys { mut asked, claimed } => {
                 self.is_querying = false;
                 match claimed {
-                    Ok(keys) => self.encryption.begin_sessions(store.connection(), &asked, &keys, now_ms)?,
+                    Ok(Claimed { keys, unavailable }) => {
+                        asked.retain(|address| unavailable.iter().all(|it| it.device_id != address.device));
+                        self.encryption.begin_sessions(store.connection(), &asked, &keys, now_ms)?;
+                        if !unavailable.is_empty() {
+                            self.not_answered(RestError::NoAnswer(None), store);
+                        }
+                    }
                     Err(error) => self.not_answered(error, store),
                 }
             }
-            TaskResult::Sent { messages, results } => {
+            TaskResult::Sent { mut messages, results } => {
                 self.is_sending = false;
-                match results {
-                    Ok(results) => self.encryption.sent(store.connection(), &results, now_ms)?,
-                    Err(error) => {
-                        self.encryption.not_sent(store.connection(), &messages, now_ms)?;
-                        self.back_off(&error);
-                    }
+                let (mut results, error) = match results {
+                    Ok(results) => (results, RestError::NoAnswer(None)),
+                    Err(error) => (Vec::new(), error),
+                };
+                results.retain(|it| !matches!(it.status, SendStatus::Unavailable | SendStatus::Unknown));
+                messages.retain(|id| results.iter().all(|it| it.id != *id));
+                self.encryption.sent(store.connection(), &results, now_ms)?;
+                if !messages.is_empty() {
+                    self.encryption.not_sent(store.connection(), &messages, now_ms)?;
+                    self.not_answered(error, store);
                 }
             }
             TaskResult::Messages(Ok(page)) => self.has_page(page, store, now_ms)?,
-            TaskResult::Messages(Err(error)) => {
-                self.fetches = Fetch::Due;
+            TaskResult::Messages(Err(error)) | TaskResult::Strangers { found: Err(error), .. } => {
+                (self.fetches, self.has_fetched) = (Fetch::Due, true);
                 self.back_off(&error);
             }
             TaskResult::Strangers { users, found: Ok(devices), messages, has_more } => {
                 self.store_device_lists(&users, &devices, store, now_ms)?;
                 self.receive(MessagePage { messages, has_more }, store, now_ms)?;
             }
-            TaskResult::Strangers { found: Err(error), .. } => {
-                self.fetches = Fetch::Due;
-                self.back_off(&error);
-            }
             TaskResult::Acknowledged | TaskResult::Answered => {}
-            TaskResult::BackupChecked(header) => self.backup_checked(header, store)?,
+            TaskResult::Blocked(found) => match (std::mem::replace(&mut self.blocks, Blocks::Unknown), found) {
+                (Blocks::Underway, Ok(blocked)) => {
+                    self.encryption.hold_requests(store.connection(), &blocked)?;
+                    self.blocks = Blocks::Known(blocked);
+                }
+                (_, Ok(_)) => {}
+                (_, Err(error)) => self.back_off(&error),
+            },
+            TaskResult::Recovery(result) => self.on_recovery_result(result, store, now_ms)?,
             TaskResult::BackupLookedFor { found, answer } => {
                 let _ = answer.send(found.map(|header| header.is_some()).map_err(Into::into));
             }
@@ -85,10 +99,11 @@ impl Encrypter {
                 self.is_backing_up = false;
                 self.backed_up(&backup, &entries, done, store)?;
             }
-            TaskResult::BackupBegun { recovery, backup, answer } => {
-                self.is_backup_full = false;
-                let begun = self.encryption.use_backup(store.connection(), &backup);
-                let _ = answer.send(begun.map(|()| recovery).map_err(Into::into));
+            TaskResult::BackupBegun { recovery, backup, listed, answer } => {
+                match self.use_new_backup(&backup, listed.as_deref(), store) {
+                    Ok(()) => self.recovery.answer_later(answer, recovery),
+                    Err(error) => drop(answer.send(Err(error.into()))),
+                }
             }
             TaskResult::BackupNotBegun { error, answer } => drop(answer.send(Err(error.into()))),
             TaskResult::Restored(restoring, page) => self.restored(restoring, page, store),
@@ -143,7 +158,7 @@ impl Encrypter {
         }
     }
 
-    fn store_device_lists(
+    pub(super) fn store_device_lists(
         &mut self,
         users: &[UserId],
         devices: &[DeviceKeys],
@@ -160,13 +175,15 @@ impl Encrypter {
         self.back_off(&error);
         let error = match error {
             RestError::Refused(error) => ErrorReply { retryable: true, ..error },
-            RestError::NoAnswer(_) => ErrorReply::new(ErrorCode::Unavailable, "failed to fetch device keys"),
+            RestError::NoAnswer(_) => {
+                ErrorReply::new(ErrorCode::Unavailable, "failed to exchange keys with the server")
+            }
         };
         self.give_up_sealing(&error);
         self.give_up_questions(store);
     }
 
-    fn back_off(&mut self, error: &RestError) {
+    pub(super) fn back_off(&mut self, error: &RestError) {
         tracing::debug!(%error, "key request failed");
         let pause = match error {
             RestError::Refused(error) => error.retry_after_ms.map(Duration::from_millis),
@@ -177,7 +194,7 @@ impl Encrypter {
 
     fn has_page(&mut self, page: MessagePage, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
         let strangers = self.encryption.strangers(store.connection(), &page.messages)?;
-        match self.server() {
+        match self.server.clone() {
             Some(server) if !strangers.is_empty() => self.tasks.strangers(server, strangers, page),
             _ => self.receive(page, store, now_ms)?,
         }
@@ -206,22 +223,6 @@ impl Encrypter {
         Ok(())
     }
 
-    /// Handles the backup's header. If another device has replaced the backup, this device's entries no longer fit it.
-    fn backup_checked(
-        &mut self,
-        header: Result<Option<String>, RestError>,
-        store: &mut Store,
-    ) -> Result<(), EncryptionError> {
-        let Ok(header) = header else { return Ok(()) };
-        let there = header.and_then(|body| BackupHeader::from_body(&body).ok());
-        let here = self.encryption.backup_id(store.connection())?;
-        if here.is_some_and(|here| there.is_none_or(|there| there.id() != here)) {
-            self.encryption.forget_backup(store.connection())?;
-            self.announcer.notify(ClientEvent::BackupReplaced);
-        }
-        Ok(())
-    }
-
     /// Handles the result of uploading backup entries. The server takes all or none, so if the backup is full, the
     /// batch is halved to find those that fit.
     fn backed_up(
@@ -246,6 +247,9 @@ impl Encrypter {
         self.encryption.not_backed_up(store.connection())?;
         if is_full {
             self.entries_at_once = (entries.len() as u32 / 2).max(1);
+        } else if matches!(&error, RestError::Refused(error) if error.code == ErrorCode::Conflict) {
+            // The backup was replaced, here or on another device.
+            self.recovery.reset();
         } else {
             self.back_off(&error);
         }
@@ -265,10 +269,10 @@ impl Encrypter {
         restoring.after = page.entries.last().map(|entry| entry.id.clone());
         match self.server.clone() {
             Some(server) if page.has_more && restoring.after.is_some() => self.tasks.restore_more(server, restoring),
-            _ => {
-                let used = self.encryption.use_backup(store.connection(), &restoring.backup);
-                let _ = restoring.answer.send(used.map(|()| restoring.count).map_err(Into::into));
-            }
+            _ => match self.use_backup(&restoring.backup, store) {
+                Ok(()) => self.recovery.answer_later(restoring.answer, restoring.count),
+                Err(error) => drop(restoring.answer.send(Err(error.into()))),
+            },
         }
     }
 }
@@ -278,7 +282,7 @@ mod tests {
     use tertulia_client_encryption::{Encryption, PickleKey};
     use tertulia_client_engine::{Input, SealFailure};
     use tertulia_client_store::Draft;
-    use tertulia_shard_map::DirectPair;
+    use tertulia_shard_map::{DirectPair, Level};
     use tertulia_wire::client::{Command, SendMessage};
 
     use super::*;
@@ -297,7 +301,7 @@ mod tests {
         let tls = tls::config(&Trust::default()).unwrap();
         let mut encrypter = Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap();
         let mut changes = encrypter.announcer.observe();
-        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
+        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", Level::ZERO);
         let refused = ErrorReply::new(ErrorCode::LimitReached, "too many devices");
         encrypter.on_task_result(TaskResult::Published(Err(RestError::Refused(refused.clone()))), &mut store).unwrap();
         assert_eq!(changes.next().await, Some(ClientEvent::Devices(ana)));
@@ -322,7 +326,7 @@ mod tests {
         let encryption = Encryption::open(store.connection(), ana, PickleKey::random()).unwrap();
         let tls = tls::config(&Trust::default()).unwrap();
         let mut encrypter = Encrypter::new(encryption, None, &tls, Announcer::new()).unwrap();
-        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token");
+        encrypter.online("ws://127.0.0.1:9/v1/ws", "a token", Level::ZERO);
         encrypter.is_published = true;
         for _ in 0..2 {
             let (answer, answered) = std::sync::mpsc::sync_channel(1);

@@ -1,7 +1,7 @@
 //! Encrypts commands for the engine.
 
-use tertulia_client_encryption::{EncryptionError, SealError};
-use tertulia_client_engine::{Order, RequestFailure, SealFailure};
+use tertulia_client_encryption::{EncryptionError, SMALL_MEMBERS_MAX, SealError};
+use tertulia_client_engine::{Input, Order, RequestFailure, SealFailure};
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, SendMessage};
@@ -14,6 +14,10 @@ pub struct Waiting {
     order: Order,
     conversation: ConversationId,
     command: Command,
+    /// Whether the members' devices were requested for it.
+    has_looked: bool,
+    /// Whether the backup's header was.
+    has_checked_backup: bool,
 }
 
 /// The result of trying to encrypt a command.
@@ -29,7 +33,13 @@ impl Encrypter {
     pub fn seal(&mut self, order: Order, store: &Store) {
         self.is_due = true;
         match store.unsealed(order) {
-            Ok(Some((conversation, command))) => self.waiting.push(Waiting { order, conversation, command }),
+            Ok(Some((conversation, command))) => self.waiting.push(Waiting {
+                order,
+                conversation,
+                command,
+                has_looked: false,
+                has_checked_backup: false,
+            }),
             // The command was withdrawn, which the engine learns separately, or is already encrypted, which it sees at
             // its next load.
             Ok(None) => {
@@ -62,14 +72,14 @@ impl Encrypter {
         if let Some(error) = self.refused.clone() {
             self.give_up_sealing(&error);
         }
-        if self.server().is_none() {
+        if self.server().is_none() || !self.has_fetched {
             return Ok(());
         }
         let mut waiting = std::mem::take(&mut self.waiting).into_iter();
         while let Some(next) = waiting.next() {
             let order = next.order;
             match self.seal_one(next, store, now_ms) {
-                Ok(SealAttempt::Sealed(command)) => self.sealed.push((order, command)),
+                Ok(SealAttempt::Sealed(command)) => self.inputs.push(Input::Sealed { order, command }),
                 Ok(SealAttempt::Waits(next)) => self.waiting.push(next),
                 Ok(SealAttempt::Failed(order, failure)) => self.fail(order, failure),
                 Err(error) => {
@@ -83,8 +93,13 @@ impl Encrypter {
         Ok(())
     }
 
-    fn seal_one(&mut self, waiting: Waiting, store: &mut Store, now_ms: i64) -> Result<SealAttempt, EncryptionError> {
-        let Waiting { order, conversation, command } = &waiting;
+    fn seal_one(
+        &mut self,
+        mut waiting: Waiting,
+        store: &mut Store,
+        now_ms: i64,
+    ) -> Result<SealAttempt, EncryptionError> {
+        let (order, conversation, command) = (&waiting.order, &waiting.conversation, &waiting.command);
         let members = match (peer_of(command), self.members_of(*conversation, store)?) {
             (_, Known::Members(members)) => members,
             (Some(peer), Known::Soon) if conversation.is_direct() => vec![self.encryption.user(), peer],
@@ -108,6 +123,9 @@ impl Encrypter {
                 .for_each(|user| self.announcer.notify(ClientEvent::Devices(*user)));
             recipients.users
         };
+        if !std::mem::replace(&mut waiting.has_looked, true) && members.len() <= SMALL_MEMBERS_MAX {
+            members.iter().try_for_each(|user| self.encryption.expire_device_list(store.connection(), *user))?;
+        }
         if !self.is_ready(&members, store, now_ms)? {
             return Ok(SealAttempt::Waits(waiting));
         }
@@ -120,6 +138,17 @@ impl Encrypter {
             };
             let error = ErrorReply::new(ErrorCode::Unavailable, message);
             return Ok(SealAttempt::Failed(*order, SealFailure::Later(error)));
+        }
+        if self.encryption.lists_other_recovery(store.connection())? {
+            if !std::mem::replace(&mut waiting.has_checked_backup, true) {
+                self.recovery.reset();
+            }
+            if self.recovery.header().is_none() {
+                return Ok(SealAttempt::Waits(waiting));
+            }
+        }
+        if !self.encryption.share(store.connection(), *conversation, &members, now_ms)? {
+            return Ok(SealAttempt::Waits(waiting));
         }
         let sealed = self.encryption.seal(store.connection(), (*order, *conversation), command, &members, now_ms);
         match sealed {

@@ -5,7 +5,7 @@ use tertulia_client_engine::RequestFailure;
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, QueuePosition, UserId};
 
-use super::{Encrypter, Fetch, members::Known, rest::Server};
+use super::{Blocks, Encrypter, Fetch, members::Known, rest::Server};
 
 /// The number of events searched for the other user of a direct conversation.
 const PEER_SEARCH_EVENTS: u32 = 50;
@@ -32,7 +32,7 @@ impl Encrypter {
 
     pub(super) fn fetched(&mut self) {
         self.fetches = if self.fetches == Fetch::UnderwayAndDue { Fetch::Due } else { Fetch::Nothing };
-        self.is_due = true;
+        (self.has_fetched, self.is_due) = (true, true);
     }
 
     /// Whether everything needed to encrypt for these users is known. If not, it is requested.
@@ -61,10 +61,7 @@ impl Encrypter {
 
     /// Requests missing keys, and answers other devices' requests.
     pub(super) fn repair(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
-        let users = self.encryption.users_to_request_from(store.connection(), now_ms)?;
-        if !users.is_empty() && self.is_ready(&users, store, now_ms)? {
-            self.encryption.request_sessions(store.connection(), now_ms)?;
-        }
+        self.request_sessions(store, now_ms)?;
         for request in self.encryption.requests(store.connection())? {
             let requester = request.from.user;
             let is_strangers = request.conversation.is_direct()
@@ -82,7 +79,28 @@ impl Encrypter {
             };
             if members.is_empty() || self.is_ready(&[request.from.user], store, now_ms)? {
                 self.encryption.answer(store.connection(), &request, &members, now_ms)?;
+                self.touched.conversation(request.conversation);
             }
+        }
+        Ok(())
+    }
+
+    fn request_sessions(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
+        let due = |keys: &Self, store: &mut Store| keys.encryption.users_to_request_from(store.connection(), now_ms);
+        let is_due = !due(self, store)?.is_empty();
+        match (&self.blocks, self.server()) {
+            (Blocks::Known(blocked), _) if is_due => self.encryption.hold_requests(store.connection(), blocked)?,
+            (Blocks::Unknown, Some(server)) if is_due || self.encryption.holds_requests(store.connection())? => {
+                self.blocks = Blocks::Underway;
+                self.tasks.blocked(server);
+                return Ok(());
+            }
+            _ => return Ok(()),
+        }
+        let users = due(self, store)?;
+        if !users.is_empty() && self.is_ready(&users, store, now_ms)? {
+            self.recovery.seek(self.encryption.missing_sessions(store.connection(), Some(now_ms))?);
+            self.encryption.request_sessions(store.connection(), now_ms)?;
         }
         Ok(())
     }
@@ -160,9 +178,15 @@ impl Encrypter {
         if self.is_backing_up {
             return Ok(());
         }
-        let Some(backup) = self.encryption.backup_id(store.connection())? else { return Ok(()) };
+        // An entry under an old key would overwrite one of the backup that has replaced it.
+        let Some(backup) = self.encryption.backup_id(store.connection())?.zip(self.recovery.header()) else {
+            return Ok(());
+        };
         let entries = self.encryption.to_be_backed_up(store.connection(), self.entries_at_once)?;
         if !entries.is_empty() {
+            if self.encryption.is_recovery_removed(store.connection())? {
+                return self.abandon_backup(store);
+            }
             self.is_backing_up = true;
             self.tasks.back_up(server.clone(), backup, entries);
         }

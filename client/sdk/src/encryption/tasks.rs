@@ -1,15 +1,18 @@
 //! Network requests. Each runs as its own task, and returns its result to the client's thread.
 
-use std::sync::mpsc as reply;
+use std::{collections::BTreeSet, sync::mpsc as reply};
 
 use tertulia_client_encryption::{
-    BackupEntry, BackupHeader, ClaimedKey, DeviceAddress, DeviceKeys, DeviceMessage, DeviceUpload, EntryKey, NewBackup,
+    BackupEntry, BackupHeader, DeviceAddress, DeviceKeys, DeviceMessage, DeviceUpload, EntryKey, NewBackup,
     RecoveryKey, RecoveryKeyError, SendResult, WaitingMessage,
 };
 use tertulia_shard_map::{DeviceMessageId, KeyDeviceId, QueuePosition, UserId};
 use tokio::task::JoinSet;
 
-use super::rest::{EntryPage, MessagePage, RestError, Server};
+use super::{
+    recovery::RecoveryResult,
+    rest::{Claimed, EntryPage, MessagePage, RestError, Server},
+};
 use crate::{client::ClientError, fault};
 
 type Answer<T> = reply::SyncSender<Result<T, ClientError>>;
@@ -30,7 +33,7 @@ pub enum TaskResult {
     },
     Keys {
         asked: Vec<DeviceAddress>,
-        claimed: Result<Vec<ClaimedKey>, RestError>,
+        claimed: Result<Claimed, RestError>,
     },
     Sent {
         messages: Vec<DeviceMessageId>,
@@ -45,7 +48,8 @@ pub enum TaskResult {
         entries: Vec<String>,
         done: Result<(), RestError>,
     },
-    BackupChecked(Result<Option<String>, RestError>),
+    Blocked(Result<BTreeSet<UserId>, RestError>),
+    Recovery(RecoveryResult),
     BackupLookedFor {
         found: Result<Option<String>, RestError>,
         answer: Answer<bool>,
@@ -53,6 +57,8 @@ pub enum TaskResult {
     BackupBegun {
         recovery: RecoveryKey,
         backup: NewBackup,
+        /// The user's devices from before, if it has replaced a backup that can have a recovery device.
+        listed: Option<Vec<DeviceKeys>>,
         answer: Answer<RecoveryKey>,
     },
     BackupNotBegun {
@@ -156,27 +162,31 @@ impl Tasks {
         });
     }
 
-    pub fn check_backup(&mut self, server: Server) {
-        self.running.spawn(async move { TaskResult::BackupChecked(server.backup().await) });
+    pub fn blocked(&mut self, server: Server) {
+        self.running.spawn(async move { TaskResult::Blocked(server.blocked().await) });
+    }
+
+    pub fn recovery(&mut self, request: impl Future<Output = RecoveryResult> + Send + 'static) {
+        self.running.spawn(async move { TaskResult::Recovery(request.await) });
     }
 
     pub fn look_for_backup(&mut self, server: Server, answer: Answer<bool>) {
         self.running.spawn(async move { TaskResult::BackupLookedFor { found: server.backup().await, answer } });
     }
 
-    pub fn back_up(&mut self, server: Server, backup: String, entries: Vec<BackupEntry>) {
+    pub fn back_up(&mut self, server: Server, (backup, header): (String, String), entries: Vec<BackupEntry>) {
         self.running.spawn(async move {
-            let done = server.back_up(&entries).await;
+            let done = server.back_up(&entries, &header).await;
             TaskResult::BackedUp { backup, entries: entries.into_iter().map(|entry| entry.id).collect(), done }
         });
     }
 
     /// Starts a new backup. `known` opens the existing one, if any.
-    pub fn begin_backup(&mut self, server: Server, known: Option<EntryKey>, answer: Answer<RecoveryKey>) {
+    pub fn begin_backup(&mut self, server: Server, user: UserId, known: Option<EntryKey>, answer: Answer<RecoveryKey>) {
         let recovery = RecoveryKey::random();
         self.running.spawn(async move {
-            match begin_backup(&server, &recovery, known).await {
-                Ok(backup) => TaskResult::BackupBegun { recovery, backup, answer },
+            match begin_backup(&server, user, &recovery, known).await {
+                Ok((backup, listed)) => TaskResult::BackupBegun { recovery, backup, listed, answer },
                 Err(error) => TaskResult::BackupNotBegun { error, answer },
             }
         });
@@ -215,19 +225,21 @@ impl Tasks {
     }
 }
 
-/// Replaces the backup. An unreadable one is treated as absent, and replaced too.
+/// Replaces the backup, also an unreadable one.
 async fn begin_backup(
     server: &Server,
+    user: UserId,
     recovery: &RecoveryKey,
     known: Option<EntryKey>,
-) -> Result<NewBackup, RestError> {
-    let older = server.backup().await?.and_then(|body| BackupHeader::from_body(&body).ok());
-    let backup = match older {
+) -> Result<(NewBackup, Option<Vec<DeviceKeys>>), RestError> {
+    let replaced = server.backup().await?;
+    let listed = if replaced.is_some() && server.has_recovery() { Some(server.devices(&[user]).await?) } else { None };
+    let backup = match replaced.as_ref().and_then(|body| BackupHeader::from_body(body).ok()) {
         Some(older) => NewBackup::replacing(recovery, older, known),
         None => NewBackup::begin(recovery),
     };
-    server.begin_backup(&backup.header.to_body()).await?;
-    Ok(backup)
+    server.begin_backup(&backup.header.to_body(), replaced.as_deref()).await?;
+    Ok((backup, listed))
 }
 
 fn open(header: &str, recovery: &RecoveryKey) -> Result<NewBackup, RecoveryKeyError> {

@@ -153,6 +153,8 @@ fn welcome() -> Welcome {
         uploads: None,
         #[cfg(feature = "v0_4")]
         users_require_encryption: None,
+        #[cfg(feature = "v0_5")]
+        encryption: None,
         users_open_direct: None,
         users_create_groups: None,
         slots: None,

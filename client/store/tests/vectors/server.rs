@@ -152,6 +152,7 @@ impl Server {
                 let line = words.join(" ");
                 let first = self.temp_ids.entry(format!("{line}{}", data["change"])).or_insert(data["temp_id"].clone());
                 let line = if *first == data["temp_id"] { line } else { format!("{line} (new temp_id)") };
+                let line = data["seen_seq"].as_u64().map(|seq| format!("{line} (seen {seq})")).unwrap_or(line);
                 self.note("sent", line);
             }
             _ => {}
@@ -200,8 +201,12 @@ impl Server {
             _ => panic!("the vectors' server has no {kind}"),
         };
         let earlier = log.events.values().find(|it| it["temp_id"] == data["temp_id"]).cloned();
-        let own =
-            json!({ "seq": last_seq + 1, "sender_id": ME, "message_seq": data["message_id"].as_str().map(seq_of) });
+        let is_unseen = |seen: u64| log.events.range(seen + 1..).any(|(_, it)| it["kind"] == "message");
+        let keeps_unread = data["seen_seq"].as_u64().is_some_and(is_unseen);
+        let own = json!({
+            "seq": last_seq + 1, "sender_id": ME, "message_seq": data["message_id"].as_str().map(seq_of),
+            "keeps_unread": keeps_unread,
+        });
         let message = earlier.unwrap_or_else(|| self.store(id, &merged(merged(own, &event), data)));
         ("dm:ack", json!({ "temp_id": data["temp_id"], "message": message }))
     }
@@ -237,8 +242,11 @@ impl Log {
         let about_me = || newest().filter(|it| list(&it["members"]).iter().any(|it| it["user_id"] == json!(ME)));
         let joined = about_me().find(|it| it["kind"] == "joined");
         let left = about_me().next().filter(|it| it["kind"] == "left");
-        let read_seq = self.read_seq.max(number(newest().find(|it| it["sender_id"] == json!(ME)), "seq"));
-        let read_no = number(self.events.get(&read_seq.max(number(joined, "seq"))), "message_no");
+        let own = || newest().filter(|it| it["sender_id"] == json!(ME));
+        let read_seq = self.read_seq.max(number(own().find(|it| it["keeps_unread"] != true), "seq"));
+        let own_later =
+            own().filter(|it| it["kind"] == "message" && it["seq"].as_u64() > Some(read_seq)).count() as u64;
+        let read_no = number(self.events.get(&read_seq.max(number(joined, "seq"))), "message_no") + own_later;
         let kind = match id {
             GROUP if self.newest("became_large") == true => json!({ "kind": "large_group" }),
             GROUP => json!({ "kind": "group" }),

@@ -61,7 +61,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     // This device may not have known yet that the conversation requires encryption.
     if (message.status, message.decrypt_state) == (MessageStatus::Failed, DecryptState::NotEncrypted)
         && session.flush(arguments.wait)
-        && client.conversation(conversation)?.is_some_and(|it| it.settings.encrypted)
+        && client.encryption_policy(conversation)? == tertulia_client::EncryptionPolicy::Required
         && let Some(order) = client.order_of(id)?
     {
         let changes = client.changes();

@@ -19,6 +19,8 @@ pub enum Resource {
     Bans,
     Directory,
     AppData,
+    /// It has no routes, and guards only settings.
+    Encryption,
 }
 
 /// Writing does not include reading.
@@ -43,10 +45,24 @@ pub struct InvalidScope(String);
 impl Scope {
     pub fn all() -> impl Iterator<Item = Self> {
         use Resource::*;
-        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit, Feed, Bans, Directory, AppData]
-            .into_iter()
-            .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
-            .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
+        [
+            Conversations,
+            Messages,
+            Attachments,
+            Users,
+            Moderation,
+            PersonalData,
+            Audit,
+            Feed,
+            Bans,
+            Directory,
+            AppData,
+            Encryption,
+        ]
+        .into_iter()
+        .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
+        .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
+        .filter(|scope| !matches!((scope.resource, scope.access), (Encryption, Access::Read)))
     }
 }
 
@@ -64,6 +80,7 @@ impl fmt::Display for Scope {
             Resource::Bans => "bans",
             Resource::Directory => "directory",
             Resource::AppData => "app-data",
+            Resource::Encryption => "encryption",
         };
         let access = match self.access {
             Access::Read => "read",

@@ -75,6 +75,8 @@ content_fields!(payload! {
         first_seq: Option<Seq>,
         /// For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it.
         deleted: bool,
+        /// Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`.
+        keeps_unread: bool = in "v0_5",
     }
 });
 
@@ -218,6 +220,10 @@ impl Event {
         event.timer = record.timer();
         event.on_behalf = record.is_on_behalf();
         event.silent = record.is_silent();
+        #[cfg(feature = "v0_5")]
+        {
+            event.keeps_unread = record.keeps_unread();
+        }
         if let Some(target) = record.target {
             let target = (Some(target.id), Some(target.seq));
             match record.kind {
@@ -232,6 +238,15 @@ impl Event {
     pub fn new(head: EventHead) -> Self {
         let EventHead { id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id } = head;
         Self::from_parts(id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id)
+    }
+
+    /// Whether it marks the events before it as read by its sender.
+    pub const fn is_reading(&self) -> bool {
+        #[cfg(feature = "v0_5")]
+        if self.keeps_unread {
+            return false;
+        }
+        !self.on_behalf
     }
 
     /// Sets the content of a message or an edit.

@@ -41,6 +41,14 @@ pub struct ConversationPreview {
     #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encrypted: bool,
+    /// From the conversation's settings.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<super::EncryptionPolicy>,
+    /// From the conversation's settings.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub encryption_on: bool,
 }
 
 /// `badge:get`: returns the number for the app's icon.

@@ -1,9 +1,9 @@
 //! The commands that write messages, and their acknowledgements and pushes.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, MessageNo, UserId};
+use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
-use super::{Event, placeholders};
+use super::{Command, Event, placeholders};
 use crate::{
     MessageBody, ReactionChange,
     content::{FileAttachment, HasContent, MessageContent, content_fields, payload},
@@ -33,6 +33,9 @@ content_fields!(payload! {
         if_last_message_no: Option<MessageNo>,
         /// Only for the back end: the message causes no notification, and takes no `message_no`. Ignored in an edit.
         silent: bool,
+        /// The last event that the user has seen. Later messages stay unread. Without it, writing marks all earlier
+        /// messages as read. A retry may have another value. Ignored for the back end and in a scheduled message.
+        seen_seq: Option<Seq> = in "v0_5",
     }
 });
 
@@ -76,6 +79,8 @@ content_fields!(payload! {
         ..content,
         /// Ignored: a message stays in its thread.
         thread: Option<EventId>,
+        /// As in `dm:send`.
+        seen_seq: Option<Seq> = in "v0_5",
     }
 });
 
@@ -88,7 +93,13 @@ impl EditMessage {
     /// An edit that replaces the message's content with that of `new`.
     pub fn to(conversation_id: ConversationId, message_id: EventId, mut new: SendMessage) -> Self {
         let content = new.take_content();
-        Self { thread: new.thread, ..Self::from_parts(conversation_id, message_id, new.temp_id) }.with_content(content)
+        let edit = Self {
+            thread: new.thread,
+            #[cfg(feature = "v0_5")]
+            seen_seq: new.seen_seq,
+            ..Self::from_parts(conversation_id, message_id, new.temp_id)
+        };
+        edit.with_content(content)
     }
 
     /// Converts the edit to a send with the same content.
@@ -109,6 +120,22 @@ pub struct DeleteMessage {
     /// The `id` of the message's event.
     pub message_id: EventId,
     pub temp_id: String,
+    /// As in `dm:send`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
+}
+
+impl DeleteMessage {
+    pub const fn new(conversation_id: ConversationId, message_id: EventId, temp_id: String) -> Self {
+        Self {
+            conversation_id,
+            message_id,
+            temp_id,
+            #[cfg(feature = "v0_5")]
+            seen_seq: None,
+        }
+    }
 }
 
 /// `dm:react`: adds a reaction to a message, or removes the user's own.
@@ -125,6 +152,47 @@ pub struct ReactToMessage {
     /// Defaults to `add`.
     #[serde(default = "add", skip_serializing_if = "is_add")]
     pub change: ReactionChange,
+    /// As in `dm:send`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
+}
+
+impl ReactToMessage {
+    pub const fn new(
+        conversation_id: ConversationId,
+        message_id: EventId,
+        temp_id: String,
+        emoji: String,
+        change: ReactionChange,
+    ) -> Self {
+        Self {
+            conversation_id,
+            message_id,
+            temp_id,
+            emoji,
+            change,
+            #[cfg(feature = "v0_5")]
+            seen_seq: None,
+        }
+    }
+}
+
+impl Command {
+    /// Sets `seen_seq`, if the command has that field.
+    #[must_use]
+    #[cfg_attr(not(feature = "v0_5"), expect(unused_mut, unused_variables))]
+    pub fn with_seen_seq(mut self, seq: Option<Seq>) -> Self {
+        #[cfg(feature = "v0_5")]
+        match &mut self {
+            Self::Send(it) => it.seen_seq = seq,
+            Self::Edit(it) => it.seen_seq = seq,
+            Self::Delete(it) => it.seen_seq = seq,
+            Self::React(it) => it.seen_seq = seq,
+            _ => {}
+        }
+        self
+    }
 }
 
 const fn add() -> ReactionChange {

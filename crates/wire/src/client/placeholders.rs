@@ -10,7 +10,7 @@ use crate::{
     MessageBody,
     checks::{bad, check_bytes},
     content::HasContent,
-    level::{MEDIA, MOBILE},
+    level::{MEDIA, MOBILE, SEEN_POSITION},
     limits::{ATTACHMENTS_MAX, PLACEHOLDER_BYTES},
 };
 
@@ -52,7 +52,7 @@ impl Command {
                 _ => {}
             }
         }
-        self
+        if level < SEEN_POSITION { self.with_seen_seq(None) } else { self }
     }
 }
 
@@ -96,6 +96,15 @@ mod tests {
         for wrong in [json!([""]), json!(["a".repeat(65)]), json!(["data:image/png,"]), json!(vec!["a"; 11])] {
             assert!(message(wrong).validate().unwrap_err().message.starts_with("`data.placeholders`"));
         }
+    }
+
+    #[test]
+    #[cfg(feature = "v0_5")]
+    fn an_older_cluster_gets_no_seen_position() {
+        let bare = Command::Send(message(json!([])));
+        let with = bare.clone().with_seen_seq(Some(tertulia_shard_map::Seq::new(3)));
+        assert_ne!(with.clone().lowered_to(SEEN_POSITION), bare);
+        assert_eq!(with.lowered_to(crate::level::CROWDS), bare);
     }
 
     #[test]

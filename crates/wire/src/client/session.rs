@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{Level, Rev, SessionId, SlotCount};
 
-use super::Profile;
+use super::{EncryptionPolicy, Profile};
 
 /// The request id that the client chooses and the reply echoes. It should be unique, but need not be.
 pub type CommandId = u64;
@@ -70,6 +70,21 @@ pub struct Welcome {
     #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub users_require_encryption: Option<bool>,
+    /// The policy of conversations that have none of their own. Absent if the cluster has none either.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<EncryptionPolicy>,
+}
+
+impl Welcome {
+    /// The cluster's policy.
+    pub const fn encryption_policy(&self) -> EncryptionPolicy {
+        #[cfg(feature = "v0_5")]
+        if let Some(policy) = self.encryption {
+            return policy;
+        }
+        EncryptionPolicy::Unset
+    }
 }
 
 /// What the server accepts as attachments.

@@ -13,7 +13,7 @@ use crate::{
     EventKind, EventRecord, Open, ReactionChange,
     client::{ConversationChange, ProfileFields, Timer},
     decode_message,
-    level::{APP_RULES, APP_USERS, ON_BEHALF},
+    level::{APP_RULES, APP_USERS, ON_BEHALF, SEEN_POSITION},
     limits::TEMP_ID_BYTES,
     sanctions::{Sanction, SanctionStep},
 };
@@ -118,6 +118,9 @@ pub struct ImportedEventFields {
     /// For a read mark: the user has also cleared the history up to it. Since level 8.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub clears: bool,
+    /// The event does not move its sender's read mark. Since level 18.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_unread: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -195,6 +198,7 @@ impl ImportEntry {
             Imported::Mark { .. } | Imported::Block { .. } => APP_USERS,
         };
         let of_fields = match self.fields.get() {
+            Some(it) if it.keeps_unread => SEEN_POSITION,
             Some(it) if it.clears || it.silent => APP_RULES,
             None if !self.is_of_start() => APP_USERS,
             _ => ON_BEHALF,
@@ -333,6 +337,6 @@ mod tests {
     fn no_client_can_send_a_key() {
         let temp_id = ImportKey::new(EventKind::Delete, "1").as_temp_id().to_owned();
         let (conversation_id, message_id) = (ConversationId::from_u128(1), EventId::from_u128(1));
-        assert!(DeleteMessage { conversation_id, message_id, temp_id }.validate().is_err());
+        assert!(DeleteMessage::new(conversation_id, message_id, temp_id).validate().is_err());
     }
 }

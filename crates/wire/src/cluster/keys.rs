@@ -162,6 +162,7 @@ pub enum KeysWritten {
     EmptyBackup {
         next: Option<String>,
     },
+    UpdateBackup,
 }
 
 /// Key data that exceeds a limit or is not storable text.
@@ -214,6 +215,7 @@ impl KeysWrite {
             Self::Send { slot, messages, .. } => of_one_slot(map, *slot, messages.iter().map(|it| it.to.user)),
             Self::PutBackupHeader { user, .. }
             | Self::PutBackupEntries { user, .. }
+            | Self::UpdateBackup { user, .. }
             | Self::EmptyBackup { user, .. } => Some(map.slot_of_user(*user)),
         }
     }
@@ -230,13 +232,13 @@ impl KeysWrite {
                 messages.iter().try_for_each(|it| text("body", &it.body, DEVICE_MESSAGE_BYTES))
             }
             Self::PutBackupHeader { body, .. } => text("body", body, BACKUP_HEADER_BYTES),
-            Self::PutBackupEntries { entries, .. } => {
-                count("entries", entries.len(), 1, BACKUP_ENTRIES_AT_ONCE_MAX)?;
-                entries.iter().try_for_each(|it| {
-                    text("id", &it.id, BACKUP_ENTRY_ID_BYTES)?;
-                    text("body", &it.body, BACKUP_ENTRY_BYTES)
-                })?;
-                all_differ("entries", entries.iter().map(|it| it.id.as_str()))
+            Self::PutBackupEntries { entries, .. } => backup_entries(entries),
+            Self::UpdateBackup { if_header, header, entries, .. } => {
+                if !if_header.is_empty() {
+                    text("if_header", if_header, BACKUP_HEADER_BYTES)?;
+                }
+                header.iter().try_for_each(|body| text("body", body, BACKUP_HEADER_BYTES))?;
+                if header.is_some() && entries.is_empty() { Ok(()) } else { backup_entries(entries) }
             }
             Self::EmptyBackup { after: Some(after), .. } => text("after", after, BACKUP_ENTRY_ID_BYTES),
             Self::Acknowledge { up_to, .. } => in_range("up_to", *up_to),
@@ -273,6 +275,15 @@ impl PutKeyDevice {
             length("signature", &it.signature, ED25519_SIGNATURE_BYTES)
         })
     }
+}
+
+fn backup_entries(entries: &[BackupEntry]) -> Result<(), InvalidKeys> {
+    count("entries", entries.len(), 1, BACKUP_ENTRIES_AT_ONCE_MAX)?;
+    entries.iter().try_for_each(|it| {
+        text("id", &it.id, BACKUP_ENTRY_ID_BYTES)?;
+        text("body", &it.body, BACKUP_ENTRY_BYTES)
+    })?;
+    all_differ("entries", entries.iter().map(|it| it.id.as_str()))
 }
 
 /// With or without padding.

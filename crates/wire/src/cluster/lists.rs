@@ -72,6 +72,10 @@ pub struct PreviewFields {
     pub hidden_until_message: bool,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub encrypted: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<crate::settings::EncryptionPolicy>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub encryption_on: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,4 +21,7 @@ pub enum MergedProfile {
 pub struct Party {
     pub user: UserId,
     pub blocks_peer: bool,
+    /// Whether the conversation has the setting `encrypted`, which outlasts its deletion. Since level 18.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub must_encrypt: bool,
 }

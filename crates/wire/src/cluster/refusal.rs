@@ -60,6 +60,11 @@ impl Refusal {
         Self::NotAllowed("the conversation requires encryption: it takes no plain text, files or drafts".into())
     }
 
+    /// The refusal of ciphertext, or of turning encryption on, under the policy `never`.
+    pub fn never_encrypted() -> Self {
+        Self::NotAllowed("the app does not allow encryption in this conversation".into())
+    }
+
     /// The error code that clients get for this refusal.
     pub const fn code(&self) -> ErrorCode {
         match self {

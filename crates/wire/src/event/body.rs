@@ -100,6 +100,13 @@ pub fn without_hints(bytes: &[u8]) -> Option<Bytes> {
     Some(encode_message(&body))
 }
 
+/// Whether an encoded message has ciphertext.
+pub fn has_ciphertext(bytes: &[u8]) -> bool {
+    // Few plain bodies have the bytes of that field's key, and only those are decoded.
+    bytes.windows(2).any(|pair| matches!(pair, [0xa1, b'e']))
+        && decode_message(bytes).is_ok_and(|body| body.encrypted.is_some())
+}
+
 pub fn encode_reaction(body: &ReactionBody) -> Bytes {
     encode(body, 16 + body.emoji.len())
 }

@@ -14,6 +14,7 @@ use super::{
     expiry::{self, Cause},
     log::{CommandContext, Decision, Due},
     rights::APP,
+    standing,
 };
 use crate::store::{
     self, StoredPosition, WrittenMember,
@@ -48,6 +49,7 @@ pub(super) fn commit(
     payload_hash: i64,
     new: NewEvent,
 ) -> Decision {
+    let keeps_unread = standing::keep_unread(context, append);
     let id = context.next_id();
     if context.id.is_direct() && context.conversation.last_seq.get() == 0 {
         (context.conversation.created_by, context.conversation.created_at_ms) = (append.sender, context.at_ms);
@@ -83,8 +85,8 @@ pub(super) fn commit(
         temp_id: append.temp_id.clone(),
         body,
         target,
-        since: (timer.is_some() || on_behalf || silent)
-            .then(|| Box::new(Since { timer, on_behalf, silent, ..Since::default() })),
+        since: (timer.is_some() || on_behalf || silent || keeps_unread)
+            .then(|| Box::new(Since { timer, on_behalf, silent, keeps_unread, ..Since::default() })),
     };
     let event = DeliverEvent { record: record.clone(), view: conversation.view(), origin: append.origin, trace: None };
     let reach =

@@ -78,10 +78,10 @@ pub(super) fn decide(
     }
     if !conversation.settings.is_empty() {
         // The new `seq` makes clients replace their cached settings. A conversation that an account merge has closed
-        // stays closed, and encryption stays required.
-        let (continued_in, encrypted) = (conversation.continuation(), conversation.requires_encryption());
-        conversation.settings =
-            Open::new(ConversationSettings { seq, continued_in, encrypted, ..ConversationSettings::default() });
+        // stays closed, and the policy for encryption stays.
+        let ConversationSettings { continued_in, encrypted, encryption, .. } = conversation.settings.value();
+        let kept = ConversationSettings { seq, continued_in, encrypted, encryption, ..ConversationSettings::default() };
+        conversation.settings = Open::new(kept);
     }
     context.draft.conversation(conversation.written(id));
     past::write(context, PastChange::Deleted(seq));

@@ -1,17 +1,25 @@
-//! Decides what the setting `encrypted` allows. Routers check drafts and schedules, which the conversation's owner never sees.
+//! Enforces the policy for encryption (ADR 62). Routers check drafts and schedules, which the conversation's owner never
+//! sees.
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    cluster::{Append, Refusal},
-    decode_message,
+    client::{ConversationSettings, EncryptionPolicy, SettingsChange},
+    cluster::{Action, Append, Authority, Refusal},
+    decode_message, has_ciphertext,
     limits::ENCRYPTED_MEMBERS_MAX,
 };
 
-use super::{conversation::Conversation, rights::APP};
+use super::{log::CommandContext, rights::APP};
 
-impl Conversation {
+impl CommandContext<'_, '_> {
+    /// The conversation's policy, or else the cluster's.
+    fn encryption_policy(&self) -> EncryptionPolicy {
+        let own = self.conversation.settings.get().map(ConversationSettings::encryption_policy);
+        own.unwrap_or_default().or(self.config.encryption)
+    }
+
     pub fn requires_encryption(&self) -> bool {
-        self.settings.get().is_some_and(|settings| settings.encrypted)
+        self.encryption_policy() == EncryptionPolicy::Required
     }
 
     /// The app has no keys, so it may write plain text, but only in its own name.
@@ -19,14 +27,64 @@ impl Conversation {
         if author != APP && self.requires_encryption() { Err(Refusal::not_encrypted()) } else { Ok(()) }
     }
 
-    /// Refuses a plain-text message or edit if encryption is required. Imports are exempt: they may predate the
-    /// setting.
+    /// Refuses a message or an edit that the policy does not allow. `author` is the sender of the message. Imports are
+    /// exempt: they may predate the policy.
     pub fn allow_body(&self, append: &Append, author: UserId, body: &[u8]) -> Result<(), Refusal> {
-        self.allow_plain_text(author).or_else(|refusal| {
-            let is_encrypted = decode_message(body).is_ok_and(|body| body.is_fully_encrypted());
-            if is_encrypted || append.is_imported() { Ok(()) } else { Err(refusal) }
-        })
+        match self.encryption_policy() {
+            EncryptionPolicy::Unset => Ok(()),
+            _ if append.is_imported() => Ok(()),
+            EncryptionPolicy::Never if has_ciphertext(body) => Err(Refusal::never_encrypted()),
+            EncryptionPolicy::Allowed if self.awaits_turning_on() && has_ciphertext(body) => Err(Refusal::NotAllowed(
+                "encryption is not turned on in this conversation: it needs the setting `encryption_on`".into(),
+            )),
+            EncryptionPolicy::Required if !decode_message(body).is_ok_and(|body| body.is_fully_encrypted()) => {
+                self.allow_plain_text(author).and_then(|()| self.allow_plain_text(append.sender))
+            }
+            _ => Ok(()),
+        }
     }
+
+    /// Either user of an unlocked direct conversation could turn encryption on, so there a first ciphertext is enough.
+    fn awaits_turning_on(&self) -> bool {
+        let settings = self.conversation.settings.get();
+        let (is_on, is_locked) = settings.map_or((false, false), |it| (it.encryption_on, it.locked));
+        !is_on && (is_locked || !self.id.is_direct())
+    }
+}
+
+/// Checks what a change of the settings does to encryption. Returns it with `encrypted`, if its policy implies that.
+pub(super) fn checked(
+    context: &CommandContext<'_, '_>,
+    append: &Append,
+    change: &SettingsChange,
+    member_count: u64,
+) -> Result<SettingsChange, Refusal> {
+    let (before, mut change) = (context.conversation.settings.value(), change.clone());
+    if change.encryption == Some(EncryptionPolicy::Required) {
+        change.encrypted = Some(true);
+    }
+    let own = change.encryption.unwrap_or(before.encryption);
+    let relaxes = own != before.encryption && matches!(own, EncryptionPolicy::Never | EncryptionPolicy::Allowed);
+    if before.encrypted && (relaxes || change.encrypted == Some(false)) {
+        return Err(Refusal::NotAllowed("`encrypted` cannot be turned off".into()));
+    }
+    if before.encryption_on && change.encryption_on == Some(false) && append.authority == Authority::Member {
+        return Err(Refusal::NotAllowed("only the app's back end turns `encryption_on` off".into()));
+    }
+    let policy = own.or(context.config.encryption);
+    let turns_on = change.encrypted == Some(true) || change.encryption_on == Some(true);
+    if turns_on && policy == EncryptionPolicy::Never && !before.encrypted && !copies_settings(append) {
+        return Err(Refusal::never_encrypted());
+    }
+    if turns_on || policy == EncryptionPolicy::Required && matches!(append.action, Action::Create { .. }) {
+        allow_members(member_count)?;
+    }
+    Ok(change)
+}
+
+/// Whether an import or a merge of accounts repeats settings, which may predate the policy.
+fn copies_settings(append: &Append) -> bool {
+    append.is_imported() || matches!(&append.action, Action::OpenDirect(it) if it.only_if_new)
 }
 
 /// Refuses an encrypted group with more members than clients can encrypt for.

@@ -37,7 +37,7 @@ pub(super) fn decide(
         Action::Message { body } => {
             context.conversation.require_open()?;
             allow_writing(context, append)?;
-            context.conversation.allow_body(append, append.sender, body)?;
+            context.allow_body(append, append.sender, body)?;
             check_condition(context, append)?;
             match wait_ms(context, append) {
                 None => return Ok(Decision::Later),
@@ -58,7 +58,7 @@ pub(super) fn decide(
         Action::Edit { message, body } if append.is_imported() => edit(context, append, *message, body.clone())?,
         Action::Edit { message, body } => {
             let author = context.details.target(context.id, *message).map_or(append.sender, |it| it.sender);
-            context.conversation.allow_body(append, author, body)?;
+            context.allow_body(append, author, body)?;
             let body = app_data::kept(context.details.body(context.id, *message), body);
             edit(context, append, *message, body)?
         }

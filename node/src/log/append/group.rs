@@ -150,7 +150,7 @@ fn enter(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<NewEve
 
 fn grow(context: &mut CommandContext<'_, '_>, members: Vec<GroupMember>) -> Result<NewEvent, Refusal> {
     let count = context.conversation.member_count + members.len() as u64;
-    if context.conversation.requires_encryption() {
+    if context.requires_encryption() {
         encryption::allow_members(count)?;
     }
     if count > GROUP_MEMBERS_MAX {

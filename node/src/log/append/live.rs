@@ -69,7 +69,7 @@ fn append(
         return Ok(Decision::Known(Answer::Live));
     }
     allow_writing(conversation, call.user, call.authority)?;
-    conversation.allow_plain_text(call.user)?;
+    context.allow_plain_text(call.user)?;
     if part.if_last_message_no.is_some_and(|expected| expected != conversation.message_no) {
         return Err(Refusal::ConditionFailed { message_no: conversation.message_no });
     }

@@ -452,7 +452,7 @@ pub fn appended(record: &EventRecord) -> Appended {
             || record.target.is_some()
             || record.timer().is_some()
             || record.is_silent()
-            || record.is_on_behalf())
+            || !record.is_reading())
         .then(|| as_its_sender_sees_it(record)),
     }
 }

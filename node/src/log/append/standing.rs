@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use tertulia_shard_map::SessionId;
+use tertulia_shard_map::{Seq, SessionId};
 use tertulia_wire::cluster::{
-    Answer, Block, BlockChange, DeliverEntry, DeliverStanding, DeliverTyping, Mark, Marked, Recipient, Refusal,
+    Answer, Append, Block, BlockChange, DeliverEntry, DeliverStanding, DeliverTyping, Mark, Marked, Recipient, Refusal,
     Standing, Typing,
 };
 
@@ -57,6 +57,27 @@ pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<
         expiry::note(context, Cause::Reading);
     }
     Ok(Decision::Commit(Due::Answer(answer)))
+}
+
+/// Whether the append's event must leave messages unread, because they come after what its sender has seen. If so, the
+/// sender's read mark moves only to that position. Call it before the event is added.
+pub(super) fn keep_unread(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
+    let conversation = &*context.conversation;
+    let Some((seen, member)) = append.seen_seq().zip(conversation.member(append.sender)) else {
+        return append.terms.get().is_some_and(|terms| terms.imported_keeps_unread);
+    };
+    let seen = seen.min(conversation.last_seq);
+    if seen <= member.standing.read_seq {
+        return member.standing.read_message_no < conversation.message_no;
+    }
+    let seen_no = conversation.message_no_at(seen).or_else(|| context.details.position(context.id, seen));
+    if seen_no == Some(conversation.message_no) {
+        return false;
+    }
+    let (conversation, user) = (context.id, append.sender);
+    // The write does not depend on the mark, which fails without a change if its position was not looked up.
+    let _ = mark(context, &Mark { conversation, user, origin: None, delivered: seen, read: seen, cleared: Seq::ZERO });
+    true
 }
 
 pub(super) fn block(context: &mut CommandContext<'_, '_>, block: &Block) -> Result<Decision, Refusal> {

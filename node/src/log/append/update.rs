@@ -32,13 +32,10 @@ pub(super) fn decide(
         Kind::Direct(_) => allow_in_direct(context.conversation, append, change)?,
         Kind::Group { .. } => allow_in_group(context.conversation, append, change)?,
     }
-    match change.settings.as_ref().and_then(|settings| settings.encrypted) {
-        Some(true) => encryption::allow_members(context.conversation.member_count)?,
-        Some(false) if context.conversation.requires_encryption() => {
-            return Err(Refusal::NotAllowed("`encrypted` cannot be turned off".into()));
-        }
-        _ => {}
-    }
+    let new_settings = match &change.settings {
+        Some(settings) => encryption::checked(context, append, settings, context.conversation.member_count)?,
+        None => SettingsChange::default(),
+    };
     let opens = direct::open(context, append);
     let mut before = context.conversation.settings.value();
     // A message that has expired is no longer pinned. A client may not know that, and unpin it.
@@ -47,7 +44,7 @@ pub(super) fn decide(
             || context.details.target(context.id, pin.message_id).is_some_and(|it| !it.has_expired)
     });
     let mut settings = before.clone();
-    let mut changed = change.settings.as_ref().map(|it| it.apply(&mut settings)).unwrap_or_default();
+    let mut changed = new_settings.apply(&mut settings);
     if opens {
         changed.insert(0, OPENED);
     }
@@ -82,8 +79,8 @@ pub(super) fn decide(
 fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
     if append.authority == Authority::Member && change.needs_back_end() {
         return Err(Refusal::NotAllowed(
-            "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked` and \
-             `hidden_until_message`, and `encrypted` after a group's creation"
+            "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked`, \
+             `hidden_until_message` and `encryption`, and `encrypted` after a group's creation"
                 .into(),
         ));
     }
@@ -96,17 +93,20 @@ fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusa
 fn allow_in_direct(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
     let ConversationChange { name, settings, invite, withdraw, pin: _, unpin: _ } = change;
     let settings = settings.clone().unwrap_or_default();
-    let mut others = SettingsChange { custom: None, disappear_after_s: None, disappear_from: None, ..settings };
+    let mut others =
+        SettingsChange { custom: None, disappear_after_s: None, disappear_from: None, encryption_on: None, ..settings };
     // Only the app may set these in a direct conversation. With retention, one user could delete the other's messages.
     if append.authority == Authority::App {
         (others.retention_days, others.retention_messages) = (None, None);
         (others.r#type, others.closed, others.closed_reason) = (None, None, None);
         (others.title, others.picture_url, others.app_data) = (None, None, None);
-        (others.locked, others.hidden_until_message, others.encrypted) = (None, None, None);
+        (others.locked, others.hidden_until_message) = (None, None);
+        (others.encrypted, others.encryption) = (None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
         return Err(Refusal::NotAllowed(
-            "a direct conversation supports only pins, a timer, `custom` and the app's own settings".into(),
+            "a direct conversation supports only pins, a timer, `custom`, `encryption_on` and the app's own settings"
+                .into(),
         ));
     }
     if append.authority == Authority::Member && conversation.is_blocked() {
@@ -136,14 +136,15 @@ pub(super) fn begin(
     append: &Append,
     member_count: u64,
 ) -> Result<GroupBody, Refusal> {
-    let mut change = append.first_settings().cloned().unwrap_or_default();
+    let change = append.first_settings().cloned().unwrap_or_default();
     allow_settings(append, &SettingsChange { encrypted: None, ..change.clone() })?;
-    if change.encrypted == Some(true) {
-        if append.authority == Authority::Member && !context.config.users_require_encryption {
-            return Err(Refusal::NotAllowed("only the app's back end can require encryption".into()));
-        }
-        encryption::allow_members(member_count)?;
+    if change.encrypted == Some(true)
+        && append.authority == Authority::Member
+        && !context.config.users_require_encryption
+    {
+        return Err(Refusal::NotAllowed("only the app's back end can require encryption".into()));
     }
+    let mut change = encryption::checked(context, append, &change, member_count)?;
     change.history = change.history.or(append.terms.get().map(|terms| terms.default_history));
     let mut settings = context.conversation.settings.value();
     let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));

@@ -85,7 +85,7 @@ impl InboxWriter {
         if self.notify.is_on() && !event.is_imported {
             let item = Item { slot, user, conversation: event.conversation, seq: event.seq };
             if event.sender == user {
-                changes.facts.extend((!event.is_on_behalf).then_some(Fact::Seen(item)));
+                changes.facts.extend(event.is_reading.then_some(Fact::Seen(item)));
             } else if event.counts_as_message {
                 let (created_at_ms, trace) = (event.created_at_ms, event.trace);
                 changes.facts.push(Fact::Message { item, event: event.id, created_at_ms, trace });

@@ -15,10 +15,10 @@ pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$
 
 /// The fast path for a batch of only new messages, as most are. A unique index rejects duplicates.
 pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
-         temp_id, payload_hash, body, on_behalf) \
+         temp_id, payload_hash, body, on_behalf, keeps_unread) \
      SELECT e.* FROM check_fence($1, $2, $3, $4, $5, $6) fence, \
          unnest($7::int[], $8::uuid[], $9::bigint[], $10::uuid[], $11::bigint[], $12::smallint[], $13::uuid[], $14::bigint[], \
-             $15::text[], $16::bigint[], $17::bytea[], $18::bool[]) e";
+             $15::text[], $16::bigint[], $17::bytea[], $18::bool[], $19::bool[]) e";
 
 /// A conversation that is new, or whose name, settings, size or number of members changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,6 +64,7 @@ impl NewEvent {
         i16::from(self.record.is_on_behalf())
             + 2 * i16::from(self.record.is_silent())
             + 4 * i16::from(self.is_by_outsider)
+            + 8 * i16::from(self.record.keeps_unread())
     }
 }
 
@@ -267,7 +268,7 @@ impl LaneConnection {
         let (slots, epochs) = fence_columns(&batch.slots);
         let (node, incarnation) = self.store.writer_columns();
         let events = &batch.events;
-        let params: [&(dyn ToSql + Sync); 18] = [
+        let params: [&(dyn ToSql + Sync); 19] = [
             &node,
             &self.id.0,
             &incarnation,
@@ -286,6 +287,7 @@ impl LaneConnection {
             &collect(events, |e| e.payload_hash),
             &collect(events, |e| &e.record.body[..]),
             &collect(events, |e| e.record.is_on_behalf()),
+            &collect(events, |e| e.record.keeps_unread()),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
         self.run(&open.messages, &params).await

@@ -27,6 +27,7 @@ const CLAIM: &str = "SELECT * FROM claim_keys_for($1,$2,$3,$4,$5,$6, $7,$8,$9,$1
 const SEND: &str = "SELECT * FROM send_key_messages($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
 const ACKNOWLEDGE: &str = "SELECT * FROM acknowledge_key_messages($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 const PUT_BACKUPS: &str = "SELECT * FROM put_key_backups($1,$2,$3,$4,$5,$6, $7,$8,$9, $10,$11,$12,$13,$14,$15)";
+const UPDATE_BACKUPS: &str = "SELECT * FROM update_key_backups($1,$2,$3,$4,$5,$6, $7,$8,$9,$10, $11,$12,$13,$14)";
 const EMPTY_BACKUPS: &str = "SELECT * FROM empty_key_backups($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
 /// The most backup entries that one commit empties.
@@ -42,7 +43,7 @@ pub struct KeysKept {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyWriteRefused {
-    #[error("the id belongs to another device or to a removed one")]
+    #[error("the id belongs to another device or to a removed one, or the backup has another header")]
     Conflict,
     #[error("no such device")]
     NotFound,
@@ -70,6 +71,14 @@ struct Claim<'a> {
     devices: &'a [DeviceAddress],
     /// The devices that hand out their fallback key instead of a one-time key.
     spared: &'a [DeviceAddress],
+}
+
+/// A write to a backup that counts only if its header is `if_header`.
+struct BackupUpdate<'a> {
+    user: UserId,
+    if_header: &'a str,
+    header: Option<&'a str>,
+    entries: &'a [BackupEntry],
 }
 
 impl LaneConnection {
@@ -121,6 +130,10 @@ impl LaneConnection {
             Some((_, KeysWrite::PutBackupEntries { .. })) => {
                 let entries = each!(KeysWrite::PutBackupEntries { user, entries } => (*user, entries.as_slice()));
                 self.put_backups(slots, &[], &entries).await
+            }
+            Some((_, KeysWrite::UpdateBackup { .. })) => {
+                let updates = each!(KeysWrite::UpdateBackup { user, if_header, header, entries } => BackupUpdate { user: *user, if_header, header: header.as_deref(), entries });
+                self.update_backups(slots, &updates).await
             }
             Some((_, KeysWrite::EmptyBackup { .. })) => {
                 let emptied = each!(KeysWrite::EmptyBackup { user, after } => (*user, after.as_deref()));
@@ -297,6 +310,36 @@ impl LaneConnection {
             Ok(match row.try_get(0)? {
                 true => KeysKept::done(KeysWritten::PutBackupEntries),
                 false => KeysKept::refused(KeyWriteRefused::LimitReached(KeyLimit::BackupEntries)),
+            })
+        };
+        rows.iter().map(kept).collect()
+    }
+
+    async fn update_backups(
+        &mut self,
+        slots: &[(Slot, Epoch)],
+        updates: &[(Slot, BackupUpdate<'_>)],
+    ) -> Result<Vec<KeysKept>, StoreError> {
+        let numbered = (1_i64..).zip(updates);
+        let entries: Vec<(i64, &BackupEntry)> =
+            numbered.flat_map(|(number, it)| it.1.entries.iter().map(move |entry| (number, entry))).collect();
+        let entries_max = i64::try_from(BACKUP_ENTRIES_MAX).unwrap_or(i64::MAX);
+        let columns: [&(dyn ToSql + Sync); 8] = [
+            &collect(updates, |it| slot_column(it.0)),
+            &collect(updates, |it| user_column(it.1.user)),
+            &collect(updates, |it| it.1.if_header),
+            &collect(updates, |it| it.1.header),
+            &collect(&entries, |it| it.0),
+            &collect(&entries, |it| it.1.id.as_str()),
+            &collect(&entries, |it| it.1.body.as_str()),
+            &entries_max,
+        ];
+        let rows = self.fenced(UPDATE_BACKUPS, slots, &columns).await?;
+        let kept = |row: &Row| {
+            Ok(match row.try_get::<_, i16>(0)? {
+                0 => KeysKept::done(KeysWritten::UpdateBackup),
+                1 => KeysKept::refused(KeyWriteRefused::Conflict),
+                _ => KeysKept::refused(KeyWriteRefused::LimitReached(KeyLimit::BackupEntries)),
             })
         };
         rows.iter().map(kept).collect()

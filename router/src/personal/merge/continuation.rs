@@ -4,11 +4,14 @@ use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, UserId};
 use tertulia_wire::{
     client::SettingsChange,
-    cluster::{ConversationRead, ConversationRecord, OpenDirect, Reader, Refusal},
+    cluster::{Action, Append, ConversationRead, ConversationRecord, OpenDirect, Reader, Refusal, server_temp_id},
 };
 
 use super::{Merge, conversations::found};
-use crate::personal::erase::APP;
+use crate::personal::erase::{APP, as_app};
+
+/// The `closed_reason` of a conversation that is opened only to be deleted.
+const BEING_MERGED: &str = "An account is being merged.";
 
 impl Merge<'_> {
     /// Reads a direct conversation. `None` if it was deleted, or exists only to hold a block.
@@ -29,6 +32,8 @@ impl Merge<'_> {
             locked: was.locked.then_some(true),
             hidden_until_message: was.hidden_until_message.then_some(true),
             encrypted: was.encrypted.then_some(true),
+            encryption: Some(was.encryption).filter(|policy| !policy.is_unset()),
+            encryption_on: was.encryption_on.then_some(true),
             ..SettingsChange::default()
         };
         let has_apps_settings = was.closed || !was.r#type.is_empty() || !given.is_empty();
@@ -51,11 +56,7 @@ impl Merge<'_> {
         while users[0] != users[1] {
             let opening = OpenDirect::new(DirectPair::new(users[0], users[1]), was.key.clone(), settings.clone());
             let append = OpenDirect { only_if_new: true, ..opening }.into_append(rand::random());
-            if let Err(error) = self.ask(Key::Conversation(append.conversation), append).await
-                && !matches!(error.downcast_ref(), Some(Refusal::NoChange(_)))
-            {
-                return Err(error);
-            }
+            self.append_unless_done(append).await?;
             let before = users;
             for user in &mut users {
                 *user = context.calls.profile_fields(*user).await?.merged_into.unwrap_or(*user);
@@ -63,6 +64,37 @@ impl Merge<'_> {
             if users == before {
                 break;
             }
+        }
+        Ok(())
+    }
+
+    /// Continues a deleted conversation that required encryption. Its continuation is opened with that setting and then
+    /// deleted, so that it has the setting if it begins. It is closed meanwhile, so the deletion takes no message.
+    pub(super) async fn continue_as_deleted(&self, peer: UserId) -> anyhow::Result<()> {
+        let settings = SettingsChange {
+            encrypted: Some(true),
+            closed: Some(true),
+            closed_reason: Some(BEING_MERGED.to_owned()),
+            hidden_until_message: Some(true),
+            ..SettingsChange::default()
+        };
+        let opening = OpenDirect::new(DirectPair::new(self.into, peer), None, settings);
+        let append = OpenDirect { only_if_new: true, ..opening }.into_append(rand::random());
+        let conversation = append.conversation;
+        self.append_unless_done(append).await?;
+        // An earlier attempt may have opened it.
+        if self.direct(conversation).await?.is_some_and(|it| it.settings.value().closed_reason == BEING_MERGED) {
+            let temp_id = server_temp_id(format_args!("merged:{:016x}", rand::random::<u64>()));
+            self.append_unless_done(as_app(conversation, APP, temp_id, Action::DeleteConversation)).await?;
+        }
+        Ok(())
+    }
+
+    async fn append_unless_done(&self, append: Append) -> anyhow::Result<()> {
+        if let Err(error) = self.ask(Key::Conversation(append.conversation), append).await
+            && !matches!(error.downcast_ref(), Some(Refusal::NoChange(_)))
+        {
+            return Err(error);
         }
         Ok(())
     }

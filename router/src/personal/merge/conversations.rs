@@ -59,6 +59,9 @@ impl Merge<'_> {
                     self.carry_bars(plain, None).await?;
                 }
                 self.open_continuation(&record, peer.user).await?;
+            } else if own.must_encrypt && conversation == DirectPair::new(from, peer.user).conversation_id() {
+                // A deleted conversation's key is not kept, so only one without a key has a known continuation.
+                self.continue_as_deleted(peer.user).await?;
             }
         }
         let blocks_carried = parties.iter().filter(|it| it.blocks_peer).map(|it| it.user).collect();

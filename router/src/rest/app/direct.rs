@@ -55,6 +55,9 @@ pub async fn open_direct_as_app(
     if opening.settings.get().is_some_and(|change| scopes::sets_app_data(opening.conversation(), change)) {
         app.require_app_data()?;
     }
+    if let Some(change) = opening.settings.get() {
+        app.allow_encryption_settings(change)?;
+    }
     let (ask, append) = (app.ask(), opening.into_append(rand::random()));
     let conversation_id = append.conversation;
     app.concerns(conversation_id);

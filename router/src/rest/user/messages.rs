@@ -8,7 +8,7 @@ use crate::rest::{
     bodies::{NewMessage, NewReaction, Watermark},
     caller::AsUser,
     extract::{Body, Path, Query},
-    params::{ConversationPath, HistoryParams, MessagePath, OnceParams, UserPath},
+    params::{ConversationPath, DeletionParams, HistoryParams, MessagePath, UserPath},
 };
 
 /// Read the history
@@ -76,18 +76,18 @@ pub async fn edit_message(
 /// Permanently removes the content for everyone. The message keeps its `seq`. You can delete your own messages; admins
 /// can delete anyone's.
 #[utoipa::path(delete, path = "/v1/conversations/{conversation_id}/messages/{message_id}", tag = "Messages",
-    params(MessagePath, OnceParams), responses((status = 200, description = "The event", body = Ack)))]
+    params(MessagePath, DeletionParams), responses((status = 200, description = "The event", body = Ack)))]
 pub async fn delete_message(
     user: AsUser,
     Path(path): Path<MessagePath>,
-    Query(OnceParams { temp_id }): Query<OnceParams>,
+    Query(DeletionParams { temp_id, seen_seq }): Query<DeletionParams>,
 ) -> Result<Json<Ack>, Problem> {
-    user.command(deletion(path, temp_id)).await.map(Json)
+    user.command(deletion(path, temp_id).with_seen_seq(seen_seq)).await.map(Json)
 }
 
 pub fn deletion(path: MessagePath, temp_id: String) -> Command {
     let MessagePath { conversation_id, message_id } = path;
-    Command::Delete(DeleteMessage { conversation_id, message_id, temp_id })
+    Command::Delete(DeleteMessage::new(conversation_id, message_id, temp_id))
 }
 
 /// React to a message

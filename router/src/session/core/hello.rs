@@ -2,8 +2,8 @@
 
 use tertulia_wire::{
     client::{
-        ClientInfo, ClientVersion, CloseCode, Command, CommandId, ErrorCode, ErrorReply, Format, Hello, Reply,
-        SessionLimits, Welcome, encode_commands,
+        ClientInfo, ClientVersion, CloseCode, Command, CommandId, EncryptionPolicy, ErrorCode, ErrorReply, Format,
+        Hello, Reply, SessionLimits, Welcome, encode_commands,
     },
     cluster::{Answer, Attached, Refusal, SessionDetails},
     limits,
@@ -149,6 +149,7 @@ impl Core {
         let mut user = profile(attached.profile, identity.user);
         user.name = user.name.or_else(|| identity.name.clone());
         let conversations = self.shared.moderation.conversations();
+        let is_never_encrypted = conversations.encryption == EncryptionPolicy::Never;
         let welcome = Welcome {
             user,
             session_id: self.id,
@@ -160,7 +161,8 @@ impl Core {
             uploads: self.shared.attachments.as_ref().map(crate::attachments::Attachments::rules),
             users_open_direct: (!conversations.users_open_direct).then_some(false),
             users_create_groups: (!conversations.users_create_groups).then_some(false),
-            users_require_encryption: (!conversations.users_require_encryption).then_some(false),
+            users_require_encryption: (!conversations.users_require_encryption || is_never_encrypted).then_some(false),
+            encryption: Some(conversations.encryption).filter(|policy| !policy.is_unset()),
             token_expires_in_ms: Some(identity.expires_in_ms(now.unix_ms)),
             limits: SessionLimits {
                 frame_bytes: limits::CLIENT_FRAME_BYTES as u64,

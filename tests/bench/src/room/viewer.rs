@@ -33,12 +33,8 @@ pub async fn watch(mut session: Session, visit: Visit, turn: f64, seen: &RefCell
     let mut ticks = interval_at(Instant::now() + Duration::from_secs(visit.seconds).mul_f64(turn), LARGE_READ_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut join = Some(JoinConversation { conversation_id, temp_id: "join".to_owned(), code: None });
-    let mut reaction = rand::random_ratio(1, REACTING).then(|| ReactToMessage {
-        conversation_id,
-        message_id: visit.first,
-        temp_id: "react".to_owned(),
-        emoji: "👍".to_owned(),
-        change: ReactionChange::Add,
+    let mut reaction = rand::random_ratio(1, REACTING).then(|| {
+        ReactToMessage::new(conversation_id, visit.first, "react".to_owned(), "👍".to_owned(), ReactionChange::Add)
     });
     let (mut unread, mut has_end) = (None, false);
     loop {

@@ -13,15 +13,15 @@ use tertulia_wire::client::{KeysWaiting, Push};
 
 /// A device of a user, which asks by REST.
 #[derive(Clone)]
-struct Phone {
+pub struct Phone {
     cluster: Arc<Cluster>,
-    login: Login,
+    pub login: Login,
     router: u32,
-    device: String,
+    pub device: String,
 }
 
 impl Phone {
-    async fn new(cluster: &Arc<Cluster>, name: &str, router: u32, number: u128) -> Self {
+    pub async fn new(cluster: &Arc<Cluster>, name: &str, router: u32, number: u128) -> Self {
         let (cluster, login) = (cluster.clone(), cluster.login(name).await);
         Self { cluster, login, router, device: KeyDeviceId::from_u128(number).to_string() }
     }
@@ -34,7 +34,7 @@ impl Phone {
     }
 
     /// Until it is not an error that passes.
-    async fn ask(&self, method: &str, path: &str, body: Option<Value>) -> Value {
+    pub async fn ask(&self, method: &str, path: &str, body: Option<Value>) -> Value {
         let (status, answer) = eventually("an answer", async || {
             let (status, answer) = self.rest(method, path, body.clone()).await;
             (answer["retryable"] != true).then_some((status, answer))
@@ -44,21 +44,21 @@ impl Phone {
         answer
     }
 
-    async fn refused(&self, method: &str, path: &str, body: Option<Value>) -> (u16, String) {
+    pub async fn refused(&self, method: &str, path: &str, body: Option<Value>) -> (u16, String) {
         let (status, answer) = self.rest(method, path, body).await;
         (status, answer["code"].as_str().unwrap_or_else(|| panic!("{method} {path}: {status} {answer}")).to_owned())
     }
 
-    fn path(&self) -> String {
+    pub fn path(&self) -> String {
         format!("/v1/keys/devices/{}", self.device)
     }
 
-    async fn put(&self, one_time_keys: &[&str], fallback: Option<&str>) -> u64 {
+    pub async fn put(&self, one_time_keys: &[&str], fallback: Option<&str>) -> u64 {
         let answer = self.ask("PUT", &self.path(), Some(self.upload(one_time_keys, fallback))).await;
         answer["one_time_keys"].as_u64().unwrap()
     }
 
-    fn upload(&self, one_time_keys: &[&str], fallback: Option<&str>) -> Value {
+    pub fn upload(&self, one_time_keys: &[&str], fallback: Option<&str>) -> Value {
         let key = |id: &&str| json!({ "key_id": id, "key": format!("key {id}"), "signature": format!("signed {id}") });
         let one_time_keys: Vec<Value> = one_time_keys.iter().map(key).collect();
         let name = &self.login.name;
@@ -82,21 +82,21 @@ impl Phone {
         answer["keys"].as_array().unwrap().iter().map(key).collect()
     }
 
-    fn message(&self, id: u128, to: &Self) -> Value {
+    pub fn message(&self, id: u128, to: &Self) -> Value {
         json!({
             "id": KeyDeviceId::from_u128(id).to_string(), "user_id": to.login.user, "device_id": to.device,
             "sender_device_id": self.device, "body": format!("sealed {id}"),
         })
     }
 
-    async fn send(&self, messages: &[Value]) -> Vec<String> {
+    pub async fn send(&self, messages: &[Value]) -> Vec<String> {
         let answer = self.ask("POST", "/v1/keys/messages", Some(json!({ "messages": messages }))).await;
         let status = |result: &Value| result["status"].as_str().unwrap().to_owned();
         answer["results"].as_array().unwrap().iter().map(status).collect()
     }
 
     /// All of it, page by page.
-    async fn waiting(&self) -> Vec<(u64, String)> {
+    pub async fn waiting(&self) -> Vec<(u64, String)> {
         let mut found = Vec::new();
         loop {
             let after = found.last().map_or(0, |(position, _)| *position);

@@ -176,10 +176,11 @@ async fn scripts_encrypt_compare_numbers_and_restore() {
     })
     .await;
 
-    // A device that ana had not heard of when she wrote gets the key from her later: then it prints the message again.
-    json(script_of_device(&cluster, "bruno", "laptop", &["list", "--json"])).await;
+    // A device whose key was lost on the way gets it from her later: then it prints the message again.
+    json(script_of_device(&cluster, "bruno", "laptop", &["keys", "show", "ana", "--json"])).await;
     let sent = run(script(&cluster, "ana", &["send", "--to", "bruno", "canary-in-the-dark, three"])).await;
     assert!(sent.status.success(), "{}", String::from_utf8_lossy(&sent.stderr));
+    cluster.sql(1).await.batch_execute("DELETE FROM key_message").await.unwrap();
     let printed = cluster.folder().join("followed");
     let mut follow = script_of_device(&cluster, "bruno", "laptop", &["tail", "--json", "--follow"]);
     let mut following = follow.stdout(File::create(&printed).unwrap()).spawn().unwrap();

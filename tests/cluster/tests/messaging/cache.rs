@@ -107,14 +107,12 @@ fn edit(event: &Event, temp_id: &str, content: &str) -> Command {
 
 fn delete(event: &Event, temp_id: &str) -> Command {
     let (conversation_id, message_id) = (event.conversation_id, event.id);
-    Command::Delete(DeleteMessage { conversation_id, message_id, temp_id: temp_id.into() })
+    Command::Delete(DeleteMessage::new(conversation_id, message_id, temp_id.into()))
 }
 
 fn react(event: &Event, temp_id: &str, change: ReactionChange) -> Command {
     let (conversation_id, message_id) = (event.conversation_id, event.id);
-    Command::React(ReactToMessage {
-        conversation_id, message_id, temp_id: temp_id.into(), emoji: "👍".into(), change
-    })
+    Command::React(ReactToMessage::new(conversation_id, message_id, temp_id.into(), "👍".into(), change))
 }
 
 fn members(conversation_id: ConversationId, temp_id: &str, user: UserId) -> MembersChange {

@@ -40,17 +40,11 @@ fn edit(message: &Held, temp_id: String) -> Command {
 }
 
 fn delete(message: &Held, temp_id: String) -> Command {
-    Command::Delete(DeleteMessage { conversation_id: message.conversation_id, message_id: message.id, temp_id })
+    Command::Delete(DeleteMessage::new(message.conversation_id, message.id, temp_id))
 }
 
 fn react(message: &Held, temp_id: String, emoji: &str, change: ReactionChange) -> Command {
-    Command::React(ReactToMessage {
-        conversation_id: message.conversation_id,
-        message_id: message.id,
-        temp_id,
-        emoji: emoji.into(),
-        change,
-    })
+    Command::React(ReactToMessage::new(message.conversation_id, message.id, temp_id, emoji.into(), change))
 }
 
 /// Something about a message, or a new one where there is none yet.

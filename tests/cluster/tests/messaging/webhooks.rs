@@ -172,11 +172,7 @@ async fn a_receiver_in_trouble_gets_all_of_it_later_but_for_what_is_deleted(
     stage.receiver.answer(Answer::Later(Duration::from_secs(1)));
     let deleted = ana.send(UserId::from_u128(1), "deleted", "oh no").await;
     eventually("an attempt", async || (stage.receiver.attempts(&id(&deleted)) > 0).then_some(())).await;
-    let delete = DeleteMessage {
-        conversation_id: deleted.conversation_id,
-        message_id: deleted.id,
-        temp_id: "delete".to_owned(),
-    };
+    let delete = DeleteMessage::new(deleted.conversation_id, deleted.id, "delete".to_owned());
     assert!(matches!(ana.call(Command::Delete(delete)).await, Reply::Ack(_)));
 
     let (mut expected, mut hanging) = (BTreeSet::new(), BTreeSet::new());

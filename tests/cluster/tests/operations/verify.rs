@@ -82,11 +82,11 @@ impl Scene {
             [("r1", ReactionChange::Add), ("r2", ReactionChange::Remove), ("r3", ReactionChange::Add)]
         {
             let (temp_id, emoji) = (temp_id.into(), "👍".into());
-            bea.make(Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change })).await;
+            bea.make(Command::React(ReactToMessage::new(conversation_id, message_id, temp_id, emoji, change))).await;
         }
         let (conversation_id, message_id) = about(4);
         ana.make(Command::Edit(EditMessage::plain(conversation_id, message_id, "e2".into(), "edited".into()))).await;
-        ana.make(Command::Delete(DeleteMessage { conversation_id, message_id, temp_id: "d".into() })).await;
+        ana.make(Command::Delete(DeleteMessage::new(conversation_id, message_id, "d".into()))).await;
         ana.send(users[0], "n", "a note to myself").await;
 
         let group = ana.create("g", "the four", &[users[1], users[2]]).await.conversation_id;

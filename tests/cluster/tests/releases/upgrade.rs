@@ -113,9 +113,9 @@ impl Friends {
         let [kept, deleted] = ["kept", "deleted"].map(|what| held(&self.ana, group, &named(what)).id);
         self.ana.say(Command::Edit(EditMessage::plain(group, kept, named("edit"), named("edited"))));
         let (conversation_id, message_id, temp_id) = (group, deleted, named("delete"));
-        self.ana.say(Command::Delete(DeleteMessage { conversation_id, message_id, temp_id }));
+        self.ana.say(Command::Delete(DeleteMessage::new(conversation_id, message_id, temp_id)));
         let (message_id, temp_id, emoji, change) = (kept, named("react"), "👍".into(), ReactionChange::Add);
-        self.bea.say(Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change }));
+        self.bea.say(Command::React(ReactToMessage::new(conversation_id, message_id, temp_id, emoji, change)));
         self.ana.catch_up().await;
         self.bea.catch_up().await;
 

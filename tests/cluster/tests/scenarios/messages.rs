@@ -3,6 +3,7 @@
 use tertulia_shard_map::{DirectPair, Seq};
 use tertulia_test_support::{
     actor::{Actor, message_in},
+    becomes,
     client::message,
 };
 use tertulia_wire::{
@@ -21,12 +22,12 @@ pub fn edit(event: &Event, temp_id: &str, content: &str) -> Command {
 
 pub fn delete(event: &Event, temp_id: &str) -> Command {
     let (conversation_id, message_id) = (event.conversation_id, event.id);
-    Command::Delete(DeleteMessage { conversation_id, message_id, temp_id: temp_id.into() })
+    Command::Delete(DeleteMessage::new(conversation_id, message_id, temp_id.into()))
 }
 
 pub fn react(event: &Event, temp_id: &str, emoji: &str, change: ReactionChange) -> Command {
     let (conversation_id, message_id) = (event.conversation_id, event.id);
-    Command::React(ReactToMessage { conversation_id, message_id, temp_id: temp_id.into(), emoji: emoji.into(), change })
+    Command::React(ReactToMessage::new(conversation_id, message_id, temp_id.into(), emoji.into(), change))
 }
 
 /// The message as the history has it now.
@@ -191,6 +192,30 @@ pub async fn placeholders_travel_beside_attachments_and_a_retry_may_drop_them(st
     assert_eq!(stored(&mut bea, &sent).await.placeholders, [None, Some("cd==".to_owned())]);
     ana.make(delete(&sent, "d")).await;
     assert!(bea.history(sent.conversation_id).await.iter().all(|event| event.placeholders.is_empty()));
+}
+
+pub async fn a_write_marks_nothing_as_read_beyond_what_was_seen(stage: &Stage<'_>) {
+    let (mut ana, mut bea) = stage.two().await;
+    let own = bea.send(ana.user(), "own", "where are you?").await;
+    let (chat, seen) = (own.conversation_id, ana.send(bea.user(), "1", "at home").await);
+    ana.send(bea.user(), "2", "no, at work").await;
+    let last = ana.send(bea.user(), "3", "do not come").await;
+
+    let answer = Command::Send(message_in(chat, "answer", "on my way"));
+    let reaction = react(&seen, "reaction", "👍", ReactionChange::Add);
+    for command in [answer.clone(), reaction, edit(&own, "edit", "where?"), delete(&own, "deletion")] {
+        let event = bea.make(command.with_seen_seq(Some(seen.seq))).await;
+        assert!(event.keeps_unread, "{event:?}");
+        let row = async || bea.row(chat).await.map(|it| (it.last_seq, it.read_seq, it.unread));
+        becomes("the row", Some((event.seq, seen.seq, 2_u64)), row).await;
+    }
+    let retry = bea.make(answer.with_seen_seq(Some(last.seq))).await;
+    assert_eq!((retry.seq, retry.keeps_unread), (last.seq.next(), true));
+
+    let caught_up = bea.make(Command::Send(message_in(chat, "ok", "ok")).with_seen_seq(Some(retry.seq))).await;
+    assert!(!caught_up.keeps_unread);
+    let row = async || bea.row(chat).await.map(|it| (it.read_seq, it.unread));
+    becomes("the row", Some((caught_up.seq, 0_u64)), row).await;
 }
 
 pub async fn encrypted_content_is_relayed_as_it_came(stage: &Stage<'_>) {

@@ -14,6 +14,11 @@ const DAY_MS: i64 = 86_400_000;
 impl Driver<'_> {
     /// `None` for a step that is no request.
     pub(super) fn request(&self, step: &Step) -> Option<Request> {
+        let Request(name, fields) = self.request_of_action(step)?;
+        Some(Request(name, with(fields, json!({ "seen_seq": step.seen.map(|no| &self.names.seqs[&no]) }))))
+    }
+
+    fn request_of_action(&self, step: &Step) -> Option<Request> {
         let (canary, temp_id) = (self.names.text(step.no), self.names.temp_id(step.no));
         let once = |name, fields| Request(name, with(json!({ "temp_id": temp_id }), fields));
         let users = |users: &[User]| json!({ "user_ids": users.iter().map(|it| self.id(*it)).collect::<Vec<_>>() });

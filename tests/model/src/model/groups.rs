@@ -23,9 +23,10 @@ impl Model {
         self.enter(Actor { is_backend: false, ..actor }, chat).and(defined(actor.user != User::App))
     }
 
-    /// The same for a step that appends an event, by which its sender has read all before it.
+    /// The same for a step that appends an event, by which its sender has usually read all before it.
     pub(super) fn append(&mut self, actor: Actor, chat: Chat) -> Option<Role> {
-        if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user).filter(|_| !actor.is_on_behalf) {
+        let is_reading = !actor.is_on_behalf && !self.keeps_unread;
+        if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user).filter(|_| is_reading) {
             member.read = self.now;
         }
         let is_bound = !actor.is_backend && self.member(chat, actor.user).is_some();

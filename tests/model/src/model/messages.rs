@@ -128,6 +128,7 @@ impl Model {
             is_deleted: false,
             is_silent,
             has_expired: false,
+            keeps_unread: self.keeps_unread,
         };
         self.messages.insert(writing.body.text, message);
         Some(())
@@ -222,6 +223,29 @@ impl Model {
             (member.read, member.marked) = (member.read.max(at), member.marked.max(at));
         }
         Some(())
+    }
+
+    /// The conversation of a write that can say how far its sender has seen.
+    pub fn chat_written(&self, action: &Action) -> Option<Chat> {
+        match action {
+            Action::Send(chat, _) => Some(*chat),
+            Action::Edit(no, _) | Action::Delete(no) | Action::React(no) | Action::Unreact(no, _) => {
+                self.messages.get(no).map(|it| it.chat)
+            }
+            _ => None,
+        }
+    }
+
+    /// A write whose sender has seen up to this message. If later ones exist, it counts as `dm:read` of that one.
+    pub(super) fn see(&mut self, actor: Actor, action: &Action, no: No) -> Option<()> {
+        let chat = self.messages.get(&no).filter(|it| it.at == no && self.shows(actor.user, it))?.chat;
+        defined(!actor.is_backend && self.chat_written(action) == Some(chat))?;
+        let has_later = |at: No| self.messages_in(chat).any(|(_, it)| it.at > at && !it.is_shadowed && !it.is_silent);
+        let keeps_unread = has_later(no);
+        // The manual does not say which counts if the user has read more than the request says.
+        defined(keeps_unread == has_later(no.max(self.member(chat, actor.user)?.read)))?;
+        self.keeps_unread = keeps_unread;
+        if keeps_unread { self.read(actor, no) } else { Some(()) }
     }
 
     pub(super) fn draft(&mut self, actor: Actor, chat: Chat) -> Option<()> {

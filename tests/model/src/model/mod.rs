@@ -57,6 +57,8 @@ pub struct Model {
     recounted: BTreeSet<Chat>,
     live: Option<Live>,
     now: No,
+    /// Whether this step's sender has not seen all messages.
+    keeps_unread: bool,
     /// The last `Wait`.
     waited_at: No,
     objections: Objections,
@@ -82,10 +84,13 @@ impl Model {
     pub fn after(&self, step: &Step) -> Option<(Self, Objections)> {
         let is_backend = step.via == Via::Backend;
         let actor = Actor { user: step.by, is_backend, is_on_behalf: is_backend };
-        let mut refused = Self { now: step.no, live: None, ..self.clone() };
+        let mut refused = Self { now: step.no, live: None, keeps_unread: false, ..self.clone() };
         refused.begin(actor, &step.action)?;
         let mut done = refused.clone();
         done.authenticate(actor)?;
+        if let Some(seen) = step.seen {
+            done.see(actor, &step.action, seen)?;
+        }
         done.perform(actor, &step.action)?;
         done.repeatable.extend(step.action.is_repeatable().then_some(step.no));
         let objections = std::mem::take(&mut done.objections);

@@ -80,7 +80,7 @@ pub struct Member {
     pub since: No,
     /// By `dm:read` or by writing.
     pub read: No,
-    /// By `dm:read` alone.
+    /// By `dm:read`, or by the `seen_seq` of a write that keeps messages unread.
     pub marked: No,
     pub reads_all: bool,
 }
@@ -123,6 +123,8 @@ pub struct Message {
     pub is_silent: bool,
     /// By a timer, by retention, or with its conversation.
     pub has_expired: bool,
+    /// Its sender had not seen all earlier messages.
+    pub keeps_unread: bool,
 }
 
 impl Message {

@@ -236,7 +236,7 @@ impl Model {
         let (own, others): (Vec<_>, Vec<_>) = replies.partition(|it| it.actor.user == reader);
         let message = &self.messages[&first];
         let has_begun = message.actor.user == reader && self.may_read(reader, message) && !message.has_expired;
-        let read = own.iter().filter(|it| !it.actor.is_on_behalf).map(|it| it.at).max();
+        let read = own.iter().filter(|it| !it.actor.is_on_behalf && !it.keeps_unread).map(|it| it.at).max();
         let unread = others.iter().filter(|it| !it.is_silent && Some(it.at) > read).count() as u64;
         (!own.is_empty() || has_begun && !others.is_empty()).then_some(Fact::Thread { first, unread })
     }

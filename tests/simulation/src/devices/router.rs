@@ -95,6 +95,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         level: None,
         uploads: None,
         users_require_encryption: None,
+        encryption: None,
         user: Profile::bare(user),
         session_id: SessionId::from_u128(1),
         rev,

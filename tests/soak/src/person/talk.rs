@@ -142,10 +142,10 @@ impl Talk {
                 let content = self.world.text(self.me, number);
                 Command::Edit(EditMessage::plain(conversation_id, message_id, temp_id, content))
             }
-            What::Delete => Command::Delete(DeleteMessage { conversation_id, message_id, temp_id }),
+            What::Delete => Command::Delete(DeleteMessage::new(conversation_id, message_id, temp_id)),
             What::React => {
                 let (emoji, change) = (EMOJI[number % EMOJI.len()].to_owned(), ReactionChange::Add);
-                Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change })
+                Command::React(ReactToMessage::new(conversation_id, message_id, temp_id, emoji, change))
             }
             What::Message => {
                 let content = Some(self.world.text(self.me, number));

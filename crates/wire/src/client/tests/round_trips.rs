@@ -91,6 +91,8 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             uploads: None,
             #[cfg(feature = "v0_4")]
             users_require_encryption: None,
+            #[cfg(feature = "v0_5")]
+            encryption: None,
             user,
             session_id: SessionId::from_u128(session),
             rev: Rev::new(rev),

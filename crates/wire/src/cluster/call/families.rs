@@ -116,6 +116,10 @@ pub mod keys {
                 spared: Vec<DeviceAddress>,
             } -> KeysWritten::Claim(Vec<ClaimedKey>)
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
+            /// Stores a header or entries, if the backup's header is `if_header`. That is empty for no backup.
+            UpdateBackup { user: UserId, if_header: String, header: Option<String>, entries: Vec<BackupEntry> }
+                -> KeysWritten::UpdateBackup
+                => { from: ROUTERS, level: RECOVERY_DEVICES, rate: None, users: [] }
         }
     }
 }

@@ -74,8 +74,10 @@ impl<'a> Names<'a> {
     }
 
     fn append(&mut self, entry: &ImportEntry, key: &ImportKey, action: &ImportAction) -> Append {
-        let ImportedEventFields { clears: _, timer, on_behalf, silent } = entry.fields.value();
-        let (mut terms, mut peer) = (Terms { imported_timer: timer, on_behalf, silent, ..Terms::default() }, None);
+        let ImportedEventFields { clears: _, timer, on_behalf, silent, keeps_unread } = entry.fields.value();
+        let mut terms =
+            Terms { imported_timer: timer, imported_keeps_unread: keeps_unread, on_behalf, silent, ..Terms::default() };
+        let mut peer = None;
         let action = match action {
             ImportAction::Message { content, direct_peer, thread } => {
                 (terms.mentions_all, peer) = (content.mentions_all, *direct_peer);

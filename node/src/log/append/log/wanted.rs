@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use tertulia_shard_map::{ConversationId, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, Role,
     cluster::{Action, Append},
@@ -41,6 +41,11 @@ impl Log {
                 Request::Append(append) => {
                     if let Action::HandOver(it) = &append.action {
                         position(it.read);
+                    }
+                    let is_unmarked =
+                        |seen: &Seq| conversation.member(append.sender).is_none_or(|it| it.standing.read_seq < *seen);
+                    if let Some(seen) = append.seen_seq().filter(is_unmarked) {
+                        position(seen);
                     }
                     if !conversation.is_complete() {
                         concerned(conversation, append).into_iter().for_each(member);

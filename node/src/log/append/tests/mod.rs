@@ -1,6 +1,7 @@
 //! Tests of a lane's decisions. There is no store: each test supplies the results of look-ups.
 
 mod direct;
+mod encryption;
 mod groups;
 mod hand_overs;
 mod live;

@@ -197,3 +197,30 @@ fn a_stored_block_counts() {
     lane.log.load(SLOT, stored);
     assert_eq!(lane.refusal(send(ANA, BEA, "m", "hello?")), Refusal::Blocked);
 }
+
+fn having_seen(seq: u64, append: Append) -> Append {
+    let terms = tertulia_wire::cluster::Terms { seen_seq: Some(Seq::new(seq)), ..Default::default() };
+    Append { terms: tertulia_wire::Open::new(terms), ..append }
+}
+
+/// Whether the append's event keeps messages unread, and the read marks that are written with it.
+fn reading_of(lane: &mut Lane, append: Append) -> (bool, Vec<u64>) {
+    let batch = lane.append(append).1.batch;
+    (batch.events[0].record.keeps_unread(), batch.standings.iter().map(|it| it.standing.read_seq.get()).collect())
+}
+
+#[test]
+fn a_write_marks_as_read_only_what_its_sender_has_seen() {
+    let mut lane = Lane::new();
+    for text in ["one", "two", "three"] {
+        lane.made(send(ANA, BEA, text, text));
+    }
+    let answer = |temp_id: &str| send(BEA, ANA, temp_id, "on my way");
+    assert_eq!(reading_of(&mut lane, having_seen(1, answer("a"))), (true, vec![1]));
+    assert_eq!(reading_of(&mut lane, having_seen(0, answer("b"))), (true, vec![]));
+    known(&lane.append(having_seen(3, answer("a"))).0);
+    let by_app = Append { authority: Authority::App, ..having_seen(2, answer("c")) };
+    assert_eq!(reading_of(&mut lane, by_app), (false, vec![]), "the back end has seen nothing");
+    assert_eq!(reading_of(&mut lane, having_seen(6, answer("d"))), (false, vec![]));
+    assert_eq!(reading_of(&mut lane, having_seen(99, answer("e"))), (false, vec![]));
+}

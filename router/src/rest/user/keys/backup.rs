@@ -9,6 +9,7 @@ use tertulia_wire::{
 };
 use utoipa::ToSchema;
 
+use super::with_detail_for;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
@@ -23,6 +24,9 @@ use crate::rest::{
 pub struct BackupHeader {
     #[schema(schema_with = schemas::backup_body)]
     body: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(schema_with = schemas::backup_condition)]
+    if_header: Option<String>,
 }
 
 /// Entries to add or replace.
@@ -31,6 +35,8 @@ pub struct BackupHeader {
 pub struct NewBackupEntries {
     #[schema(min_items = 1, max_items = 100)]
     entries: Vec<BackupEntry>,
+    #[schema(schema_with = schemas::backup_condition)]
+    if_header: Option<String>,
 }
 
 /// A page of the backup, ordered by id.
@@ -56,22 +62,30 @@ pub struct BackupEntry {
 pub async fn get_backup(user: AsUser) -> Result<Json<BackupHeader>, Problem> {
     let body = user.ask().read_keys(user.id(), call::keys::BackupHeader { user: user.id() }).await?;
     let body = body.ok_or_else(|| Problem::new(ErrorCode::NotFound, "there is no backup"))?;
-    Ok(Json(BackupHeader { body }))
+    Ok(Json(BackupHeader { body, if_header: None }))
 }
 
 /// Put the backup's header
+///
+/// The recovery device of the header that it replaces is removed, with its queued messages.
 #[utoipa::path(put, path = "/v1/keys/backup", tag = "Keys", request_body = BackupHeader,
     responses((status = 204, description = "Stored")))]
 pub async fn put_backup(user: AsUser, Body(body): Body<BackupHeader>) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
-    ask.write_keys(user.id(), call::keys::PutBackupHeader { user: user.id(), body: body.body }).await?;
+    let (user, BackupHeader { body, if_header }) = (user.id(), body);
+    if let Some(if_header) = if_header {
+        let update = call::keys::UpdateBackup { user, if_header, header: Some(body), entries: Vec::new() };
+        ask.write_keys(user, update).await.map_err(another_header)?;
+    } else {
+        ask.write_keys(user, call::keys::PutBackupHeader { user, body }).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Empty the backup
 ///
-/// Deletes the header and all entries. Retry if there is no response, because some entries may remain.
+/// Deletes the header, all entries and the recovery device. Retry if there is no response, because some entries may remain.
 #[utoipa::path(delete, path = "/v1/keys/backup", tag = "Keys",
     responses((status = 204, description = "Deleted")))]
 pub async fn empty_backup(user: AsUser) -> Result<StatusCode, Problem> {
@@ -96,9 +110,18 @@ pub async fn put_backup_entries(user: AsUser, Body(body): Body<NewBackupEntries>
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
     let entries = body.entries.into_iter().map(|it| cluster::BackupEntry { id: it.id, body: it.body });
-    let put = call::keys::PutBackupEntries { user: user.id(), entries: entries.collect() };
-    ask.write_keys(user.id(), put).await?;
+    let (user, entries) = (user.id(), entries.collect());
+    if let Some(if_header) = body.if_header {
+        let update = call::keys::UpdateBackup { user, if_header, header: None, entries };
+        ask.write_keys(user, update).await.map_err(another_header)?;
+    } else {
+        ask.write_keys(user, call::keys::PutBackupEntries { user, entries }).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
+}
+
+fn another_header(problem: Problem) -> Problem {
+    with_detail_for(problem, ErrorCode::Conflict, "the backup has another header than `if_header`")
 }
 
 /// List entries of the backup

@@ -7,7 +7,10 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{KeyDeviceId, Level, UserId};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, SignedKey, call},
+    cluster::{
+        Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, RECOVERY_DEVICES, SignedKey,
+        call,
+    },
     limits::KEYS_QUERY_USERS_MAX,
 };
 use utoipa::ToSchema;
@@ -87,6 +90,8 @@ pub struct OwnKeyDevice {
 pub struct KeysQuery {
     #[schema(schema_with = schemas::key_users)]
     user_ids: Vec<UserId>,
+    /// Also return recovery devices, whose ids begin with `0REC0VERY0`. Needs level 18.
+    recovery: Option<bool>,
 }
 
 /// Devices that have keys. A user who is not listed has none.
@@ -145,7 +150,7 @@ pub struct KeyForDevice {
 ///
 /// The first request creates the device. Later ones add one-time keys, or change its name, signature or fallback key.
 /// It is safe to retry. Changing the identity or signing key fails with `conflict`. The id of a removed device cannot
-/// be reused.
+/// be reused. A user's 21st device replaces the one that has been unused the longest, if that is 30 days or more.
 #[utoipa::path(put, path = "/v1/keys/devices/{device_id}", tag = "Keys", params(KeyDevicePath),
     request_body = KeyDeviceUpload, responses((status = 200, description = "Stored", body = KeysLeft)))]
 pub async fn put_key_device(
@@ -155,6 +160,10 @@ pub async fn put_key_device(
 ) -> Result<Json<KeysLeft>, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
+    // Older routers would list it as an ordinary device.
+    if path.device_id.is_recovery() && ask.level() < RECOVERY_DEVICES {
+        return Err(Problem::new(ErrorCode::Unavailable, "recovery devices need a cluster at level 18"));
+    }
     let put = body.of(DeviceAddress { user: user.id(), device: path.device_id });
     let detail = "this device id has different keys or was removed; use a new device id";
     let one_time_keys =
@@ -171,6 +180,7 @@ pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Probl
     for part in ask.read_keys_of(&own, |slot, _| call::keys::Devices { slot, users: own.to_vec() }).await? {
         devices.extend(part.outcome?.into_iter().map(OwnKeyDevice::from));
     }
+    devices.retain(|it| !it.device_id.is_recovery());
     Ok(Json(OwnKeyDevices { devices }))
 }
 
@@ -212,6 +222,7 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
     for part in parts.await? {
         devices.extend(part.outcome?.into_iter().map(KeyDevice::from));
     }
+    devices.retain(|it| body.recovery == Some(true) || !it.device_id.is_recovery());
     devices.sort_unstable_by_key(|it| (it.user_id, it.device_id));
     Ok(Json(KeyDevices { devices }))
 }

@@ -85,7 +85,7 @@ pub struct WaitingMessage {
 /// Send messages to devices
 ///
 /// Each message is queued until its device acknowledges it. Messages to a user who has blocked the sender are silently
-/// dropped.
+/// dropped, except those to a recovery device.
 #[utoipa::path(post, path = "/v1/keys/messages", tag = "Keys", request_body = DeviceMessages,
     responses((status = 200, description = "The result for each message", body = SentMessages)))]
 pub async fn send_device_messages(

@@ -1,6 +1,8 @@
-//! The setting `encrypted`: `docs/build/encryption.md`.
+//! The policy for encryption, and the setting `encrypted`: `docs/reference/conversations.md`.
 
-use tertulia_client::{DecryptState, Reachability, SettingsChange};
+use sha2::{Digest, Sha256};
+use tertulia_client::{DecryptState, EncryptionPolicy, Reachability, SettingsChange};
+use tertulia_runtime::config::Sha256Hash;
 use tertulia_test_support::{becomes, terminal};
 use tertulia_wire::{ENCRYPTED_FILE_TYPE, limits::ENCRYPTED_MEMBERS_MAX};
 
@@ -114,6 +116,89 @@ async fn an_encrypted_group_is_limited_and_the_operator_can_keep_it_from_users()
     assert_eq!(ana.ask("POST", &format!("{full}/members"), one_more).await.1["code"], "limit_reached");
     let large = path_of(&create(group("large", ENCRYPTED_MEMBERS_MAX, false)).await["message"]);
     assert_eq!(app.ask("PATCH", &format!("{large}/settings"), setting("on", true)).await.1["code"], "limit_reached");
+}
+
+#[tokio::test]
+async fn a_deleted_conversation_stays_encrypted_through_a_merge() {
+    let cluster = &start(true).await;
+    let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
+    let _ = (Caller::user(cluster, "guest").await, Caller::user(cluster, "bea").await);
+    let opened = app.ok("PUT", "/direct/guest/bea", json!({ "settings": { "encrypted": true } })).await;
+    app.ok("DELETE", &path_of(&opened), Value::Null).await;
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
+    assert_eq!(ana.write("/users/bea", "hello").await, "forbidden", "the merge has opened nothing");
+
+    let next = app.ok("PUT", "/direct/ana/bea", json!({})).await;
+    assert_eq!([&next["settings"]["encrypted"], &next["settings"]["closed"]], [&json!(true), &json!(false)]);
+    assert_eq!(ana.write(&path_of(&next), CANARY).await, "forbidden");
+    ana.ok("POST", &format!("{}/messages", path_of(&next)), sealed("1")).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_cluster_can_forbid_encryption_and_only_a_key_with_the_scope_makes_an_exception() {
+    let mut builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).patient();
+    for (key, scopes) in [("old", "conversations:write"), ("new", "conversations:write,encryption:write")] {
+        let hash = Sha256Hash::new(Sha256::digest(key).into()).to_string();
+        builder =
+            builder.set(&format!("auth.api_keys.{key}.hash"), hash).set(&format!("auth.api_keys.{key}.scopes"), scopes);
+    }
+    let cluster = &builder.set("conversations.encryption", "never").start().await;
+    cluster.wait_for_level().await;
+    let [old, new] = ["old", "new"].map(|key| Caller { token: key.to_owned(), ..Caller::app(cluster) });
+    let ana = Caller::user(cluster, "ana").await;
+    assert_eq!(cluster.connect(1, "id:ana").await.welcome().encryption, Some(EncryptionPolicy::Never));
+    assert_eq!(ana.ask("POST", "/conversations", group("required", 1, true)).await.0, 403);
+    let chat = path_of(&ana.ok("POST", "/conversations", group("team", 1, false)).await["message"]);
+    let [messages, settings] = ["messages", "settings"].map(|it| format!("{chat}/{it}"));
+    let change = |temp_id: &str, settings: Value| json!({ "temp_id": temp_id, "change": { "settings": settings } });
+    assert_eq!(ana.ask("POST", &messages, sealed("1")).await.0, 403);
+    assert_eq!(ana.ask("PATCH", &settings, change("on", json!({ "encryption_on": true }))).await.0, 403);
+
+    for wanted in [json!({ "encrypted": true }), json!({ "encryption": "allowed" }), json!({ "encryption_on": true })] {
+        let updated = old.ask("PATCH", &settings, change("old", wanted.clone())).await;
+        let opened = old.ask("PUT", "/direct/ana/bea", json!({ "settings": wanted })).await;
+        for (status, error) in [updated, opened] {
+            assert!(status == 403 && error.to_string().contains("encryption:write"), "{error}");
+        }
+    }
+    new.ok("PATCH", &settings, change("allow", json!({ "encryption": "allowed" }))).await;
+    assert_eq!(ana.ask("POST", &messages, sealed("1")).await.0, 403);
+    let line = ana.ok("PATCH", &settings, change("on", json!({ "encryption_on": true }))).await;
+    assert_eq!(line["message"]["changed"], json!(["encryption_on"]));
+    ana.ok("POST", &messages, sealed("1")).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_cluster_can_require_encryption_and_a_later_policy_does_not_downgrade_a_device() {
+    let builder = Cluster::builder().nodes(1).stores(1).slots(2).patient();
+    let builder = builder.set("auth.api_keys.test", API_KEY_HASH).set("conversations.encryption", "required");
+    let cluster = &builder.start().await;
+    cluster.wait_for_level().await;
+    let (ana, bea) = (Phone::new(cluster, "id:ana").await, Phone::new(cluster, "id:bea").await);
+    for phone in [&ana, &bea] {
+        eventually("the keys", async || phone.client.keys_published().ok()).await;
+    }
+    let chat = ana.client.direct(bea.user());
+    ana.client.send_to(bea.user(), CANARY).unwrap();
+    bea.shows(chat, &[CANARY]).await;
+    let (path, by_rest) = (format!("/conversations/{chat}"), Caller::user(cluster, "ana").await);
+    assert_eq!(by_rest.write(&path, CANARY).await, "forbidden");
+    assert_eq!(by_rest.ask("PATCH", &format!("{path}/kept"), json!({ "change": { "draft": CANARY } })).await.0, 403);
+
+    let never = json!({ "temp_id": "never", "change": { "settings": { "encryption": "never" } } });
+    Caller::app(cluster).ok("PATCH", &format!("{path}/settings"), never).await;
+    becomes("the policy", EncryptionPolicy::Never, async || ana.client.encryption_policy(chat).unwrap()).await;
+    let refused = ana.client.send(chat, CANARY).unwrap();
+    let status = async || ana.client.message(refused).unwrap().map(|it| it.status);
+    becomes("the message", Some(tertulia_client::MessageStatus::Failed), status).await;
+    assert_eq!(tables_with(cluster, 1, CANARY).await, [""; 0]);
+
+    ana.client.set_encrypted(chat, false).unwrap();
+    ana.client.send(chat, "in plain text").unwrap();
+    bea.shows(chat, &[CANARY, "in plain text"]).await;
+    cluster.assert_no_errors();
 }
 
 #[tokio::test]

@@ -139,6 +139,7 @@ fn keys_calls() -> Vec<Call> {
         KeysWrite::PutBackupEntries { user, entries: vec![entry()] },
         KeysWrite::EmptyBackup { user, after: None },
         KeysWrite::ClaimFor { slot, claimer: BEA, devices: vec![to], spared: vec![] },
+        KeysWrite::UpdateBackup { user, if_header: "salt".into(), header: None, entries: vec![entry()] },
     ];
     reads.map(Call::ReadKeys).into_iter().chain(writes.map(|it| Call::WriteKeys(Box::new(it)))).collect()
 }
@@ -176,6 +177,7 @@ fn keys_answers() -> Vec<Answer> {
         KeysWritten::PutBackupHeader,
         KeysWritten::PutBackupEntries,
         KeysWritten::EmptyBackup { next: Some("e".into()) },
+        KeysWritten::UpdateBackup,
     ];
     found.map(Answer::ReadKeys).into_iter().chain(written.map(Answer::WriteKeys)).collect()
 }

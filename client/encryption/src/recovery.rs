@@ -1,0 +1,104 @@
+//! The user's recovery device, whose keys follow from the backup's key (ADR 61).
+//!
+//! Approvals and removals name it by its identity key. Nobody can sign with that, so no chain of approvals leads on
+//! from it.
+
+use aws_lc_rs::digest::{SHA256, digest};
+use rusqlite::Connection;
+use serde_json::json;
+use tertulia_shard_map::KeyDeviceId;
+use vodozemac::olm::Account;
+
+use crate::{
+    DeviceAddress, DeviceUpload, Encryption, EncryptionError, EntryKey, KnownDevice,
+    account::upload_of,
+    pickle::derive,
+    sql::begin,
+    statements::{Statement, is_removed},
+};
+
+/// A device that is never online, and receives keys for whoever has the user's secret. Its account never changes.
+pub struct RecoveryDevice {
+    pub address: DeviceAddress,
+    pub(crate) account: Account,
+}
+
+fn account_of(key: &EntryKey) -> Account {
+    let [signing, identity, fallback] = ["signing", "identity", "fallback"]
+        .map(|purpose| derive(&key.key, &[], format!("tertulia/recovery/v1/{purpose}").as_bytes()));
+    let pickle = json!({
+        "signing_key": { "Normal": signing },
+        "diffie_hellman_key": identity,
+        "one_time_keys": { "next_key_id": 0, "public_keys": {}, "private_keys": {} },
+        "fallback_keys": { "key_id": 1, "fallback_key": { "key_id": 0, "key": fallback, "published": false } },
+    });
+    Account::from_pickle(serde_json::from_value(pickle).expect("vodozemac keeps its storage format"))
+}
+
+impl Encryption {
+    /// The recovery device of the backup with this key. `header` is the backup's, as the server has it.
+    pub fn recovery_device(&self, header: &str, key: &EntryKey) -> RecoveryDevice {
+        let device = KeyDeviceId::of_recovery(digest(&SHA256, header.as_bytes()).as_ref());
+        RecoveryDevice { address: DeviceAddress { user: self.user(), device }, account: account_of(key) }
+    }
+
+    /// The identity key of the recovery device of the backup in use.
+    fn own_recovery_key(&self, connection: &Connection) -> Result<Option<String>, EncryptionError> {
+        Ok(self.backup_key(connection)?.map(|key| account_of(&key).curve25519_key().to_base64()))
+    }
+
+    /// Whether a device has signed the removal of the recovery device of the backup in use. The backup's secret is no
+    /// longer to be used then.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn is_recovery_removed(&self, connection: &Connection) -> Result<bool, EncryptionError> {
+        self.own_recovery_key(connection)?.map_or(Ok(false), |key| is_removed(connection, self.user(), &key))
+    }
+
+    /// Whether the server lists another recovery device of this user than that of the backup in use: it lies, or the
+    /// backup was replaced.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn lists_other_recovery(&self, connection: &Connection) -> Result<bool, EncryptionError> {
+        let Some(listed) = KnownDevice::recovery(connection, self.user())? else { return Ok(false) };
+        Ok(self.own_recovery_key(connection)?.is_some_and(|key| key != listed.identity_key))
+    }
+
+    /// Approves the recovery device, and returns what to publish.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn approve_recovery(
+        &self,
+        connection: &mut Connection,
+        device: &RecoveryDevice,
+    ) -> Result<DeviceUpload, EncryptionError> {
+        let upload = upload_of(device.address, &device.account, None);
+        let transaction = begin(connection)?;
+        let approval = Statement::signed(&self.account(&transaction)?, self.user(), upload.identity_key.clone(), None);
+        approval.keep_own(&transaction, self.user())?;
+        self.expire_device_list(&transaction, self.user())?;
+        transaction.commit()?;
+        Ok(upload)
+    }
+
+    /// Signs the removal of the recovery device of a backup that was replaced, so that it holds even if the server
+    /// lists it on. That is the one of the backup in use, or else the one that the server has listed.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn remove_recovery(&self, connection: &mut Connection) -> Result<(), EncryptionError> {
+        let transaction = begin(connection)?;
+        let listed = KnownDevice::recovery(&transaction, self.user())?.map(|it| it.identity_key);
+        let (account, devices) = (self.account(&transaction)?, KnownDevice::of_user(&transaction, self.user())?);
+        // The server could list a device's signing key as one.
+        let is_of_device =
+            |key: &String| *key == account.ed25519_key().to_base64() || devices.iter().any(|it| it.signing_key == *key);
+        if let Some(key) = self.own_recovery_key(&transaction)?.or(listed).filter(|key| !is_of_device(key)) {
+            Statement::signed(&account, self.user(), key, Some(Vec::new())).keep_own(&transaction, self.user())?;
+        }
+        Ok(transaction.commit()?)
+    }
+}

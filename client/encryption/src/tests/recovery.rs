@@ -1,0 +1,196 @@
+//! Recovery devices: what they receive, who is denied one, and what the secret cannot do.
+
+use tertulia_client_store::Id;
+
+use crate::{
+    NewBackup, RecoveryDevice, RecoveryKey, Verification,
+    body::Body,
+    olm::RECOVERY_MESSAGES_MAX,
+    sql::begin,
+    statements::STATEMENTS_MAX,
+    tests::{
+        backups::back_up,
+        phone::{ANA, BEA, GROUP, HOUR_MS, Phone, compare, direct, settle},
+        server::Server,
+    },
+};
+
+const BOTH: [tertulia_shard_map::UserId; 2] = [ANA, BEA];
+
+/// Uses a backup, and publishes its recovery device.
+fn set_up(phone: &mut Phone, server: &mut Server, backup: &NewBackup) -> RecoveryDevice {
+    phone.encryption.use_backup(phone.store.connection(), backup).unwrap();
+    let device = phone.encryption.recovery_device(&backup.header.to_body(), backup.current().unwrap());
+    server.put(device.address, phone.encryption.approve_recovery(phone.store.connection(), &device).unwrap());
+    device
+}
+
+fn collect(phone: &mut Phone, server: &mut Server, device: &mut RecoveryDevice) {
+    phone.look(server, &BOTH);
+    phone.encryption.collect(phone.store.connection(), device, &server.waiting(device.address), phone.now_ms).unwrap();
+    phone.decrypt();
+}
+
+fn new_backup() -> NewBackup {
+    NewBackup::begin(&RecoveryKey::random())
+}
+
+#[test]
+fn each_new_device_with_the_secret_reads_what_was_sent_to_a_broken_phone() {
+    let mut server = Server::default();
+    let (mut ana, mut broken, backup) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), new_backup());
+    set_up(&mut broken, &mut server, &backup);
+    let first = ana.send(&mut server, direct(), &BOTH, "first", 1);
+    ana.later(8 * 24 * HOUR_MS);
+    let second = ana.send(&mut server, direct(), &BOTH, "of the next session", 2);
+    for _ in 0..2 {
+        let mut new = Phone::new(&mut server, BEA);
+        new.take(&[&first, &second]);
+        let mut device = set_up(&mut new, &mut server, &backup);
+        collect(&mut new, &mut server, &mut device);
+        assert_eq!(new.texts(direct()), [Some("first".to_owned()), Some("of the next session".to_owned())]);
+        assert_eq!(back_up(&mut new, &mut server), 2);
+    }
+}
+
+#[test]
+fn it_is_in_no_list_and_no_safety_number() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    compare(&mut server, &mut ana, &mut bea);
+    let number = ana.encryption.safety_number(ana.store.connection(), BEA).unwrap();
+    set_up(&mut bea, &mut server, &new_backup());
+    ana.look(&mut server, &BOTH);
+    assert_eq!(ana.encryption.safety_number(ana.store.connection(), BEA).unwrap(), number);
+    assert_eq!(ana.encryption.devices(ana.store.connection(), BEA).unwrap().len(), 1);
+    assert_eq!(ana.encryption.verification(ana.store.connection(), BEA).unwrap(), Verification::Verified);
+}
+
+#[test]
+fn after_a_comparison_it_gets_keys_only_with_the_approval_of_a_compared_device() {
+    for is_verified_only in [false, true] {
+        let mut server = Server::default();
+        let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+        compare(&mut server, &mut ana, &mut bea);
+        ana.encryption.set_verified_only(ana.store.connection(), is_verified_only).unwrap();
+        // The server makes one up for each of them, on devices that it never lists.
+        let invented =
+            BOTH.map(|user| set_up(&mut Phone::new(&mut Server::default(), user), &mut server, &new_backup()));
+        ana.send(&mut server, direct(), &BOTH, "not for the server", 1);
+        for device in invented {
+            assert!(server.waiting(device.address).is_empty());
+            server.remove(device.address);
+        }
+
+        let real = [&mut ana, &mut bea].map(|phone| set_up(phone, &mut server, &new_backup()));
+        settle(&mut server, &mut [&mut ana, &mut bea]);
+        ana.look(&mut server, &BOTH);
+        ana.send(&mut server, direct(), &BOTH, "for both secrets", 2);
+        assert_eq!(real.map(|device| server.waiting(device.address).len()), [1, 1]);
+    }
+}
+
+#[test]
+fn that_of_a_replaced_secret_gets_nothing_although_the_server_lists_it() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    let mut old = set_up(&mut bea, &mut server, &new_backup());
+    let before = ana.send(&mut server, direct(), &BOTH, "before", 1);
+    // The key is lost, and a thief's flood of statements must not crowd the removal out.
+    let mut new = Phone::new(&mut server, BEA);
+    new.look(&mut server, &[BEA]);
+    new.encryption.remove_recovery(new.store.connection()).unwrap();
+    let flood = "INSERT INTO encryption_statements (user_id, of_key, is_removal, by_key, statement) \
+                 WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?2) SELECT ?1, i, 0, '', '' FROM n";
+    ana.store.connection().execute(flood, (Id(BEA), STATEMENTS_MAX)).unwrap();
+    new.send(&mut server, direct(), &BOTH, "with the removal", 2);
+    ana.fetch(&mut server);
+    bea.fetch(&mut server);
+    let after = ana.send(&mut server, direct(), &BOTH, "after", 2);
+    let mut thief = Phone::new(&mut server, BEA);
+    thief.take(&[&before, &after]);
+    collect(&mut thief, &mut server, &mut old);
+    assert_eq!(thief.texts(direct()), [Some("before".to_owned()), None]);
+    assert!(bea.encryption.is_recovery_removed(bea.store.connection()).unwrap());
+}
+
+#[test]
+fn a_device_with_the_secret_gives_nothing_to_another_recovery_device_of_its_user() {
+    let mut server = Server::default();
+    let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    set_up(&mut ana, &mut Server::default(), &new_backup());
+    let invented = set_up(&mut Phone::new(&mut Server::default(), ANA), &mut server, &new_backup());
+    ana.send(&mut server, direct(), &BOTH, "not for the server", 1);
+    assert!(server.waiting(invented.address).is_empty());
+}
+
+#[test]
+fn a_restored_session_is_not_verified_until_it_comes_from_its_owner() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    compare(&mut server, &mut bea, &mut ana);
+    let mut device = set_up(&mut bea, &mut server, &new_backup());
+    ana.look(&mut server, &BOTH);
+    let event = ana.send(&mut server, direct(), &BOTH, "twice", 1);
+    bea.take(&[&event]);
+    collect(&mut bea, &mut server, &mut device);
+    assert!(!bea.authorship(direct(), 1).unwrap().is_verified);
+    bea.fetch(&mut server);
+    assert!(bea.authorship(direct(), 1).unwrap().is_verified);
+}
+
+#[test]
+fn a_removal_arrives_by_it_if_the_server_withholds_the_other_messages() {
+    let mut server = Server::default();
+    let [mut ana, stolen, mut bea] = [ANA, ANA, BEA].map(|user| Phone::new(&mut server, user));
+    let mut device = set_up(&mut bea, &mut server, &new_backup());
+    ana.look(&mut server, &[ANA]);
+    ana.encryption.remove(ana.store.connection(), stolen.address().device).unwrap();
+    ana.send(&mut server, direct(), &BOTH, "with the removal", 1);
+    collect(&mut bea, &mut server, &mut device);
+    assert_eq!(bea.encryption.readers(bea.store.connection(), ANA).unwrap(), [ana.address().device]);
+}
+
+#[test]
+fn a_device_that_collects_its_own_messages_is_no_new_device_to_itself() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    compare(&mut server, &mut ana, &mut bea);
+    let mut device = set_up(&mut ana, &mut server, &new_backup());
+    let event = ana.send(&mut server, direct(), &BOTH, "own", 1);
+    collect(&mut ana, &mut server, &mut device);
+    ana.take(&[&event]);
+    assert_eq!(ana.encryption.verification(ana.store.connection(), BEA).unwrap(), Verification::Verified);
+    assert!(ana.authorship(direct(), 1).unwrap().is_verified);
+}
+
+#[test]
+fn a_session_with_it_is_replaced_before_it_is_too_long_to_read_from_its_start() {
+    let mut server = Server::default();
+    let (mut ana, mut bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    let mut device = set_up(&mut bea, &mut server, &new_backup());
+    ana.prepare(&mut server, &BOTH);
+    let transaction = begin(ana.store.connection()).unwrap();
+    // Its account has 50 one-time keys, which make each message slow.
+    ana.encryption
+        .keep_account(&transaction, &without_one_time_keys(ana.encryption.account(&transaction).unwrap()))
+        .unwrap();
+    for _ in 1..RECOVERY_MESSAGES_MAX {
+        ana.encryption.write(&transaction, device.address, &Body::Statements, ana.now_ms).unwrap();
+    }
+    transaction.execute("DELETE FROM encryption_queue", []).unwrap();
+    transaction.commit().unwrap();
+    let last = ana.send(&mut server, direct(), &BOTH, "the last of its session", 1);
+    let first = ana.send(&mut server, GROUP, &BOTH, "the first of the next", 1);
+    let count = "SELECT count(*) FROM encryption_olm WHERE device_id = ?1";
+    assert_eq!(ana.store.connection().query_row(count, [Id(device.address.device)], |row| row.get(0)), Ok(2));
+    bea.take(&[&last, &first]);
+    collect(&mut bea, &mut server, &mut device);
+    assert!([direct(), GROUP].iter().all(|it| bea.texts(*it)[0].is_some()));
+}
+
+fn without_one_time_keys(account: vodozemac::olm::Account) -> vodozemac::olm::Account {
+    let mut pickle = serde_json::to_value(account.pickle()).unwrap();
+    pickle["one_time_keys"]["private_keys"] = serde_json::json!({});
+    vodozemac::olm::Account::from_pickle(serde_json::from_value(pickle).unwrap())
+}

@@ -1,0 +1,64 @@
+//! Who is shown to a sender as unable to read.
+
+use crate::{
+    NewBackup, RecoveryKey,
+    tests::{
+        backups::back_up,
+        phone::{ANA, BEA, CARO, GROUP, HOUR_MS, Phone, answer, direct, request_sessions},
+        server::Server,
+    },
+};
+
+#[test]
+fn a_member_without_a_device_is_shown_until_one_gets_the_session() {
+    let mut server = Server::default();
+    let (mut ana, _bea, all) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), [ANA, BEA, CARO]);
+    let before = ana.send(&mut server, GROUP, &all, "before", 1);
+    Phone::new(&mut server, CARO);
+    ana.later(HOUR_MS);
+    let after = ana.send(&mut server, GROUP, &all, "after", 2);
+    assert_eq!([ana.unreadable_by(&before), ana.unreadable_by(&after)], [vec![CARO], vec![]]);
+}
+
+#[test]
+fn a_new_device_without_the_key_is_shown_on_all_of_the_senders_devices_until_it_restores() {
+    let mut server = Server::default();
+    let [mut ana, mut tablet, mut old] = [ANA, ANA, BEA].map(|user| Phone::new(&mut server, user));
+    let mut event = ana.send(&mut server, direct(), &[ANA, BEA], "for the old phone", 1);
+    // Ids of devices have the real time.
+    event.created_at_ms = 1;
+    let backup = NewBackup::begin(&RecoveryKey::random());
+    old.fetch(&mut server);
+    old.encryption.use_backup(old.store.connection(), &backup).unwrap();
+    back_up(&mut old, &mut server);
+    let mut new = Phone::new(&mut server, BEA);
+    new.take(&[&event]);
+    let mut shown = |new: &mut Phone, server: &mut Server| {
+        new.later(HOUR_MS);
+        request_sessions(new, server);
+        [&mut ana, &mut tablet].map(|sender| {
+            sender.fetch(server);
+            answer(sender, server, &[ANA, BEA]);
+            sender.unreadable_by(&event)
+        })
+    };
+    assert_eq!(shown(&mut new, &mut server), [[BEA], [BEA]]);
+    new.fetch(&mut server);
+    assert_eq!(new.texts(direct()), [None], "no old session goes to a later device");
+    new.encryption.restore(new.store.connection(), &backup, &server.entries()).unwrap();
+    assert!(shown(&mut new, &mut server).iter().all(Vec::is_empty));
+    assert_eq!(new.encryption.due_in(new.store.connection(), new.now_ms).unwrap(), None);
+}
+
+#[test]
+fn a_request_of_somebody_who_is_no_member_shows_nothing() {
+    let mut server = Server::default();
+    let [mut ana, _bea, mut caro] = [ANA, BEA, CARO].map(|user| Phone::new(&mut server, user));
+    let event = ana.send(&mut server, GROUP, &[ANA, BEA], "not for Caro", 1);
+    caro.take(&[&event]);
+    caro.later(HOUR_MS);
+    request_sessions(&mut caro, &mut server);
+    ana.fetch(&mut server);
+    answer(&mut ana, &mut server, &[ANA, BEA]);
+    assert_eq!(ana.unreadable_by(&event), []);
+}

@@ -1,0 +1,72 @@
+//! Who cannot read messages that this user has sent: members who had no device to encrypt for, and those who have
+//! requested a session that they are not given.
+
+use rusqlite::{Connection, OptionalExtension, Transaction};
+use tertulia_client_store::{Message, membership};
+use tertulia_shard_map::UserId;
+use vodozemac::megolm::MegolmMessage;
+
+use crate::{Encryption, EncryptionError, sql::Id};
+
+/// An index above all of a session's.
+pub const ALL: u32 = u32::MAX;
+/// Above this many pairs of a session and a user, the oldest are forgotten.
+const RECORDS_MAX: i64 = 20_000;
+
+/// Records that a user cannot read a session's messages below an index, and can read the others.
+pub fn note(transaction: &Transaction<'_>, session_id: &str, user: UserId, before: u32) -> Result<(), EncryptionError> {
+    let put = "INSERT INTO encryption_unreadable (session_id, user_id, before_index) VALUES (?1, ?2, ?3) \
+               ON CONFLICT (session_id, user_id) DO UPDATE SET before_index = ?3";
+    transaction.prepare_cached(put)?.execute((session_id, Id(user), before))?;
+    let old = "DELETE FROM encryption_unreadable WHERE place <= (SELECT max(place) FROM encryption_unreadable) - ?1";
+    transaction.prepare_cached(old)?.execute([RECORDS_MAX])?;
+    Ok(())
+}
+
+/// Records which of these users have no device with the session, and that the others can read from this index on.
+pub fn note_readers(
+    transaction: &Transaction<'_>,
+    (session_id, index): (&str, u32),
+    users: impl Iterator<Item = UserId>,
+) -> Result<(), EncryptionError> {
+    let state = "SELECT EXISTS (SELECT 1 FROM encryption_shares WHERE session_id = ?1 AND user_id = ?2 AND is_given), \
+                 coalesce((SELECT before_index FROM encryption_unreadable WHERE session_id = ?1 AND user_id = ?2), 0)";
+    let mut state = transaction.prepare_cached(state)?;
+    for user in users {
+        let (is_given, noted): (bool, u32) =
+            state.query_row((session_id, Id(user)), |row| Ok((row.get(0)?, row.get(1)?)))?;
+        let before = if is_given { noted.min(index) } else { ALL };
+        if before != noted {
+            note(transaction, session_id, user, before)?;
+        }
+    }
+    Ok(())
+}
+
+impl Encryption {
+    /// The members who cannot read a message of this user, without those who have joined or left since.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn unreadable_by(&self, connection: &Connection, message: &Message) -> Result<Vec<UserId>, EncryptionError> {
+        let sealed = "SELECT key_version, ciphertext FROM messages WHERE message_id = ?1 AND sender_id = ?2 \
+                      AND key_version IS NOT NULL AND ciphertext IS NOT NULL";
+        let sealed: Option<(String, String)> = connection
+            .prepare_cached(sealed)?
+            .query_row((message.id.0, Id(self.user())), |row| Ok((row.get(0)?, row.get(1)?)))
+            .optional()?;
+        let (Some((session_id, ciphertext)), Some(seq)) = (sealed, message.seq) else { return Ok(Vec::new()) };
+        let Ok(sealed) = MegolmMessage::from_base64(&ciphertext) else { return Ok(Vec::new()) };
+        let users =
+            "SELECT user_id FROM encryption_unreadable WHERE session_id = ?1 AND before_index > ?2 ORDER BY user_id";
+        let mut users: Vec<UserId> = connection
+            .prepare_cached(users)?
+            .query_map((session_id, sealed.message_index()), |row| row.get(0).map(|Id(user)| user))?
+            .collect::<Result<_, _>>()?;
+        if !users.is_empty() {
+            let changed = membership(connection, message.conversation, seq)?;
+            users.retain(|user| changed.iter().all(|(other, _)| other != user));
+        }
+        Ok(users)
+    }
+}

@@ -1,0 +1,298 @@
+//! Looks after the backup that is in use: checks that the server still has it, publishes its recovery device, moves the
+//! sessions in that device's queue to the backup, and looks for missing sessions there.
+//!
+//! One request runs at a time. A message to the recovery device is acknowledged only after the backup has its session.
+
+use std::{mem::take, time::Duration};
+
+use tertulia_client_encryption::{
+    BackupEntry, BackupHeader, DeviceKeys, EncryptionError, NewBackup, Received, RecoveryDevice, RecoveryKey,
+};
+use tertulia_client_store::Store;
+use tertulia_shard_map::{QueuePosition, UserId};
+use tertulia_wire::client::ErrorCode;
+use tokio::time::Instant;
+
+use super::{Answer, Encrypter, Fetch, RestError, Server, rest::MessagePage};
+use crate::{ClientError, changes::ClientEvent, clock::now_ms};
+
+/// How long a request for a new backup may wait. Its caller waits longer: otherwise nobody would get the new key.
+const REPLACE_WITHIN: Duration = Duration::from_secs(10 * 60);
+
+/// The result of a request.
+pub enum RecoveryResult {
+    /// The server's header, which was fetched while the backup with this id was in use.
+    Header {
+        backup: String,
+        found: Result<Option<String>, RestError>,
+    },
+    Published(Box<RecoveryDevice>, Result<usize, RestError>),
+    Messages(Result<MessagePage, RestError>),
+    /// The devices of unknown senders in a page.
+    Senders {
+        users: Vec<UserId>,
+        found: Result<Vec<DeviceKeys>, RestError>,
+        page: MessagePage,
+    },
+    Acknowledged(QueuePosition, Result<(), RestError>),
+    Entries(Result<Vec<BackupEntry>, RestError>),
+}
+
+/// What is known on this connection of the backup in use.
+#[derive(Default)]
+struct Progress {
+    /// The server's header, once it is known to be this backup's.
+    header: Option<String>,
+    /// Its recovery device, once it is published.
+    device: Option<RecoveryDevice>,
+    /// Whether its queue was read to the end, and nothing new was announced since.
+    is_collected: bool,
+    /// Whether any page of it was read.
+    has_read: bool,
+    taken: QueuePosition,
+    acknowledged: QueuePosition,
+    /// The missing sessions to look for.
+    sought: Vec<String>,
+}
+
+#[derive(Default)]
+pub struct Recovery {
+    progress: Progress,
+    is_busy: bool,
+    /// Whether the backup in use has changed during the request in flight, whose result then means nothing.
+    is_outdated: bool,
+    /// The header of the backup whose recovery device the server has refused.
+    refused: Option<String>,
+    /// Requests for a new backup. The old recovery device's queue goes with the old header, so they wait until it is read.
+    replacements: Vec<(Instant, Answer<RecoveryKey>)>,
+    /// Answers that wait until the recovery device is published and its queue is read, or that has failed.
+    answers: Vec<Box<dyn FnOnce() + Send>>,
+}
+
+impl Recovery {
+    /// The header of the backup in use, if the server has confirmed it.
+    pub fn header(&self) -> Option<String> {
+        self.progress.header.clone()
+    }
+
+    /// Messages may wait for the recovery device.
+    pub const fn expect(&mut self) {
+        self.progress.is_collected = false;
+    }
+
+    /// Starts anew, because the backup in use, or the server's, has changed.
+    pub fn reset(&mut self) {
+        (self.progress, self.is_outdated) = (Progress::default(), self.is_busy);
+    }
+
+    /// Ends the waiting of the app, which a failure would prolong for an unknown time.
+    pub fn give_up(&mut self) {
+        take(&mut self.replacements).into_iter().for_each(|(_, answer)| drop(answer.send(Err(ClientError::Offline))));
+        take(&mut self.answers).into_iter().for_each(|answer| answer());
+    }
+
+    pub fn answer_later<T: Send + 'static>(&mut self, answer: Answer<T>, value: T) {
+        self.answers.push(Box::new(move || drop(answer.send(Ok(value)))));
+    }
+
+    pub fn replace(&mut self, answer: Answer<RecoveryKey>) {
+        self.expect();
+        self.replacements.push((Instant::now() + REPLACE_WITHIN, answer));
+    }
+
+    pub fn seek(&mut self, sessions: Vec<String>) {
+        if self.progress.header.is_some() && self.progress.sought.is_empty() {
+            self.progress.sought = sessions;
+        }
+    }
+
+    fn start(&mut self, tasks: &mut super::Tasks, request: impl Future<Output = RecoveryResult> + Send + 'static) {
+        self.is_busy = true;
+        tasks.recovery(request);
+    }
+}
+
+impl Encrypter {
+    /// Starts the next request, or serves the app's requests that have waited for this work.
+    pub(super) fn recover_keys(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
+        let Some(server) = self.server.clone() else { return Ok(()) };
+        if self.recovery.is_busy || self.is_publishing() || self.is_erased {
+            return Ok(());
+        }
+        let is_stuck = (!self.is_published || self.is_backing_off()) && server.has_recovery();
+        let is_late = self.recovery.replacements.iter().any(|(deadline, _)| *deadline < Instant::now());
+        if is_late || (is_stuck && self.encryption.backup_id(store.connection())?.is_some()) {
+            self.recovery.give_up();
+            return Ok(());
+        }
+        if self.is_published && !self.is_backing_off() && self.start_recovery_request(server.clone(), store)? {
+            return Ok(());
+        }
+        take(&mut self.recovery.answers).into_iter().for_each(|answer| answer());
+        // What was just collected must be in the old backup first.
+        if self.is_backing_up {
+            return Ok(());
+        }
+        for (_, answer) in take(&mut self.recovery.replacements) {
+            let known = self.encryption.backup_key(store.connection())?;
+            self.tasks.begin_backup(server.clone(), self.encryption.user(), known, answer);
+        }
+        Ok(())
+    }
+
+    /// Returns whether there is work left.
+    fn start_recovery_request(&mut self, server: Server, store: &mut Store) -> Result<bool, EncryptionError> {
+        let Self { recovery, tasks, encryption, .. } = self;
+        let Some(key) = encryption.backup_key(store.connection())? else { return Ok(false) };
+        let Some(header) = recovery.header() else {
+            recovery.start(tasks, async move {
+                RecoveryResult::Header { backup: key.backup, found: server.backup().await }
+            });
+            return Ok(true);
+        };
+        let Progress { taken, acknowledged, is_collected, .. } = recovery.progress;
+        match recovery.progress.device.as_ref().map(|it| it.address.device) {
+            None if server.has_recovery() => {
+                // It was removed, or has somebody else's keys. Only a new backup mends that.
+                if recovery.refused.as_ref() == Some(&header) || encryption.is_recovery_removed(store.connection())? {
+                    self.abandon_backup(store)?;
+                    return Ok(false);
+                }
+                let device = Box::new(encryption.recovery_device(&header, &key));
+                let upload = encryption.approve_recovery(store.connection(), &device)?;
+                recovery.start(tasks, async move {
+                    let done = server.publish(device.address.device, &upload).await;
+                    RecoveryResult::Published(device, done)
+                });
+            }
+            // Its own queue first: a session that comes from its owner can be verified, and comes before the owner's
+            // removal.
+            Some(_) if !is_collected && self.fetches != Fetch::Nothing => {}
+            Some(id) if !is_collected => {
+                recovery.progress.is_collected = true;
+                recovery.start(tasks, async move { RecoveryResult::Messages(server.messages(id, taken).await) });
+            }
+            Some(id) if taken > acknowledged && encryption.not_in_backup(store.connection())? == Some(0) => {
+                recovery.start(tasks, async move {
+                    RecoveryResult::Acknowledged(taken, server.acknowledge(id, taken).await)
+                });
+            }
+            _ if recovery.progress.sought.is_empty() => return Ok(false),
+            _ => {
+                let sessions = take(&mut recovery.progress.sought);
+                recovery.start(tasks, async move { RecoveryResult::Entries(server.entries_of(&sessions).await) });
+            }
+        }
+        Ok(true)
+    }
+
+    pub(super) fn on_recovery_result(
+        &mut self,
+        result: RecoveryResult,
+        store: &mut Store,
+        now_ms: i64,
+    ) -> Result<(), EncryptionError> {
+        self.recovery.is_busy = false;
+        if take(&mut self.recovery.is_outdated) {
+            return Ok(());
+        }
+        match result {
+            RecoveryResult::Header { backup, found: Ok(body) } => {
+                if body.as_ref().and_then(|it| BackupHeader::from_body(it).ok()).is_none_or(|it| it.id() != backup) {
+                    return self.abandon_backup(store);
+                }
+                // An upload that the last connection left unanswered is repeated.
+                if !self.is_backing_up {
+                    self.encryption.not_backed_up(store.connection())?;
+                }
+                self.recovery.progress.header = body;
+                self.recovery.seek(self.encryption.missing_sessions(store.connection(), None)?);
+            }
+            RecoveryResult::Published(device, Ok(_)) => self.recovery.progress.device = Some(*device),
+            // The next request shows whether the header has changed meanwhile.
+            RecoveryResult::Published(_, Err(RestError::Refused(error))) if error.code == ErrorCode::Conflict => {
+                self.recovery.refused = self.recovery.header();
+                self.recovery.reset();
+            }
+            RecoveryResult::Messages(Ok(page)) => {
+                let users = self.encryption.strangers(store.connection(), &page.messages)?;
+                let Some(server) = self.server.clone().filter(|_| !users.is_empty()) else {
+                    return self.collect(&page, store, now_ms);
+                };
+                self.recovery.start(&mut self.tasks, async move {
+                    let found = server.devices(&users).await;
+                    RecoveryResult::Senders { users, found, page }
+                });
+            }
+            RecoveryResult::Senders { users, found: Ok(devices), page } => {
+                self.store_device_lists(&users, &devices, store, now_ms)?;
+                self.collect(&page, store, now_ms)?;
+            }
+            RecoveryResult::Acknowledged(position, Ok(())) => self.recovery.progress.acknowledged = position,
+            RecoveryResult::Entries(Ok(entries)) => {
+                let header = self.recovery.header().and_then(|body| BackupHeader::from_body(&body).ok());
+                if let Some((header, key)) = header.zip(self.encryption.backup_key(store.connection())?) {
+                    self.encryption.restore(store.connection(), &NewBackup::with_key(header, key), &entries)?;
+                    self.is_decrypt_due = true;
+                }
+            }
+            RecoveryResult::Header { found: Err(error), .. }
+            | RecoveryResult::Published(_, Err(error))
+            | RecoveryResult::Messages(Err(error))
+            | RecoveryResult::Senders { found: Err(error), .. }
+            | RecoveryResult::Acknowledged(_, Err(error))
+            | RecoveryResult::Entries(Err(error)) => {
+                // The recovery device is gone with its header. That is no reason to wait, unless it happens again.
+                let is_replaced = matches!(&error, RestError::Refused(error) if error.code == ErrorCode::NotFound);
+                if !(is_replaced && self.recovery.progress.has_read) {
+                    self.back_off(&error);
+                }
+                self.recovery.reset();
+            }
+        }
+        Ok(())
+    }
+
+    fn collect(&mut self, page: &MessagePage, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
+        let progress = &mut self.recovery.progress;
+        let Some(device) = &mut progress.device else { return Ok(()) };
+        let Received { up_to, changes, .. } =
+            self.encryption.collect(store.connection(), device, &page.messages, now_ms)?;
+        progress.has_read = true;
+        if let Some(up_to) = up_to.filter(|it| *it > progress.taken) {
+            progress.taken = up_to;
+            progress.is_collected &= !page.has_more;
+            self.is_decrypt_due = true;
+        }
+        self.announce(changes);
+        Ok(())
+    }
+
+    pub(super) fn abandon_backup(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
+        self.encryption.forget_backup(store.connection())?;
+        self.recovery.reset();
+        self.announcer.notify(ClientEvent::BackupReplaced);
+        Ok(())
+    }
+
+    /// Uses a backup that this device has just created. `listed` are the user's devices from before, if it has replaced one
+    /// with a recovery device.
+    pub(super) fn use_new_backup(
+        &mut self,
+        backup: &NewBackup,
+        listed: Option<&[DeviceKeys]>,
+        store: &mut Store,
+    ) -> Result<(), EncryptionError> {
+        if let Some(listed) = listed {
+            self.store_device_lists(&[self.encryption.user()], listed, store, now_ms())?;
+            self.encryption.remove_recovery(store.connection())?;
+        }
+        self.use_backup(backup, store)
+    }
+
+    pub(super) fn use_backup(&mut self, backup: &NewBackup, store: &mut Store) -> Result<(), EncryptionError> {
+        self.is_backup_full = false;
+        self.recovery.reset();
+        self.encryption.use_backup(store.connection(), backup)
+    }
+}

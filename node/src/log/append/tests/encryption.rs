@@ -1,0 +1,93 @@
+//! The policy for encryption.
+
+use serde_json::{Value, json};
+use tertulia_runtime::config::ConversationsConfig;
+use tertulia_wire::{Encrypted, MessageBody, Open, client::EncryptionPolicy, encode_message};
+
+use super::*;
+use crate::log::append::APP;
+
+/// Ana's group with Bea, in a cluster with this policy.
+fn group(encryption: EncryptionPolicy) -> Lane {
+    let config = ConversationsConfig { encryption, ..Default::default() };
+    let mut lane = Lane { log: log().configured(config), details: Details::default() };
+    lane.made(append(GROUP, ANA, "create", Action::Create { name: "us".into(), users: vec![BEA] }));
+    lane
+}
+
+fn is_taken(lane: &mut Lane, append: Append) -> bool {
+    match lane.append(append).0 {
+        Decision::Commit(_) => true,
+        Decision::Refuse(Refusal::NotAllowed(_)) => false,
+        other => panic!("{other:?}"),
+    }
+}
+
+fn sets(lane: &mut Lane, sender: UserId, settings: Value) -> bool {
+    let change = serde_json::from_value(json!({ "settings": settings })).unwrap();
+    let authority = if sender == APP { Authority::App } else { Authority::Member };
+    let update = append(GROUP, sender, &settings.to_string(), Action::Update(Open::new(change)));
+    is_taken(lane, Append { authority, ..update })
+}
+
+fn plain() -> Bytes {
+    encode_message(&MessageBody { content: Some("¡eso!".into()), ..MessageBody::default() })
+}
+
+fn sealed() -> Bytes {
+    let [ciphertext, nonce, tag, key_version, algorithm] = ["x"; 5].map(str::to_owned);
+    let encrypted = Some(Encrypted { ciphertext, nonce, tag, key_version, algorithm });
+    encode_message(&MessageBody { encrypted, ..MessageBody::default() })
+}
+
+/// Whether Bea can send plain text, and whether she can send ciphertext.
+fn takes(lane: &mut Lane, name: &str) -> [bool; 2] {
+    [("plain", plain()), ("sealed", sealed())]
+        .map(|(kind, body)| is_taken(lane, append(GROUP, BEA, &format!("{name} {kind}"), Action::Message { body })))
+}
+
+#[test]
+fn the_clusters_policy_holds_until_the_back_end_gives_a_conversation_its_own() {
+    for (cluster, taken) in [
+        (EncryptionPolicy::Unset, [true, true]),
+        (EncryptionPolicy::Never, [true, false]),
+        (EncryptionPolicy::Allowed, [true, false]),
+        (EncryptionPolicy::Required, [false, true]),
+    ] {
+        let lane = &mut group(cluster);
+        assert_eq!(takes(lane, "first"), taken, "{cluster:?}");
+        assert!(!sets(lane, ANA, json!({ "encryption": "never" })), "not even the owner");
+        assert!(sets(lane, APP, json!({ "encryption": "never" })));
+        assert_eq!(takes(lane, "never"), [true, false]);
+        assert!(!sets(lane, ANA, json!({ "encryption_on": true })));
+        assert!(!sets(lane, APP, json!({ "encrypted": true })));
+        assert!(sets(lane, APP, json!({ "encryption": "required" })));
+        assert!(!sets(lane, APP, json!({ "encryption": "allowed" })));
+        assert!(sets(lane, APP, json!({ "encryption": "unset" })));
+        assert_eq!(takes(lane, "required"), [false, true]);
+    }
+}
+
+#[test]
+fn turning_encryption_on_follows_who_changes() {
+    let lane = &mut group(EncryptionPolicy::Allowed);
+    assert!(!sets(lane, BEA, json!({ "encryption_on": true })));
+    assert!(sets(lane, ANA, json!({ "encryption_on": true })));
+    assert_eq!(takes(lane, "on"), [true, true]);
+    assert!(!sets(lane, ANA, json!({ "encryption_on": false })));
+    assert!(sets(lane, APP, json!({ "encryption_on": false, "locked": true })));
+    assert_eq!(takes(lane, "off"), [true, false]);
+    let first = Append { action: Action::Message { body: sealed() }, ..send(BEA, ANA, "direct", "") };
+    assert!(is_taken(lane, first), "a direct conversation can begin encrypted");
+}
+
+#[test]
+fn the_back_end_edits_its_own_message_in_plain_text_only_in_its_own_name() {
+    let lane = &mut group(EncryptionPolicy::Required);
+    let by_app = |sender, action| Append { authority: Authority::App, ..append(GROUP, sender, "edit", action) };
+    let note = Append { temp_id: "note".into(), ..by_app(APP, Action::Message { body: plain() }) };
+    let message = event_of(&lane.made(note)).id;
+    lane.knows_message(GROUP, message, APP, APP, 2);
+    assert!(!is_taken(lane, by_app(ANA, Action::Edit { message, body: plain() })));
+    assert!(is_taken(lane, by_app(APP, Action::Edit { message, body: plain() })));
+}
