@@ -1,10 +1,12 @@
 // The chat page with encryption, on a real cluster with a bucket. tests/cluster/tests/web/page.rs runs this.
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
+import { newUlid } from "../../client/typescript/src/index.js";
 import { launch } from "./support/chromium.mjs";
 import { encryptingPage, press } from "./support/encrypting-page.mjs";
 import { User, choose, messageWith, openConversation, openPage, violations, write } from "./support/stage.mjs";
@@ -65,12 +67,16 @@ test("a group requires encryption, and another browser reads it with the recover
     [true, []],
   );
 
-  await press(page, "End-to-end encrypted");
+  await page.getByTestId("keys-notice").getByText("create a recovery key").waitFor();
+  for (const name of ["Settings", "Sign out", "Create a recovery key"]) await press(page, name);
+  await page.getByTestId("recovery-dialog").getByText("With a recovery key").waitFor();
   const isBackedUp = (it) => it.request().method() !== "GET" && it.url().includes("/v1/keys/backup/entries");
   await Promise.all([page.waitForResponse(isBackedUp), press(page, "Create a recovery key")]);
   const recoveryKey = await page.getByTestId("recovery-key").innerText();
   await see(page, "recovery-key");
-  for (const name of ["Close", "Settings", "Sign out", "Sign out"]) await press(page, name);
+  await press(page, "I have saved it");
+  await page.getByTestId("keys-notice").waitFor({ state: "hidden" });
+  for (const name of ["Settings", "Sign out", "Sign out"]) await press(page, name);
   await page.getByTestId("login-name").waitFor();
   assert.doesNotMatch(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /secret|encrypts/);
 
@@ -81,8 +87,12 @@ test("a group requires encryption, and another browser reads it with the recover
   await press(without, "Set up");
   await see(without, "encryption-offer");
   await press(without, "Turn on in this browser");
-  await press(without, "End-to-end encrypted");
-  await without.getByLabel("Recovery key").fill(recoveryKey);
+  await without.getByTestId("keys-notice").getByRole("button", { name: "Restore" }).click();
+  await press(without, "I lost my key");
+  await without.getByText("Nobody can recover it for you").waitFor();
+  await see(without, "lost-key");
+  await press(without, "Go back");
+  await without.getByRole("textbox", { name: "Recovery key" }).fill(recoveryKey);
   await press(without, "Restore");
   await messageWith(without, /^A secret$/).waitFor();
 });
@@ -105,4 +115,91 @@ test("a file that was attached before encryption began is sent encrypted", async
     events.at(-1).attachments.map((it) => it.name),
     ["encrypted"],
   );
+});
+
+test("a message to somebody without a device waits, and can be edited and deleted meanwhile", async () => {
+  const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
+  const { message } = await bruno.write(ana, {
+    ciphertext: "c",
+    nonce: "n",
+    tag: "t",
+    key_version: "1",
+    algorithm: "x",
+  });
+  const page = await encryptingPage(browser, ana);
+  await openConversation(page, "Bruno");
+  await page.getByRole("button", { name: "End-to-end encrypted" }).waitFor();
+  for (const text of ["A tpyo", "Never mind"]) await write(page, text);
+  await choose(page, "Never mind", "Delete");
+  await page.getByTestId("confirm-yes").click();
+  await messageWith(page, "Never mind").waitFor({ state: "detached" });
+  await choose(page, "A tpyo", "Edit");
+  await write(page, "A typo");
+  await messageWith(page, "A typo").waitFor();
+
+  const other = await encryptingPage(browser, bruno);
+  await openConversation(other, "Ana");
+  await messageWith(other, "A typo").waitFor();
+  const { events } = await bruno.call("GET", `/v1/conversations/${message.conversation_id}/messages`);
+  assert.equal(events.filter((it) => it.sender_id === ana.id).length, 1);
+});
+
+test("at the limit of devices the page names the cause, and writes once one is removed", async () => {
+  const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
+  const random = (length) => randomBytes(length).toString("base64").replaceAll("=", "");
+  for (let number = 1; number <= 20; number++) {
+    const keys = {
+      name: `Browser ${number}`,
+      identity_key: random(32),
+      signing_key: random(32),
+      signature: random(64),
+    };
+    await ana.call("PUT", `/v1/keys/devices/${newUlid()}`, keys);
+  }
+  const group = { temp_id: "trip", name: "Trip", user_ids: [bruno.id], settings: { encrypted: true } };
+  await ana.call("POST", "/v1/conversations", group);
+  const page = await encryptingPage(browser, ana);
+  await openConversation(page, "Trip");
+  await page.getByTestId("keys-notice").getByText("You have too many devices").waitFor();
+  await press(page, "Review");
+  await page.getByTestId("device").nth(19).waitFor();
+  await see(page, "devices");
+  await press(page, "Remove device: Browser 1");
+  await page.getByTestId("confirm-yes").click();
+  await page.getByTestId("device").nth(19).waitFor({ state: "detached" });
+  await press(page, "Close");
+  await page.getByTestId("keys-notice").getByText("create a recovery key").waitFor();
+  await write(page, "There is room");
+  await messageWith(page, "There is room").and(page.locator("[data-seq]")).waitFor();
+
+  await press(page, "Dismiss");
+  await page.reload();
+  await messageWith(page, "There is room").waitFor();
+  assert.equal(await page.locator("tertulia-messenger").evaluate((it) => it.recoveryState()), "none");
+  await page.locator("tertulia-messenger").evaluate((it) => it.openRecovery());
+  await page.getByRole("button", { name: "Create a recovery key" }).waitFor();
+  assert.equal(await page.getByTestId("keys-notice").isVisible(), false);
+});
+
+test("a member who had no device sees one line, and the sender sends again", async () => {
+  const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
+  const page = await encryptingPage(browser, ana);
+  const group = { temp_id: "trip", name: "Trip", user_ids: [bruno.id], settings: { encrypted: true } };
+  await ana.call("POST", "/v1/conversations", group);
+  await openConversation(page, "Trip");
+  await page.getByRole("button", { name: "End-to-end encrypted" }).waitFor();
+  for (const text of ["First", "Second"]) {
+    await write(page, text);
+    await messageWith(page, text).getByText("Bruno cannot read this message.").waitFor();
+  }
+  await see(page, "unreadable-by");
+
+  const other = await encryptingPage(browser, bruno);
+  await openConversation(other, "Trip");
+  await other.getByText("2 messages cannot be read on this device. You can ask for them to be sent again.").waitFor();
+  await see(other, "unreadable");
+  await messageWith(page, "Second").getByRole("button", { name: "Send again" }).click();
+  await messageWith(other, "Second").waitFor();
+  await page.getByTestId("unreadable-by").nth(1).waitFor({ state: "detached" });
+  assert.equal(await messageWith(other, "First").count(), 0);
 });

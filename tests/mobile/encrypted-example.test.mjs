@@ -3,6 +3,7 @@
 // With TERTULIA_KEEP_EXPORT, the app in target/mobile/encrypted is used as it is.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
 import { terminalOf } from "../../client/react/encryption/tests/terminal.cjs";
+import { secretsServer } from "../../examples/chat-secrets/server.mjs";
 import { samplePhotos } from "../browser/screens/people.mjs";
 import { MICROPHONE, Phone } from "../browser/screens/phone.mjs";
 import { launch } from "../browser/support/chromium.mjs";
@@ -20,7 +22,7 @@ import { ROOT, run, WORK } from "./commands.mjs";
 
 const APP = join(WORK, "encrypted");
 /** Replaced after the export, so that Metro's cache serves every run. */
-const ROUTER = "http://router.invalid";
+const [ROUTER, API] = ["http://router.invalid", "http://api.invalid"];
 const PACKAGE = "tertulia-react-native-encryption";
 const { TERTULIA_CANARY, TERTULIA_KEEP_EXPORT, TERTULIA_URL } = process.env;
 
@@ -36,6 +38,7 @@ test("the packages install, are linked, and bundle", { skip: Boolean(TERTULIA_KE
   writeFileSync(join(APP, "App.tsx"), app);
   await run("npx tsc --noEmit; npx expo export --platform android --platform web --no-minify", APP, {
     EXPO_PUBLIC_TERTULIA_URL: ROUTER,
+    EXPO_PUBLIC_API_URL: API,
   });
 
   for (const platform of ["android", "apple"]) {
@@ -53,19 +56,23 @@ async function reads(terminal, id, text) {
   while (!(await terminal.texts(id)).includes(text)) await pause(200);
 }
 
-test("a group lasts through an offline restart, a removed member and a new phone", { timeout: 600_000 }, async (t) => {
+test("a group lasts through an offline restart, a removed member and a lost phone", { timeout: 600_000 }, async (t) => {
   const [folder, phones] = [mkdtempSync(join(tmpdir(), "example-")), []];
+  const secrets = secretsServer(join(folder, "secrets"));
+  await once(secrets.listen(0, "127.0.0.1"), "listening");
+  t.after(() => secrets.close());
+  const api = `http://127.0.0.1:${secrets.address().port}`;
   cpSync(join(APP, "dist"), folder, { recursive: true });
   for (const file of readdirSync(folder, { recursive: true }).filter((it) => it.endsWith(".js")))
-    writeFileSync(join(folder, file), read(folder, file).replaceAll(ROUTER, TERTULIA_URL));
+    writeFileSync(join(folder, file), read(folder, file).replaceAll(ROUTER, TERTULIA_URL).replaceAll(API, api));
   const [url, browser] = [await serve(t, folder), await launch(MICROPHONE)];
   t.after(async () => {
     await phones.at(-1)?.picture("light", join(ROOT, "target/test-logs/encrypted-example.png"));
     await browser.close();
     rmSync(folder, { recursive: true });
   });
-  const [ana, bruno, carla, dora] = await Promise.all(
-    ["Ana", "Bruno", "Carla", "Dora"].map((name) => User.named(`${name} ${unique()}`)),
+  const [ana, bruno, carla, dora, elena] = await Promise.all(
+    ["Ana", "Bruno", "Carla", "Dora", "Elena"].map((name) => User.named(`${name} ${unique()}`)),
   );
   const newPhone = async () => {
     const phone = await Phone.open(browser, null, { url, isInstalled: true, script: countSqliteCalls });
@@ -79,15 +86,17 @@ test("a group lasts through an offline restart, a removed member and a new phone
   for (const other of [bruno, carla, dora]) await other.write(ana, "Hello");
 
   const phone = await newPhone();
+  // The phone, and the recovery device that it sets up by itself.
+  const query = { user_ids: [ana.id], recovery: true };
+  while ((await dora.call("POST", "/v1/keys/query", query)).devices.length < 2) await pause(200);
   await phone.tap("New chat", "New group");
   for (const { name } of [bruno, carla, dora]) await phone.role("checkbox", name).click();
   await phone.tap("Next");
   await phone.type("Trip", "Group name");
   await phone.role("checkbox", /^Require encryption/).click();
   await phone.see("encryption-new-group");
-  await phone.tap("Create", /^Only the people/, "Recovery key", "Create a recovery key");
-  const recoveryKey = await phone.role("group", "Recovery key").innerText();
-  await phone.tap("I have saved it");
+  await phone.tap("Create");
+  await phone.button(/^Only the people/).waitFor();
   await openConversation(page, "Trip");
   const { conversations } = await dora.call("GET", "/v1/conversations");
   const id = conversations.find((it) => it.name === "Trip").conversation_id;
@@ -126,17 +135,30 @@ test("a group lasts through an offline restart, a removed member and a new phone
   assert.deepEqual([sessions.length, new Set(sessions).size], [3, 2]);
   assert.ok(!(await carlas.texts(id)).includes(secret("without Carla")));
 
-  await phone.goOffline();
+  // The phone is lost. Elena writes to Ana for the first time, and then nobody is online.
+  await phones.pop().page.context().close();
+  await page.context().close();
+  const elenas = await terminalOf(elena.account.login, folder);
+  await elenas.run("send", "--to", ana.id, "--encrypt", secret("to the lost phone"));
+
   const next = await newPhone();
-  await next.tap(/^Trip/, "Restore");
-  await next.type(recoveryKey, "Recovery key");
-  await next.role("dialog").getByRole("button", { name: "Restore" }).click();
+  await next.tap(/^Elena/);
+  await next.message(/to the lost phone/).waitFor();
+  await next.tap("Back", /^Trip/);
+  await next.message(/without Carla/).waitFor();
   await next.message(/from the terminal/).waitFor();
   await next.photosLoaded(2);
   await next.tap(/^Play, Voice message/);
   await next.plays("audio");
+  assert.equal(await next.page.getByText(/recovery key|cannot be read/i).count(), 0);
+
+  await next.tap("Back", "Settings", "Your devices", /^Web/, "Remove device");
+  await next.shows(/will not be able to read/);
+  await next.tap("Remove device", "Protect new messages");
+  await next.shows("Your new messages are protected");
+  assert.equal((await (await fetch(`${api}/chat-secrets/${ana.id}`)).json()).length, 2);
   assert.deepEqual(
-    phones.flatMap((it) => it.problems),
+    [phone, next].flatMap((it) => it.problems),
     [],
   );
 });

@@ -50,6 +50,10 @@ export type ConversationPreview = {
     hidden_until_message?: boolean;
     /** From the conversation's settings. */
     encrypted?: boolean;
+    /** From the conversation's settings. */
+    encryption?: EncryptionPolicy;
+    /** From the conversation's settings. */
+    encryption_on?: boolean;
 };
 
 /** One row of the conversation list. */
@@ -148,6 +152,10 @@ export type ConversationSettings = {
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    encryption?: EncryptionPolicy;
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    encryption_on?: boolean;
 };
 
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
@@ -204,6 +212,11 @@ export type EncryptedPart = {
     width: number | null;
     height: number | null;
 };
+
+/**
+ * Whether messages may be, or must be, end-to-end encrypted.
+ */
+export type EncryptionPolicy = "unset" | "never" | "allowed" | "required";
 
 /** An event in a conversation. Its `kind` determines which fields are present. */
 export type Event = {
@@ -295,6 +308,8 @@ export type Event = {
     first_seq?: number;
     /** For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it. */
     deleted?: boolean;
+    /** Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`. */
+    keeps_unread?: boolean;
 };
 
 /** The description of a file attached to a message. The file itself is stored elsewhere. */

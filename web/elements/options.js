@@ -31,7 +31,7 @@ import { COMPOSER_FEATURES } from "./tertulia-client/views/index.js";
  * @typedef {object} MessageType
  * @property {(props: { message: MessageRow, data: any }) => Node | string} Body Draws the inside of the bubble. If it throws, the message's text is shown.
  * @property {(data: any, message?: { text?: string }) => string} preview One line for the list, quotes and screen readers.
- * @property {boolean} [fromUsers] Takes the data from `custom`, where any member can write anything. By default only the back end's `app_data` counts.
+ * @property {boolean} [fromUsers] Takes the data from `payload` or `custom`, where any member can write anything. By default only the back end's `app_data` counts.
  */
 
 /**
@@ -72,6 +72,7 @@ export const SHARED_TYPES = {
   userId: ["string", "number"],
   client: ["object"],
   encryption: ["boolean", "object"],
+  recoverySecret: ["function"],
   locale: ["string"],
   texts: ["object"],
   markup: ["boolean"],

@@ -19,6 +19,7 @@ type MessageRow = import("./tertulia-client/views/index.js").MessageRow;
 type ConversationInfo = import("./tertulia-client/views/index.js").ConversationInfo;
 type ShownFile = import("./tertulia-client/views/index.js").ShownFile;
 type ComposerView = import("./tertulia-client/views/index.js").ComposerView;
+type KeysView = import("./tertulia-client/views/index.js").KeysView;
 type ChatPlace = import("./options.js").ChatPlace;
 
 /** What the views inside one element share. */

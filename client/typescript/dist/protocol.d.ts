@@ -1,4 +1,5 @@
 export type Custom = schemas.Custom;
+export type EncryptionPolicy = schemas.EncryptionPolicy;
 export type ErrorCode = schemas.ErrorCode;
 export type Kept = schemas.Kept;
 export type KeptChange = schemas.KeptChange;
@@ -39,7 +40,13 @@ export type NewFile = import("./files/types.js").NewFile;
 export type NewLink = Omit<Link, "picture"> & {
     picture?: NewFile | number;
 };
-export type NewMessage = Omit<Content, "link"> & {
+/**
+ * The app's own data, as protected as the text: it is inside the ciphertext, or else is merged into `custom`.
+ */
+export type WithPayload = {
+    payload?: Custom;
+};
+export type NewMessage = Omit<Content, "link"> & WithPayload & {
     files?: NewFile[];
     link?: NewLink;
 };
@@ -68,7 +75,7 @@ export type Row = Omit<schemas.ConversationRow, "preview"> & {
  * Without the settings that are only for the app's back end.
  */
 export type ConversationChange = Omit<schemas.ConversationChange, "settings"> & {
-    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message">;
+    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message" | "encryption">;
 };
 /**
  * A page from the server or from storage.

@@ -43,6 +43,10 @@ export type ConversationPreview = {
     hidden_until_message?: boolean;
     /** From the conversation's settings. */
     encrypted?: boolean;
+    /** From the conversation's settings. */
+    encryption?: EncryptionPolicy;
+    /** From the conversation's settings. */
+    encryption_on?: boolean;
 };
 /** One row of the conversation list. */
 export type ConversationRow = {
@@ -139,11 +143,19 @@ export type ConversationSettings = {
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    encryption?: EncryptionPolicy;
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    encryption_on?: boolean;
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {
     [key: string]: unknown;
 };
+/**
+ * Whether messages may be, or must be, end-to-end encrypted.
+ */
+export type EncryptionPolicy = "unset" | "never" | "allowed" | "required";
 /**
  * The error codes of this release. A later server may send others.
  */
@@ -249,6 +261,8 @@ export type Event = {
     first_seq?: number;
     /** For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it. */
     deleted?: boolean;
+    /** Whether there were messages after the command's `seen_seq`. The event does not move its sender's `read_seq`. */
+    keeps_unread?: boolean;
 };
 export type ExcerptPart = {
     text: string;
@@ -559,6 +573,8 @@ export type SendMessage = {
     if_last_message_no?: number;
     /** Only for the back end: the message causes no notification, and takes no `message_no`. Ignored in an edit. */
     silent?: boolean;
+    /** The last event that the user has seen. Later messages stay unread. Without it, writing marks all earlier messages as read. A retry may have another value. Ignored for the back end and in a scheduled message. */
+    seen_seq?: number;
 };
 /** The limits that a client must observe. The names include the units. */
 export type SessionLimits = {
@@ -616,6 +632,10 @@ export type SettingsChange = {
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
+    /** The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it. */
+    encryption?: EncryptionPolicy;
+    /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
+    encryption_on?: boolean;
 };
 export type SignOutScope = "this" | "others" | "everywhere";
 export type Signal = {
@@ -690,6 +710,8 @@ export type Welcome = {
     uploads?: UploadRules;
     /** `false` if only the back end creates groups with the setting `encrypted`; otherwise absent. */
     users_require_encryption?: boolean;
+    /** The policy of conversations that have none of their own. Absent if the cluster has none either. */
+    encryption?: EncryptionPolicy;
 };
 /**
  * Who may add a user to groups. Blocked users never may, and the app's back end always may.

@@ -31,6 +31,8 @@ export const defaultSettings = () => ({
   locked: false,
   hidden_until_message: false,
   encrypted: false,
+  encryption: "unset",
+  encryption_on: false,
 });
 
 /** @returns {import("./schemas.generated.js").Kept} */

@@ -3,6 +3,7 @@
 /** @import * as schemas from "./schemas.generated.js" */
 
 /** @typedef {schemas.Custom} Custom */
+/** @typedef {schemas.EncryptionPolicy} EncryptionPolicy */
 /** @typedef {schemas.ErrorCode} ErrorCode */
 /** @typedef {schemas.Kept} Kept */
 /** @typedef {schemas.KeptChange} KeptChange */
@@ -37,7 +38,11 @@
 
 /** @typedef {import("./files/types.js").NewFile} NewFile */
 /** @typedef {Omit<Link, "picture"> & { picture?: NewFile | number }} NewLink its picture is a file to send, or an attachment's index */
-/** @typedef {Omit<Content, "link"> & { files?: NewFile[], link?: NewLink }} NewMessage */
+/**
+ * The app's own data, as protected as the text: it is inside the ciphertext, or else is merged into `custom`.
+ * @typedef {{ payload?: Custom }} WithPayload
+ */
+/** @typedef {Omit<Content, "link"> & WithPayload & { files?: NewFile[], link?: NewLink }} NewMessage */
 
 /**
  * What this client adds to the event of a disappearing message.
@@ -55,7 +60,7 @@
  * Without the settings that are only for the app's back end.
  * @typedef {Omit<schemas.ConversationChange, "settings">
  *   & { settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked"
- *   | "hidden_until_message"> }} ConversationChange
+ *   | "hidden_until_message" | "encryption"> }} ConversationChange
  */
 
 /**

@@ -59,7 +59,15 @@ test("a list with previews needs no second request, and is there offline", async
   assert.deepEqual([it.unread, it.unreadMentions, client.badge], [5, 2, 4]);
   assert.deepEqual(
     { ...client.features },
-    { hasAppRules: true, opensDirect: false, createsGroups: true, createsEncrypted: false, uploads: undefined },
+    {
+      hasAppRules: true,
+      opensDirect: false,
+      createsGroups: true,
+      createsEncrypted: false,
+      encryption: "unset",
+      hasEncryptionPolicy: false,
+      uploads: undefined,
+    },
   );
   await client.keep(it, { muted_until_ms: Date.now() + 60_000 });
   assert.equal(client.badge, 0);

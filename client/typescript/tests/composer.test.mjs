@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { files, memoryFiles } from "../src/files/index.js";
-import { composerView, conversationView, hasDraftFiles } from "../src/views/index.js";
+import { composerView, conversationView, hasDraftFiles, typeOf } from "../src/views/index.js";
 import { DIRECT, ok, stage } from "./support/app.mjs";
 import { ANA, CONVERSATION, ME } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
@@ -306,4 +306,29 @@ test("a file that cannot be prepared is not sent, and its caption comes back", a
     client.unsent.map(({ data }) => data.content),
     ["Hello?"],
   );
+});
+
+test("in a plain conversation a payload travels as `custom`, and reaches its message type", async (t) => {
+  const { server, client, conversation, field } = await writing(t);
+  const rules = { messageTypes: { offer: { fromUsers: true } } };
+  const shown = () => typeOf(rules, client.preview(conversation))?.data;
+  const settled = () => until("the outbox", () => client.unsent.length === 0);
+  const [first, second] = [
+    { type: "offer", price: 5, isFirm: true },
+    { type: "offer", price: 4 },
+  ];
+  await field.now.sendApart({ content: "An offer", payload: first });
+  assert.deepEqual(shown(), first);
+  await settled();
+  const [{ data }] = server.heardOf("dm:send");
+  assert.deepEqual([data.custom, data.payload, client.preview(conversation).payload], [first, undefined, first]);
+  assert.equal(typeOf({ messageTypes: { offer: {} } }, client.preview(conversation)), null);
+
+  const { event } = client.preview(conversation);
+  await Promise.all([
+    client.edit(conversation, event, { content: "Less", payload: second }),
+    client.edit(conversation, event, "A better offer"),
+  ]);
+  await settled();
+  assert.deepEqual([shown(), server.heardOf("dm:edit").at(-1).data.custom], [second, second]);
 });

@@ -80,3 +80,9 @@ test("where the server's history begins later than the membership, nothing older
   await until("the client", () => client.conversation(ID)?.log.firstSeq === 3);
   assert.equal(client.conversation(ID).hasOlder, false);
 });
+
+test("the user's own later message does not start the timer of an unread one", () => {
+  const event = message(2, { timer: { after_s: 5, from: "reading" }, created_at_ms: 0 });
+  const waits = (readSeq) => timed(event, { me: ME, readNo: 2, readSeq, nowMs: 1 }).waits_for_reading;
+  assert.deepEqual([waits(1), waits(2)], [true, false]);
+});

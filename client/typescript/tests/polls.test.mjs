@@ -22,7 +22,9 @@ import { ok, stage } from "./support/app.mjs";
 import { ANA, BRUNO, CONVERSATION, ME } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
-const itemOf = ({ content, custom }) => ({ text: content, custom });
+const itemOf = ({ content, payload }) => ({ text: content, payload });
+/** As it is in a plain event. */
+const plain = ({ content, payload }) => ({ content, custom: payload });
 const lunch = (multiple) => pollMessage({ question: "Lunch?", options: ["Pizza", "Salad", "Soup"], multiple });
 const votersOf = (poll) => poll.options.map((it) => it.voters);
 
@@ -30,7 +32,7 @@ const votersOf = (poll) => poll.options.map((it) => it.voters);
 async function withPoll(t, multiple = false) {
   const it = await stage(t);
   const log = it.server.conversation(CONVERSATION, [ME, ANA, BRUNO]);
-  const { id, seq } = it.server.commit(log, ANA, lunch(multiple));
+  const { id, seq } = it.server.commit(log, ANA, plain(lunch(multiple)));
   const about = { kind: "reaction", message_id: id, message_seq: seq };
   const react = (user, emoji, change = "add") => it.server.commit(log, user, { ...about, emoji, change });
   it.answers["thread:get"] = ({ message_id }) => ok({ messages: log.events.filter((it) => it.id === message_id) });
@@ -60,7 +62,7 @@ async function withPoll(t, multiple = false) {
 test("a poll's words are its text, and what was typed comes back", () => {
   const options = [" *a*\tb ", "", "2. ❤️", "語".repeat(100)];
   const message = pollMessage({ question: "One\r\ntwo?", options, multiple: true });
-  assert.deepEqual(message.custom, { type: "tertulia.poll", multiple: true });
+  assert.deepEqual(message.payload, { type: "tertulia.poll", multiple: true });
   const form = pollFormOf(itemOf(message));
   assert.deepEqual([form.question, ...form.options.map((it) => it.text)], ["One two?", "*a* b", "2. ❤️", options[3]]);
   assert.deepEqual(
@@ -83,7 +85,7 @@ test("a poll that cannot be asked is refused by cause, and a text of another for
   const poll = itemOf(lunch());
   const others = [
     ...["", "q\n1. a", "q\n1. a\n3. b", `${poll.text}\nand more`].map((text) => ({ text })),
-    ...[{ custom: { type: "poll" } }, { attachments: [{}] }, { isDeleted: true }],
+    ...[{ payload: { type: "poll" } }, { attachments: [{}] }, { isDeleted: true }],
   ];
   for (const other of others) assert.equal(pollFormOf({ ...poll, ...other }), undefined);
 });
@@ -165,7 +167,7 @@ test("an edit voids the votes before it, also after the close, and they can be c
   const { client, conversation, row, settled } = await open();
   const edit = async (question) => {
     const about = { kind: "edit", message_id: log.events[0].id, message_seq: 1 };
-    server.commit(log, ANA, { ...about, ...pollMessage({ question, options: ["Pizza", "Salad"] }) });
+    server.commit(log, ANA, { ...about, ...plain(pollMessage({ question, options: ["Pizza", "Salad"] })) });
     await settled();
     return [row().poll.voterCount, row().poll.isReset];
   };
@@ -256,10 +258,10 @@ test("a place has a name, a position or both, and opens in the device's maps", (
     assert.equal(placeOf({ text, custom }), undefined);
 });
 
-test("the composer offers polls only in groups, and neither polls nor places with encryption", () => {
+test("the composer offers polls only in groups, also in encrypted ones", () => {
   const offered = (chat, without) =>
     Object.entries(composerOffers({ files: {} }, chat, without)).flatMap(([name, isOn]) => (isOn ? name : []));
   assert.deepEqual(offered({ isGroup: true }, ["voice"]), ["files", "emoji", "polls", "places"]);
   assert.deepEqual(offered({ isGroup: false }, ["files", "emoji"]), ["voice", "places"]);
-  assert.deepEqual(offered({ isGroup: true, isEncrypted: true }), ["files", "voice", "emoji"]);
+  assert.deepEqual(offered({ isGroup: true, isEncrypted: true }), ["files", "voice", "emoji", "polls", "places"]);
 });

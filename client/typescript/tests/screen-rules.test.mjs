@@ -49,14 +49,14 @@ test("a message offers what its content and the user's rights allow", async (t) 
   assert.equal(offered(mine), "reply copy forward edit delete");
   assert.equal(offered(mine, { canWrite: false }), "copy forward delete");
   assert.equal(offered(offer), "reply delete");
-  assert.equal(offered({ ...mine, event: null }), "copy");
+  assert.equal(offered({ ...mine, event: null, isStreaming: true }), "copy");
   assert.equal(offered({ ...mine, isEncrypted: true, decryptState: "decrypted" }), offered(mine));
   assert.equal(offered({ ...theirs, text: undefined, isEncrypted: true }), "reply report");
 });
 
 test("files are forwarded only between chats that are encrypted alike", () => {
   const client = { isEncrypted: (it) => it.isEncrypted, needsEncryption: () => false };
-  const targets = [false, true].map((isEncrypted) => ({ isActive: true, isEncrypted }));
+  const targets = [false, true].map((isEncrypted) => ({ isActive: true, acceptsCiphertext: true, isEncrypted }));
   const fits = (message) => targets.map((to) => mayForward(client, message, to));
   assert.deepEqual(fits({ attachments: [], isEncrypted: false }), [true, true]);
   assert.deepEqual(fits({ attachments: [{}], isEncrypted: false }), [true, false]);

@@ -3,7 +3,8 @@
 import { isSameUser } from "./crypto/bytes.js";
 import { isSameNumber, safetyNumber } from "./crypto/numbers.js";
 import { codeOf, refused } from "./errors.js";
-import { contactOf, isKnown } from "./rules/records.js";
+import { contactOf, isKnown, withRecovery } from "./rules/records.js";
+import { isRemoved } from "./rules/statements.js";
 import * as trust from "./rules/trust.js";
 
 /** @typedef {import("./crypto/numbers.js").Half} Half */
@@ -37,23 +38,28 @@ export class Devices {
     await this.#look(user);
     return this.#vault.transact(async (tx) => {
       const verified = await trust.verifiedDevices(tx, user);
-      return (await contactOf(tx, user)).devices.map(({ id, name, signingKey, state, seenAtMs }) => {
+      const contact = await contactOf(tx, user);
+      return contact.devices.map(({ id, name, signingKey, state: held, seenAtMs }) => {
+        // A refused device stays so in the record, and could otherwise never leave the list.
+        const state = isRemoved(contact, signingKey) ? "gone" : held;
         return { id, name, signingKey, state, seenAtMs, isVerified: verified.includes(id) };
       });
     });
   }
 
   /**
-   * Those of these users who have an unverified device that came after their first ones, and after `acknowledge`. It does
-   * not ask the server.
+   * Those of these users who have an unverified device that came after their first ones, and after `acknowledge`. A recovery
+   * device counts unless one of their devices has approved it. It does not ask the server.
    */
   withNewDevices(/** @type {UserId[]} */ userIds) {
     return this.#vault.transact(async (tx) => {
       const users = [];
       for (const user of userIds.map(String)) {
-        const { devices, acknowledgedAtMs } = await contactOf(tx, user);
-        const sinceMs = acknowledgedAtMs ?? Math.min(...devices.map((it) => it.seenAtMs));
-        const later = devices.filter((it) => isKnown(it) && it.seenAtMs > sinceMs);
+        const contact = await contactOf(tx, user);
+        const sinceMs = contact.acknowledgedAtMs ?? Math.min(...withRecovery(contact).map((it) => it.seenAtMs));
+        const isApproved = trust.isRecoveryApproved(tx, contact);
+        const devices = isApproved ? contact.devices : withRecovery(contact);
+        const later = devices.filter((it) => (isKnown(it) || it.wasNeverListed) && it.seenAtMs > sinceMs);
         const verified = later.length > 0 ? await trust.verifiedDevices(tx, user) : [];
         if (later.some((it) => !verified.includes(it.id))) users.push(user);
       }
@@ -66,7 +72,7 @@ export class Devices {
     return this.#vault.transact(async (tx) => {
       for (const user of userIds.map(String)) {
         const contact = await contactOf(tx, user);
-        contact.acknowledgedAtMs = Math.max(0, ...contact.devices.map((it) => it.seenAtMs));
+        contact.acknowledgedAtMs = Math.max(0, ...withRecovery(contact).map((it) => it.seenAtMs));
       }
     });
   }
@@ -125,7 +131,7 @@ export class Devices {
 
   /** Removes a device of this user for good. If it is this one, its keys are erased. It needs a connection. */
   async forget(/** @type {string} */ deviceId) {
-    const { chores, shared } = this.#parts();
+    const { chores, recovery, secret, shared } = this.#parts();
     const { exchange, notices, server } = shared;
     const { user, device } = this.#vault.me;
     if (deviceId === device) {
@@ -137,6 +143,11 @@ export class Devices {
       return notices.announce({ isErased: true });
     }
     await exchange.look([user]);
+    // Its letters are refused from now on, also those to the recovery device.
+    await exchange.fetch().catch(() => {});
+    await secret?.ensure().then(() => secret.attempt);
+    recovery.expect();
+    await recovery.collect().catch(() => {});
     // Signed first, so that it holds even if the server refuses or only pretends.
     notices.announce(await this.#vault.transact((tx) => trust.remove(tx, deviceId)));
     // There may also be room for this device now.

@@ -7,12 +7,14 @@ import { Parts } from "./client/parts.js";
 import { readingOf } from "./client/readings.js";
 import { Switches } from "./client/switches.js";
 import { Devices } from "./devices.js";
-import { isSameUser, isText } from "./crypto/bytes.js";
+import { isSameUser, isText, randomBytes } from "./crypto/bytes.js";
 import { CONTENT_BYTES, FILES_MAX } from "./crypto/franking.js";
 import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile, rangeOf } from "./crypto/files.js";
+import { SECRET_BYTES, secretOf, written } from "./crypto/recovery.js";
 import { refused } from "./errors.js";
 import { adderOf } from "./rules/additions.js";
 import { notInBackup } from "./rules/backup.js";
+import { inboundAt, inboundKey } from "./rules/inbound.js";
 import { isVerifiedDevice } from "./rules/trust.js";
 import { Vault } from "./storage/vault.js";
 
@@ -28,6 +30,8 @@ import { Vault } from "./storage/vault.js";
  * @property {string} [deviceName] shown in the user's list of devices; the server sees it
  * @property {boolean} [storesText] keeps drafts in the client's storage, and decrypted text if that is SQLite
  * @property {boolean} [replacesLostKeys] becomes a new device if the stored keys cannot be decrypted, instead of failing
+ * @property {import("./client/secret.js").RecoverySecret} [recoverySecret] supplies the secret of the user's key backup, which is
+ *   then set up and restored without a recovery key
  * @property {typeof fetch} [fetch] in place of the global one
  */
 
@@ -115,7 +119,7 @@ export class PortableEncryption {
     return this.#notices.on(name, listener);
   }
 
-  /** Resolves once others can encrypt for this device, or rejects with the reason why they cannot. */
+  /** Resolves once others can encrypt for this device, or rejects with the reason why they cannot. It needs a connection. */
   published() {
     return this.#parts.shared.exchange.publish();
   }
@@ -129,8 +133,13 @@ export class PortableEncryption {
 
   // --- messages ---
 
+  /** Whether the app encrypts every conversation, so that the user cannot turn that off. */
+  get alwaysEncrypts() {
+    return this.#options.alwaysEncrypt === true;
+  }
+
   isEncrypted(/** @type {Conversation} */ conversation) {
-    return this.#switches.isOn(conversation) || this.#options.alwaysEncrypt === true;
+    return this.#switches.isOn(conversation) || this.alwaysEncrypts;
   }
 
   /**
@@ -156,14 +165,46 @@ export class PortableEncryption {
 
   /**
    * The device that a decrypted message comes from, or that created a group or added members. `null` means that there
-   * is only the server's word for the sender.
+   * is only the server's word for the sender. A message whose key was restored is not verified.
    * @returns {Promise<import("./rules/additions.js").Authorship | null>}
    */
   async authorship(/** @type {Event} */ event) {
     if (event.kind === "created" || event.kind === "joined") return this.#vault.transact((tx) => adderOf(tx, event));
     const { sender_id: user, tag: device } = event;
     if (device === undefined || !(await this.disclosure(event))) return null;
-    return { device, isVerified: await this.#vault.transact((tx) => isVerifiedDevice(tx, { user, device })) };
+    return this.#vault.transact(async (tx) => {
+      const session = await inboundAt(tx, inboundKey({ user, device }, event.key_version ?? ""));
+      return { device, isVerified: !session?.isRestored && (await isVerifiedDevice(tx, { user, device })) };
+    });
+  }
+
+  /** The members who cannot read a message of this user. Timeline items have it as `unreadableBy`. */
+  unreadableBy(/** @type {Event} */ event) {
+    return this.#parts.unreadable.by(event);
+  }
+
+  /**
+   * Sends a message of this user again, as a new one for the members' current devices. The server may have made such a device up,
+   * so let the user decide if any member was verified.
+   * @returns {Promise<import("tertulia-client").Outgoing>}
+   */
+  async sendAgain(/** @type {Event} */ event) {
+    const { client } = this.#parts.shared;
+    const conversation = client.conversation(event.conversation_id);
+    if (!conversation || event.sender_id !== client.userId)
+      throw refused("not_found", "the user has sent no such message");
+    const { reply_to, thread, mentions, custom } = event;
+    const content = {
+      ...(await this.#parts.forwarded(conversation, event)),
+      reply_to,
+      thread,
+      mentions,
+      custom,
+      encrypts: true,
+    };
+    const item = await client.send(conversation, /** @type {Content} */ (content));
+    await this.#parts.unreadable.sentAgain(event);
+    return item;
   }
 
   /** What proves a message's content to the server; `null` if it is not encrypted or cannot be decrypted here. */
@@ -190,7 +231,7 @@ export class PortableEncryption {
    * Encrypts and uploads files, and then sends a message with them. It needs a connection.
    * @param {Conversation} conversation an encrypted one
    * @param {import("./crypto/files.js").NewFile[]} files
-   * @param {string | Content} [content]
+   * @param {string | (Content & { payload?: import("tertulia-client").Custom })} [content]
    * @returns {Promise<import("tertulia-client").Outgoing>}
    */
   async sendFiles(conversation, files, content = {}) {
@@ -240,7 +281,7 @@ export class PortableEncryption {
     return this.#parts.shared.client.forward(conversation, event);
   }
 
-  // --- the key backup: the first three need a connection ---
+  // --- the key backup: all but the last need a connection ---
 
   async hasBackup() {
     return (await this.#parts.shared.server.backup()) !== null;
@@ -248,20 +289,33 @@ export class PortableEncryption {
 
   /** Replaces any backup, and resolves with the recovery key. New keys are backed up from then on. */
   async createBackup() {
-    const recoveryKey = await this.#parts.backups.create();
+    const secret = randomBytes(SECRET_BYTES);
+    await this.#parts.recovery.create(secret);
     this.#parts.chores.wake();
-    return recoveryKey;
+    return written(secret);
   }
 
   /** Resolves with the number of sessions that were new. */
   async restoreBackup(/** @type {string} */ recoveryKey) {
-    const count = await this.#parts.backups.restore(recoveryKey);
+    const count = await this.#parts.recovery.restore(await secretOf(recoveryKey));
     this.#parts.chores.wake();
     return count;
   }
 
+  /** Whether the app supplies the secret, so that the user needs no recovery key. */
+  get hasSuppliedSecret() {
+    return this.#options.recoverySecret !== undefined;
+  }
+
+  /** Asks `recoverySecret` for a new secret, as after a device was lost. Resolves with `false` if it gave the same one. */
+  async replaceSuppliedSecret() {
+    if (!this.#parts.secret) throw new TypeError("the option recoverySecret is not set");
+    return this.#parts.secret.replace();
+  }
+
   /** The number of sessions that are not backed up yet, or `null` if this device uses no backup. */
-  notInBackup() {
+  async notInBackup() {
+    await this.#attached?.recovery.started;
     return this.#vault.transact(notInBackup);
   }
 }

@@ -5,6 +5,7 @@ export { indexedDbStore } from "./storage/stores.js";
 
 /** @typedef {import("./client/notices.js").EncryptionEvents} EncryptionEvents */
 /** @typedef {import("./client/readings.js").Reading} Reading */
+/** @typedef {import("./client/secret.js").RecoverySecret} RecoverySecret */
 /** @typedef {import("./crypto/files.js").NewFile} NewFile */
 /** @typedef {import("./crypto/franking.js").Disclosure} Disclosure */
 /** @typedef {import("./devices.js").KnownDevice} KnownDevice */

@@ -7,6 +7,7 @@ export { PortableEncryption } from "./encryption.js";
 export { indexedDbStore } from "./storage/stores.js";
 export { HIDDEN_KEY } from "./storage/vault.js";
 
+/** @typedef {import("./client/secret.js").RecoverySecret} RecoverySecret */
 /** @typedef {import("./crypto/module-engine.js").Exports} Exports */
 /** @typedef {import("./crypto/module-engine.js").Imports} Imports */
 /** @typedef {import("./crypto/primitives.js").Primitives} Primitives */

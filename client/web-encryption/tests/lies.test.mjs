@@ -164,18 +164,20 @@ test("a member whom the log does not show joining gets no key, even by asking", 
 test("a device that claims to be old gets nothing from before the last query that did not list it", async (t) => {
   const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
-  const old = await ana.say(bea, "old");
+  const group = stage.largeGroup("ana", "bea");
+  const old = await ana.say(group, "old");
   pass(1_000);
   await ana.devices.of("bea");
-  const recent = await ana.say(bea, "recent");
+  const [direct, recent] = [await ana.say(bea, "with fresh lists"), await ana.say(group, "recent")];
   const profile = new Profile();
   pass(-86_400_000);
   (await Encryption.open({ userId: "bea", wasm, store: profile.tab() })).close();
   pass(86_400_000);
   const planted = await stage.app("bea", { profile });
-  await planted.read(old);
+  await Promise.all([planted.read(direct), planted.read(old)]);
   await eventually("the answer", async () => (await planted.read(recent)) === "recent");
-  assert.equal(await planted.read(old), "key_missing");
+  await eventually("the refusal", () => ana.encryption.unreadableBy(direct).length > 0);
+  assert.deepEqual([await planted.read(old), await planted.read(direct)], ["key_missing", "key_missing"]);
 });
 
 test("a malformed or endless response fails that call only", async (t) => {

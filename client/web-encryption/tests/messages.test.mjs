@@ -109,17 +109,18 @@ test("a member reads from joining to leaving, and a session ends with a device, 
   assert.equal(new Set([...[during, after, withoutLaptop].map((it) => it.key_version), ...sessions]).size, 5);
 });
 
-test("a lost key is requested, and a new device gets only what was encrypted since it exists", async (t) => {
+test("a lost key is requested, and in a large group a new device gets what was encrypted since it exists", async (t) => {
   const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  const group = stage.largeGroup("ana", "bea");
   stage.isWithheld = () => true;
-  const early = await ana.say(bea, "early");
+  const early = await ana.say(group, "early");
   stage.isWithheld = () => false;
   pass(1_000);
   const laptop = await stage.app("bea");
-  const late = await ana.say(bea, "late");
+  const late = await ana.say(group, "late");
   for (const app of [bea, laptop]) assert.equal(await app.read(late), "key_missing");
-  await shows(bea, bea.with(ana), "decrypted: early", "decrypted: late");
+  await eventually("the phone to read both", async () => (await bea.read(early)) === "early");
   await eventually("the laptop to read it", async () => (await laptop.read(late)) === "late");
   assert.equal(await laptop.read(early), "key_missing");
 });
@@ -188,7 +189,7 @@ test("a backup gives a new device the old messages, and a replaced one is not wr
   for (const wrong of [slip, "", await ana.encryption.createBackup()]) {
     await assert.rejects(laptop.encryption.restoreBackup(wrong), { code: "wrong_recovery_key" });
   }
-  assert.equal(await laptop.encryption.restoreBackup(first.toLowerCase()), 2);
+  assert.equal(await laptop.encryption.restoreBackup(`\u200f“${first.toLowerCase().replaceAll("-", "\u2013")}”`), 2);
   assert.deepEqual([await laptop.read(hers), await laptop.read(own)], ["hers", "own"]);
   await eventually("the laptop to be done", async () => (await laptop.encryption.notInBackup()) === 0);
 

@@ -4,17 +4,19 @@
 /* global chat */
 
 import assert from "node:assert/strict";
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { test } from "node:test";
 
 import { pollMessage } from "../../../client/typescript/src/views/index.js";
-import { URL_OF_ROUTER, User, choose, messageWith, violations } from "../support/stage.mjs";
+import { URL_OF_ROUTER, User, choose, messageWith, openConversation, violations, write } from "../support/stage.mjs";
 import { SITE, signIn, visit } from "./site.mjs";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const LUNCH = pollMessage({ question: "Lunch?", options: ["Pizza", "Salad"] });
+const POLL = pollMessage({ question: "Lunch?", options: ["Pizza", "Salad"] });
+/** As the REST API takes it. */
+const LUNCH = { content: POLL.content, custom: POLL.payload };
 const BACK_END = Object.assign(new User(), { account: { token: process.env.TERTULIA_API_KEY } });
 
 /** Ana's group with Bruno and Carla. */
@@ -34,10 +36,10 @@ async function club() {
   };
 }
 
-async function open(user, id, attributes = "") {
+async function open(user, id, attributes = "", options) {
   const body = `<h1>Shop</h1><tertulia-chat id="chat" conversation-id="${id}" ${attributes}></tertulia-chat>`;
   const page = await visit(body, { css: "tertulia-chat { height: 660px }" });
-  await signIn(page, user);
+  await signIn(page, user, options);
   await page.getByTestId("composer").waitFor();
   return page;
 }
@@ -306,4 +308,81 @@ test("the example without a kit chats, votes, keeps a draft and marks as read", 
   while ((await row()).unread > 0);
   await picture(page, "example");
   assert.deepEqual(page.errors, []);
+});
+
+test("only an admin encrypts a group, and after the policy `never` each member must agree to plain text", async () => {
+  const { ana, bruno, id, events } = await club();
+  const [page, his] = [await open(ana, id, "", { encryption: true }), await open(bruno, id, "", { encryption: true })];
+  const entry = (it) => it.getByRole("menuitem", { name: "Encrypt this chat" });
+  await his.getByTestId("conversation-menu").click();
+  await his.getByTestId("menu-leave").waitFor();
+  assert.equal(await entry(his).count(), 0);
+  await his.keyboard.press("Escape");
+
+  await page.getByTestId("conversation-menu").click();
+  await entry(page).click();
+  await page.getByTestId("confirm").getByText("for everybody in the chat").waitFor();
+  await page.getByTestId("confirm-yes").click();
+  await his.getByText("Ana turned on end-to-end encryption").waitFor();
+  await his.getByRole("button", { name: "End-to-end encrypted" }).waitFor();
+
+  const change = { settings: { encryption: "never" } };
+  await BACK_END.call("PATCH", `/v1/app/conversations/${id}/settings`, { temp_id: randomUUID(), change });
+  await his.getByTestId("notice").getByText("This chat does not allow encrypted messages.").waitFor();
+  assert.deepEqual([await his.getByTestId("composer").isVisible(), await violations(his)], [false, []]);
+  await his.getByRole("button", { name: "Continue without encryption" }).click();
+  await write(his, "In the open");
+  await messageWith(page, "In the open").waitFor();
+  assert.equal((await events()).at(-1).content, "In the open");
+  assert.equal(await page.getByTestId("composer").isVisible(), false);
+});
+
+test("with a supplied secret, a new browser reads what was sent to a lost one, and nothing asks for a key", async () => {
+  const { ana, bruno, id } = await club();
+  const change = { settings: { encryption: "required" } };
+  await BACK_END.call("PATCH", `/v1/app/conversations/${id}/settings`, { temp_id: randomUUID(), change });
+  const secrets = [[...randomBytes(32)]];
+  let isDown = false;
+  async function anasBrowser() {
+    const page = await visit(`<h1>Shop</h1><tertulia-messenger id="chat"></tertulia-messenger>`, {
+      css: "tertulia-messenger { height: 660px }",
+    });
+    await page.exposeFunction("secretsOf", ({ userId, replace }) => {
+      if (isDown) throw new Error("the back end is down");
+      if (replace) secrets.unshift([...randomBytes(32)]);
+      return userId === ana.id ? secrets : [];
+    });
+    await page.evaluate(() => {
+      chat.addEventListener("tertulia-error", ({ detail }) => (chat.dataset.error = detail.code));
+      chat.recoverySecret = async (request) => (await globalThis.secretsOf(request)).map((it) => Uint8Array.from(it));
+    });
+    await signIn(page, ana);
+    return page;
+  }
+  const lost = await anasBrowser();
+  const query = { user_ids: [ana.id], recovery: true };
+  while ((await bruno.call("POST", "/v1/keys/query", query)).devices.length < 2) await lost.waitForTimeout(100);
+  await lost.context().close();
+  const his = await open(bruno, id, "", { encryption: true });
+  await his.getByRole("button", { name: "End-to-end encrypted" }).waitFor();
+  await write(his, "While it was lost");
+  await messageWith(his, "While it was lost").and(his.locator("[data-seq]")).waitFor();
+  await his.context().close();
+
+  isDown = true;
+  const page = await anasBrowser();
+  await openConversation(page, "Club");
+  await page.locator('[data-error="recovery_failed"]').waitFor();
+  await page.getByText("Your keys have not been restored yet.").waitFor();
+  isDown = false;
+  await messageWith(page, "While it was lost").waitFor();
+  await page.getByRole("button", { name: "End-to-end encrypted" }).click();
+  await page.getByRole("button", { name: "Your devices" }).waitFor();
+  assert.equal(await page.getByText(/recovery key/i).count(), 0);
+  await page.getByRole("button", { name: "Your devices" }).click();
+  await page.getByRole("button", { name: /^Remove device: .?Chrome · Linux/ }).click();
+  await page.getByTestId("confirm-yes").click();
+  await page.getByRole("button", { name: "Protect new messages" }).click();
+  await page.getByText("Your new messages are protected").waitFor();
+  assert.equal(secrets.length, 2);
 });

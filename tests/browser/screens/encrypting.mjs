@@ -60,6 +60,7 @@ export const scenes = {
     const phone = await start({ encrypts: true });
     await phone.tap(/^Omar/);
     await phone.button("Restore").waitFor();
+    await phone.shows("1 message cannot be read on this device.");
     await phone.see("encryption-key-missing");
     await phone.tap("Restore");
     await phone.type(recoveryKey.slice(1), "Recovery key");
@@ -93,7 +94,10 @@ export const scenes = {
       .role("dialog", "Tablet")
       .getByText(/will not be able to read/)
       .waitFor();
-    await phone.tap("Remove device", "Back", "Settings", "Your devices");
+    await phone.tap("Remove device");
+    await phone.shows(/If that device was lost or stolen/);
+    await phone.see("encryption-device-removed");
+    await phone.tap("Not now", "Back", "Settings", "Your devices");
     await phone.shows("You have no other devices.");
 
     await phone.tap("Close", "Recovery key", "Create a new recovery key");

@@ -57,9 +57,9 @@ export const scenes = {
     await phone.write("Hello");
     await held;
     await phone.menu(phone.message("Hello"));
-    assert.equal(await phone.button("Edit").count(), 0);
+    assert.equal(await phone.button("Reply").count(), 0);
     phone.release();
-    await phone.button("Edit").waitFor();
+    await phone.button("Reply").waitFor();
     await phone.button("Close").click({ position: { x: 10, y: 10 } });
 
     await lucia.client.groups.remove(await lucia.open(group), [ana.id]);

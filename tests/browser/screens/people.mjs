@@ -38,9 +38,15 @@ async function connected(user, options) {
     const conversation = await open(chat);
     return until(() => conversation.log.events.find(isWanted));
   };
+  /** A person has read what they answer. */
   const say = async (chat, content) => {
     const { data } = await client.send(await open(chat), content);
-    return event(chat, (it) => it.temp_id === data.temp_id);
+    const sent = await event(chat, (it) => it.temp_id === data.temp_id);
+    if (sent.keeps_unread) {
+      client.markRead(sent);
+      await client.request("dm:read", { conversation_id: sent.conversation_id, seq: sent.seq });
+    }
+    return sent;
   };
   return { client, open, event, say };
 }

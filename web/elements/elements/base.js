@@ -91,6 +91,11 @@ export class TertuliaElement extends Base {
    */
   encryption;
   /**
+   * Supplies the secret of the user's key backup, in place of a recovery key, and turns `encryption` on by default. With `client`, pass it to `Encryption.open`. Shared by the page.
+   * @type {((request: { userId: string, replace: boolean }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>) | undefined}
+   */
+  recoverySecret;
+  /**
    * Formats times, and chooses English or Spanish. By default the page's `lang`, or else the browser's. Shared by the page.
    * @attr locale
    * @type {string | undefined}

@@ -7,6 +7,7 @@ import { TertuliaElement } from "./base.js";
 /** @typedef {import("../options.js").ChatComposer} ChatComposer */
 /** @typedef {import("../options.js").ChatPlace} ChatPlace */
 /** @typedef {import("../tertulia-client/views/index.js").ConversationInfo} ConversationInfo */
+/** @typedef {import("../tertulia-client/views/index.js").RecoveryState} RecoveryState */
 
 /**
  * @attr {boolean} autofocus - Takes the focus when it appears, and when the app opens a conversation.
@@ -82,6 +83,19 @@ export class TertuliaScreen extends TertuliaElement {
   /** Moves the focus to the text field, or else to the list. */
   focus() {
     this.#frame.focus();
+  }
+
+  /**
+   * For your own prompt: `none` if the user has no recovery key, and `locked` if this browser needs it. `unknown` without encryption or a connection.
+   * @returns {Promise<RecoveryState>}
+   */
+  async recoveryState() {
+    return (await this.#frame.keys?.reload().catch(() => null)) ?? "unknown";
+  }
+
+  /** Opens the dialog that creates, restores or replaces the recovery key. The element must be visible. */
+  openRecovery() {
+    this.#frame.openRecovery();
   }
 
   disconnectedCallback() {

@@ -4,14 +4,56 @@ import { Encryption } from "../tertulia-encryption/index.js";
 import { toast } from "../ui/announce.js";
 import { t } from "../words/texts.js";
 
-export async function openEncryption(/** @type {string} */ userId) {
-  const options = { userId, deviceName: "Web browser", storesText: true, replacesLostKeys: true };
+// A user agent also names those that it derives from, so the order matters.
+const BROWSERS = {
+  Edg: "Edge",
+  OPR: "Opera",
+  Firefox: "Firefox",
+  FxiOS: "Firefox",
+  CriOS: "Chrome",
+  Chrome: "Chrome",
+  Safari: "Safari",
+};
+const SYSTEMS = {
+  Android: "Android",
+  iPhone: "iPhone",
+  iPad: "iPad",
+  Windows: "Windows",
+  CrOS: "ChromeOS",
+  Mac: "Mac",
+  Linux: "Linux",
+};
+
+/** For the user's list of devices, such as "Firefox · Windows". */
+function nameOfBrowser() {
+  const nameAmong = (/** @type {Record<string, string>} */ names) =>
+    Object.entries(names).find(([sign]) => navigator.userAgent.includes(sign))?.[1];
+  return [nameAmong(BROWSERS) ?? "Web browser", nameAmong(SYSTEMS)].filter(Boolean).join(" · ");
+}
+
+/**
+ * @param {import("./session.js").Account} account
+ * @param {(problem: import("../options.js").Problem) => void} report
+ */
+export async function openEncryption(account, report) {
+  const { userId } = account;
+  /** @type {import("../tertulia-encryption/index.js").RecoverySecret} */
+  const supplied = ({ replace }) => account.recoverySecret?.({ userId, replace }) ?? [];
+  const recoverySecret = account.recoverySecret ? supplied : undefined;
+  const options = { userId, recoverySecret, deviceName: nameOfBrowser(), storesText: true, replacesLostKeys: true };
   const device = await Encryption.open({ ...options, wasm: new URL("../vendor/vodozemac.wasm", import.meta.url) });
   const waiting = new WeakSet();
   device.on("waiting", (item, reason) => {
     if (!("detail" in reason && reason.detail === "no_device") || waiting.has(item)) return;
     waiting.add(item);
     toast(t.web.waitingForKeys);
+  });
+  device.on("error", async (error) => {
+    if (recoverySecret && (await device.notInBackup().catch(() => 0)) === null)
+      report({
+        code: "recovery_failed",
+        message: `the key backup could not be opened with \`recoverySecret\`: ${error}`,
+      });
   });
   device.on("removed", () => toast(t.encryption.removed));
   return device;

@@ -1,9 +1,9 @@
 // Notifications of the browser, for messages that arrive while the page is open and the user looks elsewhere.
 
 import { APP_ID, mentionsUser } from "../tertulia-client/index.js";
+import { summaryOfEvent } from "../tertulia-client/views/index.js";
 import { nameOf, titleOf } from "../words/names.js";
-import { eventText } from "../words/summaries.js";
-import { t } from "../words/texts.js";
+import { t, words } from "../words/texts.js";
 import { placeOf } from "./place.js";
 import { preferences } from "./preferences.js";
 import { infoOf } from "./rights.js";
@@ -32,7 +32,7 @@ export function notifyOfMessages(client, open) {
     // By its tag, a conversation has one notification, however many windows are open.
     const icon = /** @type {HTMLLinkElement | null} */ (document.querySelector("link[rel~=icon]"))?.href;
     // The system keeps notifications, so they get no decrypted text.
-    const text = message.ciphertext ? t.encrypted : eventText(client, conversation, message);
+    const text = message.ciphertext ? t.encrypted : summaryOfEvent(client, words, message);
     const options = { body: sender + text, tag: conversation.id, icon };
     try {
       const notification = new Notification(titleOf(client, conversation), options);

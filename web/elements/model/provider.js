@@ -33,6 +33,8 @@ class Provider {
   #credentials = [];
   /** Grows when they change, so that a late token for earlier ones is dropped. */
   #generation = 0;
+  /** The generation whose user the session is known to have. */
+  #confirmed = 0;
   /** @type {Account | null | undefined} outlasts its session, for a later `signOut`. `undefined` before the first session */
   #account;
   #queue = Promise.resolve();
@@ -160,9 +162,9 @@ class Provider {
         ? "The elements of a page share one user, but `userId` or `client` names several."
         : own.map(invalidOption).find(Boolean);
     await this.#applyWording();
-    const { url, token, userId, client, encryption } = this.options;
+    const { url, token, userId, client, encryption, recoverySecret } = this.options;
     const isUnused = own.length === 0 && token === undefined && !client;
-    const credentials = [url, token, userId, client, encryption, invalid, isUnused];
+    const credentials = [url, token, userId, client, encryption, !recoverySecret, invalid, isUnused];
     if (credentials.some((it, index) => it !== this.#credentials[index])) {
       this.#credentials = credentials;
       const later = this.#supersede();
@@ -173,6 +175,9 @@ class Provider {
       this.#timer = setTimeout(() => later(() => this.#close("loading")), LINGER_MS);
       return this.#show("loading");
     }
+    // One user's session must not get the function of the next.
+    if (this.session?.account && this.#confirmed === this.#generation)
+      this.session.account.recoverySecret = recoverySecret;
     this.#show(this.status, this.problem);
   }
 
@@ -220,17 +225,23 @@ class Provider {
    * @param {string | null} [firstToken]
    */
   async #open(userId, firstToken) {
-    const { token, encryption } = this.options;
+    const { token, encryption, recoverySecret } = this.options;
     const url = this.options.url || new URL(import.meta.url).origin;
-    const encrypts = Boolean(encryption ?? browserStorage.getItem(encryptionFlag(userId)));
+    const encrypts = Boolean(encryption ?? recoverySecret ?? browserStorage.getItem(encryptionFlag(userId)));
     const { account, client } = this.session ?? {};
-    if (account?.userId === userId && account.url === url && account.encrypts === encrypts) {
-      account.token = token;
+    const encryptsAlike = account?.encrypts === encrypts && !account.recoverySecret === !recoverySecret;
+    this.#confirmed = this.#generation;
+    if (account?.userId === userId && account.url === url && encryptsAlike) {
+      Object.assign(account, { token, recoverySecret });
       if (client?.stoppedBy) client.start();
       return this.status === "loading" ? this.#showClient() : this.#show(this.status, this.problem);
     }
     await this.#close("loading");
-    const session = await Session.open({ url, userId, token, encrypts }, (it) => this.#report(it), firstToken);
+    const session = await Session.open(
+      { url, userId, token, encrypts, recoverySecret },
+      (it) => this.#report(it),
+      firstToken,
+    );
     this.#adopt(session);
     this.#checkAddress(session, url);
     if (encrypts && !session.encryption) toast(t.web.encryptionFailed);

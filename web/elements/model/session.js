@@ -15,7 +15,7 @@ import { fetchToken, tokenProblem } from "./tokens.js";
 /** @typedef {import("../options.js").Options} Options */
 /** @typedef {import("../options.js").Problem} Problem */
 /** @typedef {Exclude<Options["encryption"], boolean | null>} Encryption */
-/** @typedef {{ url: string, userId: string, token: Options["token"], encrypts: boolean }} Account */
+/** @typedef {{ url: string, userId: string, token: Options["token"], encrypts: boolean } & Pick<Options, "recoverySecret">} Account */
 
 const LAST_SEND_MS = 2_000;
 
@@ -34,7 +34,7 @@ export class Session {
 
   /**
    * Opens a client of the elements' own. It does not connect yet.
-   * @param {Account} account its `token` may be replaced later
+   * @param {Account} account its `token` and `recoverySecret` may be replaced later
    * @param {(problem: Problem) => void} report
    * @param {string | null} [firstToken] one that was just fetched
    */
@@ -47,7 +47,7 @@ export class Session {
         message: `\`encryption\` needs HTTPS, IndexedDB, and 'wasm-unsafe-eval' in the page's script-src: ${error}`,
       });
     const encryption = account.encrypts
-      ? await import("./encryption.js").then((it) => it.openEncryption(userId)).catch(failed)
+      ? await import("./encryption.js").then((it) => it.openEncryption(account, report)).catch(failed)
       : undefined;
     const token = async (/** @type {string | null} */ refused) => {
       try {

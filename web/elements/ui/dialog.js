@@ -41,10 +41,10 @@ export function openDialog({ title, testid, className = "" }, ...content) {
 
 /**
  * Asks before something that cannot be undone.
- * @param {{ title: string, text: string, action: string }} words
+ * @param {{ title: string, text: string, action: string, more?: Child }} words
  * @param {() => void} act
  */
-export function confirmed({ title, text, action }, act) {
+export function confirmed({ title, text, action, more }, act) {
   const go = () => {
     dialog.close();
     act();
@@ -54,6 +54,7 @@ export function confirmed({ title, text, action }, act) {
   const dialog = openDialog(
     { title, testid: "confirm" },
     h("p", {}, text),
+    more,
     h("div", { class: "buttons" }, cancel, yes),
   );
 }

@@ -1,12 +1,11 @@
 // The list and one conversation: side by side, one at a time in a narrow box, or only one of the two.
 
-import { lookUpView } from "../tertulia-client/views/index.js";
+import { lookUpView, summaryOfEvent } from "../tertulia-client/views/index.js";
 import { announce, attempt, toast } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
 import { composes, h } from "../ui/dom.js";
 import { nameOf } from "../words/names.js";
-import { eventText } from "../words/summaries.js";
-import { t } from "../words/texts.js";
+import { t, words } from "../words/texts.js";
 import { ConnectionBanner } from "./connection.js";
 import { ConversationView } from "./conversation.js";
 import { openPalette } from "./palette.js";
@@ -147,7 +146,7 @@ export class ChatView {
     const { client, encryption } = this.#app;
     if (conversation !== this.conversation || client.blocks.has(message.sender_id)) return;
     await encryption?.decrypt(message).catch(() => {});
-    announce(`${nameOf(client, message.sender_id)}: ${eventText(client, conversation, message)}`);
+    announce(`${nameOf(client, message.sender_id)}: ${summaryOfEvent(client, words, message)}`);
   }
 
   #click(/** @type {MouseEvent} */ event) {

@@ -192,6 +192,7 @@ export class Composer {
       reason,
       isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, t.unblock),
       reason === t.web.noKeys && this.#encryptionLink(t.web.setUp),
+      reason === t.encryptionRefused && this.#continueButton(),
     ]);
     const isEncrypted = client.isEncrypted(this.#conversation);
     redraw(this.#lock, isEncrypted, () => [isEncrypted && this.#encryptionLink(t.web.encrypted)]);
@@ -259,6 +260,13 @@ export class Composer {
     return button({ class: "link", onclick: () => attempt(open()) }, text);
   }
 
+  #continueButton() {
+    const { encryption } = this.#app;
+    if (!encryption || encryption.alwaysEncrypts) return null;
+    const onclick = () => attempt(encryption.setEncrypted(this.#conversation, false));
+    return button({ class: "link", onclick }, t.continuePlain);
+  }
+
   /** What was typed before the conversation was known to be encrypted can still be read and copied. */
   #showWithheld() {
     const [{ text, editing, files }, { actions }] = [this.#view.getSnapshot(), this.#view];
@@ -311,9 +319,9 @@ export class Composer {
   }
 
   #whyClosed() {
-    const { readOnly, needsEncryption, settings } = infoOf(this.#app.client, this.#conversation);
+    const { readOnly, needsEncryption, isEncryptionRefused, settings } = infoOf(this.#app.client, this.#conversation);
     if (readOnly) return (readOnly === "closed" && settings.closed_reason.trim()) || t.readOnly[readOnly];
-    if (!needsEncryption) return "";
+    if (!needsEncryption) return isEncryptionRefused ? t.encryptionRefused : "";
     return offersEncryption(this.#app) ? t.web.noKeys : t.cannotEncrypt;
   }
 

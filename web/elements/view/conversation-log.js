@@ -86,7 +86,10 @@ export class ConversationLog {
   /** A view draws its line where reading has stopped, and leaves it there. */
   #newView() {
     const { id, unread, readNo } = this.#conversation;
-    const [view, unsubscribe] = [messagesView(this.#client, id, { lines: "folded" }), this.#unsubscribe];
+    const [view, unsubscribe] = [
+      messagesView(this.#client, id, { lines: "folded", unreadable: "folded" }),
+      this.#unsubscribe,
+    ];
     this.#lineNo = unread > 0 ? readNo : null;
     this.#unsubscribe = view.subscribe(this.#app.changed);
     unsubscribe();

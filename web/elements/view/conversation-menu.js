@@ -1,7 +1,13 @@
 // What can be done with a conversation as a whole: from the list, and from its own bar.
 
 import { infoOf } from "../model/rights.js";
-import { conversationActions, isolated, mutedUntilMs, removeConversation } from "../tertulia-client/views/index.js";
+import {
+  conversationActions,
+  isolated,
+  mutedUntilMs,
+  removeConversation,
+  turnOnEncryption,
+} from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
@@ -58,7 +64,7 @@ export function openKeepMenu(app, conversation, anchor) {
  * @param {Element} anchor
  */
 export function openConversationMenu(app, conversation, anchor) {
-  const { client, go } = app;
+  const { client, encryption, go } = app;
   const { peerId } = conversation;
   const title = titleOf(client, conversation);
   const allowed = conversationActions(client, conversation);
@@ -70,12 +76,18 @@ export function openConversationMenu(app, conversation, anchor) {
     confirmed({ title: t.leaveTitle, text: t.leaveHint, action: t.leave }, () =>
       attempt(client.groups.leave(conversation)),
     );
+  const offer = { title: t.encryption.turnOnTitle, text: t.encryption.turnOnHint, action: t.encryption.turnOn };
   const entries = menuEntries(app, { type: "details", conversation }, [
     isInGroup &&
       menuEntry("details", "people", () => go(conversation, { view: "details" }), { testid: "menu-members" }),
     conversation.exists &&
       infoOf(client, conversation).may.change &&
       menuEntry("timer", "timer", openTimer, { testid: "menu-timer" }),
+    encryption &&
+      infoOf(client, conversation).mayEncrypt &&
+      menuEntry("encrypt", "lock", () =>
+        confirmed(offer, () => attempt(turnOnEncryption(client, encryption, conversation))),
+      ),
     ...keepItems(app, conversation),
     allowed.clear && menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),
     allowed.leave && menuEntry("leave", "signOut", leave, { isDanger: true, testid: "menu-leave" }),

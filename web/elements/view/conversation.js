@@ -9,6 +9,7 @@ import { fullTitleOf } from "../words/names.js";
 import { Composer } from "./composer.js";
 import { ConversationBar } from "./conversation-bar.js";
 import { ConversationLog } from "./conversation-log.js";
+import { keysNotice } from "./keys-notice.js";
 import { contextPanel, pinsPanel } from "./message-panels.js";
 import { pinnedBar } from "./pinned-bar.js";
 import { ThreadPanel } from "./thread-panel.js";
@@ -20,6 +21,7 @@ export class ConversationView {
   /** Counts navigations, so that a late result of an earlier one is dropped. */
   #visit = 0;
   #bar;
+  #keys;
   #pinned;
   /** @type {ConversationLog} */
   #log;
@@ -42,6 +44,7 @@ export class ConversationView {
     this.conversation = conversation;
     this.#counts = new ThreadCounts(client, conversation, changed);
     this.#bar = new ConversationBar(app, conversation);
+    this.#keys = keysNotice(app, conversation);
     this.#pinned = pinnedBar(app, conversation);
     this.#composer = new Composer(app, conversation, {
       sent: () => this.#log.toLatest(),
@@ -51,6 +54,7 @@ export class ConversationView {
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });
     const parts = [
       this.#bar.element,
+      this.#keys.element,
       slot("chat-card"),
       this.#pinned.element,
       this.#log.element,
@@ -105,6 +109,7 @@ export class ConversationView {
   render() {
     this.#column.ariaLabel = fullTitleOf(this.#app.client, this.conversation);
     this.#bar.render();
+    this.#keys.render();
     this.#pinned.render();
     this.#composer.render();
     this.#log.render();
@@ -121,6 +126,7 @@ export class ConversationView {
   close() {
     this.#visit++;
     this.lower();
+    this.#keys.close();
     this.#pinned.close();
     this.#composer.close();
     this.#log.close();

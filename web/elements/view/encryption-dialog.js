@@ -1,16 +1,20 @@
-// Turns encryption on in this browser, and then has the safety number and the recovery key.
+// Turns encryption on in this browser, and then leads to the safety number, the devices and the recovery key.
 
 import { provider } from "../model/provider.js";
 import { encryptionFlag } from "../model/session.js";
 import { browserStorage } from "../model/storage.js";
-import { isolated } from "../tertulia-client/views/index.js";
-import { toast } from "../ui/announce.js";
-import { confirmed, openDialog } from "../ui/dialog.js";
+import { isolated, keysView } from "../tertulia-client/views/index.js";
+import { openDialog } from "../ui/dialog.js";
 import { button, h, setText } from "../ui/dom.js";
-import { errorLine, field } from "../ui/fields.js";
+import { entryButton } from "../ui/menu.js";
 import { nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { format, t } from "../words/texts.js";
+import { openDevicesDialog } from "./devices-dialog.js";
+import { beforeSignOut, openRecoveryDialog } from "./recovery-dialog.js";
+
+// They are loaded together.
+export { beforeSignOut, openDevicesDialog, openRecoveryDialog };
 
 /** @typedef {NonNullable<App["encryption"]>} Device */
 
@@ -21,9 +25,18 @@ import { format, t } from "../words/texts.js";
 export function openEncryptionDialog({ client, encryption }, conversation) {
   const peerId = conversation?.isNotes ? null : conversation?.peerId;
   const content = encryption
-    ? [peerId && safetyNumber(encryption, peerId, nameOf(client, peerId)), recovery(encryption)]
+    ? [peerId && safetyNumber(encryption, peerId, nameOf(client, peerId)), ...entries(keysView(client, encryption))]
     : offer(client.userId);
   openDialog({ title: t.web.endToEnd, testid: "encryption-dialog" }, ...content);
+}
+
+function entries(/** @type {KeysView} */ keys) {
+  const { devices, recoveryKey } = t.encryption;
+  return [
+    entryButton({ id: "devices", label: devices, icon: "sliders", run: () => openDevicesDialog(keys) }),
+    !["supplied", "awaited"].includes(keys.getSnapshot().recovery) &&
+      entryButton({ id: "recoveryKey", label: recoveryKey, icon: "lock", run: () => openRecoveryDialog(keys) }),
+  ];
 }
 
 function offer(/** @type {string} */ userId) {
@@ -57,43 +70,5 @@ function safetyNumber(device, userId, name) {
     h("h3", { class: "eyebrow" }, t.encryption.safetyNumber),
     number,
     h("small", {}, hint),
-  );
-}
-
-function recovery(/** @type {Device} */ device) {
-  const [error, created] = [errorLine(), h("div", { role: "status" })];
-  const attempt = async (/** @type {() => Promise<string | void>} */ work) =>
-    setText(error, await work().then((refusal) => refusal ?? "", refusalText));
-  const key = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: false });
-  const onsubmit = (/** @type {Event} */ event) => {
-    event.preventDefault();
-    attempt(async () => {
-      if (!(await device.hasBackup())) return t.encryption.nothingToRestore;
-      await device.restoreBackup(key.value);
-      key.value = "";
-      toast(t.encryption.restored);
-    });
-  };
-  const create = async () =>
-    created.replaceChildren(
-      h("p", {}, h("strong", { testid: "recovery-key" }, await device.createBackup())),
-      h("small", {}, t.encryption.saveKey),
-    );
-  const replace = { title: t.encryption.recoveryKey, text: t.encryption.replaceHint, action: t.encryption.replaceKey };
-  const onclick = () =>
-    attempt(async () => ((await device.hasBackup()) ? confirmed(replace, () => attempt(create)) : create()));
-  return h(
-    "div",
-    { class: "section" },
-    h("h3", { class: "eyebrow" }, t.web.earlierMessages),
-    h(
-      "form",
-      { class: "inline-form", onsubmit },
-      field(t.encryption.recoveryKey, key),
-      h("button", { class: "secondary" }, t.encryption.restore),
-    ),
-    error,
-    button({ class: "secondary", onclick }, t.encryption.createKey),
-    created,
   );
 }

@@ -4,6 +4,7 @@ import { People } from "../model/people.js";
 import { placeKey } from "../model/place.js";
 import { provider } from "../model/provider.js";
 import { infoOf } from "../model/rights.js";
+import { keysView } from "../tertulia-client/views/index.js";
 import { watchActivity } from "../ui/activity.js";
 import { liveRegions } from "../ui/announce.js";
 import { hasDialog } from "../ui/dialog.js";
@@ -12,6 +13,7 @@ import { guardFocus } from "../ui/focus.js";
 import { addLayer, isInUse, useLayer } from "../ui/layers.js";
 import { paced } from "../ui/pace.js";
 import { ChatView } from "./chat.js";
+import { opening } from "./keys-notice.js";
 import { statusContent } from "./status.js";
 
 /** @typedef {import("./chat.js").Layout} Layout */
@@ -68,6 +70,19 @@ export class Frame {
 
   get composer() {
     return this.#view?.composer ?? null;
+  }
+
+  /** `null` unless the chat is ready, with encryption. */
+  get keys() {
+    const { status, session } = provider;
+    return status === "ready" && session?.encryption ? keysView(session.client, session.encryption) : null;
+  }
+
+  openRecovery() {
+    const { keys } = this;
+    if (!keys || provider.session?.encryption?.hasSuppliedSecret) return;
+    useLayer(this.element);
+    opening(keys, "openRecoveryDialog")();
   }
 
   focus() {

@@ -1,5 +1,6 @@
 // Makes a new group: its name and its first members.
 
+import { mayRequireEncryption } from "../tertulia-client/views/index.js";
 import { openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
 import { errorLine, field, setting, toggle } from "../ui/fields.js";
@@ -23,7 +24,7 @@ export function openGroupDialog(/** @type {App} */ app) {
   const name = nameInput("group-name");
   const people = new PeopleInput(app, { label: t.web.members, testid: "group-member" });
   const encrypts = toggle(false, () => {});
-  const option = app.encryption && app.client.features.createsEncrypted && setting(t.encryption.require, encrypts);
+  const option = app.encryption && mayRequireEncryption(app.client) && setting(t.encryption.require, encrypts);
   const error = errorLine();
   const onsubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();

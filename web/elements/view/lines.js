@@ -1,12 +1,13 @@
 // The rows between messages: days, "New messages", what happened to the group, and replies that are folded away.
 
-import { isolated, lineText, summaryOf } from "../tertulia-client/views/index.js";
+import { isolated, keysView, lineText, summaryOf, unreadableLine } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { format, t, words } from "../words/texts.js";
+import { opening } from "./keys-notice.js";
 
 /** @typedef {Exclude<Row, MessageItem>} Line */
 
@@ -35,6 +36,38 @@ export function lineView({ app, conversation }, first) {
     }
   };
   return { element, update };
+}
+
+/** Stands for a run of messages whose keys this browser lacks, and says what the user can do. */
+export function unreadableView(/** @type {App} */ { client, encryption }) {
+  const keys = encryption && keysView(client, encryption);
+  const element = h("div", { class: "event", testid: "unreadable", tabindex: -1 });
+  const update = (/** @type {MessageRow} */ { unreadable }) => {
+    if (!unreadable) return;
+    const { text, offersRestore } = unreadableLine(words, unreadable, keys?.getSnapshot().recovery ?? "unknown");
+    redraw(element, [text, offersRestore], () => [
+      `${text} `,
+      offersRestore &&
+        keys &&
+        button({ class: "link", onclick: opening(keys, "openRecoveryDialog") }, t.encryption.enterRecoveryKey),
+    ]);
+  };
+  return { element, update };
+}
+
+/**
+ * Who cannot read a message of the user's.
+ * @param {string} text
+ * @param {() => Promise<unknown>} [sendAgain]
+ */
+export function unreadableByLine(text, sendAgain) {
+  const onclick = () => {
+    if (!sendAgain) return;
+    again.disabled = true;
+    attempt(sendAgain().finally(() => (again.disabled = false)));
+  };
+  const again = button({ class: "link", onclick }, t.sendAgain);
+  return h("p", { class: "failure held", testid: "unreadable-by" }, `${text} `, sendAgain && again);
 }
 
 /**

@@ -7,7 +7,7 @@ import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, focusNear, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
-import { lineView } from "./lines.js";
+import { lineView, unreadableView } from "./lines.js";
 import { MessageView } from "./message.js";
 
 const NEAR_START_PX = 600;
@@ -54,8 +54,10 @@ export class MessageList {
       onkeydown: (event) => this.#key(event),
       onfocusin: (event) => this.#focused(event),
     });
-    const make = (/** @type {Row} */ row) =>
-      row.type === "message" ? new MessageView(surroundings, row) : lineView(surroundings, row);
+    const make = (/** @type {Row} */ row) => {
+      if (row.type !== "message") return lineView(surroundings, row);
+      return row.unreadable ? unreadableView(surroundings.app) : new MessageView(surroundings, row);
+    };
     this.#views = new KeyedList(this.#list, (/** @type {Row} */ row) => row.key, make);
     this.column = h("div", { class: "column" }, this.head, this.#list);
     const onscroll = () => {

@@ -3,6 +3,7 @@
 import { infoOf } from "../model/rights.js";
 import {
   closePoll,
+  deleteMessage,
   hasReacted,
   mayForward,
   messageActions,
@@ -31,15 +32,16 @@ export function openMessageMenu(surroundings, item, anchor) {
   const { app, conversation, isThread } = surroundings;
   const { client } = app;
   const { event, text = "" } = item;
-  if (!event || item.isDeleted) return;
+  if (item.isDeleted || item.isStreaming) return;
   const composer = surroundings.composer?.focusTarget() ? surroundings.composer : undefined;
   const pin = () => togglePin(client, conversation, item);
-  const forward = () => {
+  const forward = (/** @type {ChatEvent} */ event) => {
     const chosen = (/** @type {Conversation} */ to) => attempt(client.forward(to, event));
     openPalette(app, { choose: { title: t.web.forwardTo, allows: (to) => mayForward(client, item, to), chosen } });
   };
-  const toThread = () => app.go(conversation, { view: "thread", messageId: event.thread ?? event.id });
-  const showReactors = async () =>
+  const toThread = (/** @type {ChatEvent} */ event) =>
+    app.go(conversation, { view: "thread", messageId: event.thread ?? event.id });
+  const showReactors = async (/** @type {ChatEvent} */ event) =>
     (await import("./reactors-dialog.js")).openReactorsDialog(client, conversation, event);
   const askToClose = () =>
     confirmed({ title: t.closePollTitle, text: t.closePollHint, action: t.closePoll }, () =>
@@ -50,24 +52,32 @@ export function openMessageMenu(surroundings, item, anchor) {
     ...contentRules,
     canWrite: Boolean(composer),
   });
-  const entries = menuEntries(app, { type: "message", conversation, message: item }, [
+  const copy = may.copy && navigator.clipboard && menuEntry("copy", "copy", () => navigator.clipboard.writeText(text));
+  const edit = may.edit && menuEntry("edit", "pencil", () => composer?.edit(item), { testid: "menu-edit" });
+  const remove =
+    may.delete &&
+    menuEntry("delete", "trash", () => askToDelete(surroundings, item), { isDanger: true, testid: "menu-delete" });
+  const entriesOf = (/** @type {ChatEvent} */ event) => [
     may.reply && menuEntry("reply", "reply", () => composer?.reply(item), { testid: "menu-reply" }),
-    may.reply && !isThread && menuEntry("replyInThread", "bubble", toThread, { testid: "menu-thread" }),
+    may.reply && !isThread && menuEntry("replyInThread", "bubble", () => toThread(event), { testid: "menu-thread" }),
     !surroundings.composer &&
       menuEntry("showInChat", "eye", () => app.go(conversation, { view: "at", seq: event.seq })),
-    may.copy && navigator.clipboard && menuEntry("copy", "copy", () => navigator.clipboard.writeText(text)),
-    may.whoReacted && menuEntry("whoReacted", "smile", showReactors),
-    may.forward && menuEntry("forward", "forward", forward),
+    copy,
+    may.whoReacted && menuEntry("whoReacted", "smile", () => showReactors(event)),
+    may.forward && menuEntry("forward", "forward", () => forward(event)),
     may.pin && menuEntry(item.isPinned ? "unpin" : "pin", "pin", pin),
-    may.edit && menuEntry("edit", "pencil", () => composer?.edit(item), { testid: "menu-edit" }),
+    edit,
     may.closePoll && menuEntry("closePoll", "lock", askToClose),
-    may.delete &&
-      menuEntry("delete", "trash", () => askToErase(surroundings, event), { isDanger: true, testid: "menu-delete" }),
+    remove,
     may.report &&
       reportItem(client, { conversation_id: conversation.id, message_id: event.id }, () =>
         app.encryption?.disclosure(event),
       ),
-  ]);
+  ];
+  // An app's entries may rely on the message's event.
+  const entries = event
+    ? menuEntries(app, { type: "message", conversation, message: item }, entriesOf(event))
+    : [copy, edit, remove].flatMap((it) => it || []);
   openMenu(
     anchor,
     t.message,
@@ -136,10 +146,10 @@ function reactionBar(surroundings, item, anchor) {
 
 /**
  * @param {Surroundings} surroundings
- * @param {ChatEvent} message
+ * @param {MessageRow} message
  */
-function askToErase({ app, conversation }, message) {
+function askToDelete({ app, conversation }, message) {
   confirmed({ title: t.deleteTitle, text: t.deleteHint, action: t.delete }, () =>
-    attempt(app.client.erase(conversation, message)),
+    attempt(deleteMessage(app.client, conversation, message)),
   );
 }

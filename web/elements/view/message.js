@@ -6,11 +6,13 @@ import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
 import {
   hasRightToLeft,
   isolated,
+  maySendAgain,
   mayVote,
   placeholderOf,
   summaryOf,
   toggleReaction,
   typeOf,
+  unreadableByText,
 } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { avatar, hueOf } from "../ui/avatar.js";
@@ -20,7 +22,7 @@ import { onLongPress } from "../ui/long-press.js";
 import { nameOf, pictureOf } from "../words/names.js";
 import { contentRules, format, t, words } from "../words/texts.js";
 import { attachmentsView } from "./attachments.js";
-import { delayLine, failureLine } from "./lines.js";
+import { delayLine, failureLine, unreadableByLine } from "./lines.js";
 import { markupView } from "./markup.js";
 import { openMessageMenu, openReactionMenu } from "./message-menu.js";
 import { placeView } from "./place.js";
@@ -29,7 +31,8 @@ import { tick } from "./tick.js";
 
 /** What is drawn of a blocked person's message until the user asks for it. */
 const NO_CONTENT = {
-  ...{ text: undefined, custom: undefined, appData: undefined, link: undefined, quote: null, quoted: null },
+  ...{ text: undefined, custom: undefined, payload: undefined, appData: undefined, link: undefined },
+  ...{ quote: null, quoted: null },
   ...{ attachments: [], files: [], reactions: [], mentionsMe: false, poll: undefined, place: undefined },
 };
 
@@ -52,6 +55,7 @@ export class MessageView {
   #reactions = h("div", { class: "reactions", testid: "reactions" });
   #replies = h("div");
   #failures = h("div");
+  #unreadable = h("div");
   #upload = h("div", { class: "sending" });
   #isUnfolded = false;
   /** @type {PollView | undefined} */
@@ -73,6 +77,7 @@ export class MessageView {
       this.#upload,
       this.#reactions,
       this.#replies,
+      this.#unreadable,
       this.#failures,
     );
     this.#bubble.part.add("bubble", item.mine ? "mine" : "theirs");
@@ -117,6 +122,7 @@ export class MessageView {
     Object.assign(this.element, { item });
     if (item.poll)
       (this.#poll ??= new PollView(this.#in)).update(item, mayVote(infoOf(app.client, conversation), item));
+    this.#drawUnreadableBy(item);
     if (state.every((part, index) => part === this.#drawn[index])) return;
     this.#drawn = state;
     if (item.isBlocked && !this.#isUnfolded) item = { ...item, ...NO_CONTENT };
@@ -233,6 +239,14 @@ export class MessageView {
     this.#bubble.classList.toggle("tucked", endsInProse && !this.#isFlat && !this.#bubble.matches(".lone-emoji"));
   }
 
+  #drawUnreadableBy(/** @type {MessageRow} */ item) {
+    const [{ client, encryption }, { event }] = [this.#in.app, item];
+    const text = unreadableByText(client, words, item);
+    const may = text !== "" && maySendAgain(infoOf(client, this.#in.conversation));
+    const sendAgain = may && encryption && event ? () => encryption.sendAgain(this.#item.event ?? event) : undefined;
+    redraw(this.#unreadable, [text, may], () => [text && unreadableByLine(text, sendAgain)]);
+  }
+
   #drawUpload(/** @type {MessageRow} */ { uploads = [], outgoing, state }) {
     const isUploading = state === "pending" && uploads.some((it) => !it.attachment);
     const onclick = () => outgoing && this.#in.app.client.discard(outgoing);
@@ -267,17 +281,19 @@ export class MessageView {
     style.setProperty("--meta-icons", String(Number(pinned) + Number(Boolean(timer)) + Number(progress !== null)));
   }
 
-  #drawActions(/** @type {MessageRow} */ { event, isDeleted }) {
+  #drawActions(/** @type {MessageRow} */ { event, isDeleted, isStreaming }) {
     const isOffered = event !== null && !isDeleted;
+    const isUnsent = event === null && !isStreaming;
     const { isActive } = this.#in.conversation;
     const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
       open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
-    redraw(this.#actions, [isOffered, isActive], () => [
+    redraw(this.#actions, [isOffered, isUnsent, isActive], () => [
       isOffered &&
         isActive &&
         this.#in.app.options.reactions?.length !== 0 &&
         iconButton(t.web.react, icons.smile, { onclick: opening(openReactionMenu) }),
       isOffered && iconButton(t.options, icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
+      isUnsent && iconButton(t.options, icons.more, { testid: "unsent-more", onclick: opening(openMessageMenu) }),
     ]);
   }
 

@@ -4,6 +4,7 @@ import { canNotify } from "../model/notifications.js";
 import { preferences } from "../model/preferences.js";
 import { provider } from "../model/provider.js";
 import { offersEncryption } from "../model/session.js";
+import { keysView } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
 import { confirmed, openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
@@ -11,18 +12,19 @@ import { errorLine, field, select, setting, toggle } from "../ui/fields.js";
 import { entryButton, menuEntries, menuEntry } from "../ui/menu.js";
 import { refusalText } from "../words/refusals.js";
 import { t } from "../words/texts.js";
-import { openEncryptionDialog } from "./encryption-dialog.js";
+import { beforeSignOut, openEncryptionDialog } from "./encryption-dialog.js";
 import { nameInput } from "./group-dialog.js";
 
 export function openSettingsDialog(/** @type {App} */ app) {
   const { client, encryption, options } = app;
-  const warning = {
+  const warning = () => ({
     title: t.signOutTitle,
-    text: `${t.signOutHint} ${encryption ? t.encryption.signOutHint : ""}`,
+    text: t.signOutHint,
     action: t.signOut,
-  };
+    more: encryption && beforeSignOut(keysView(client, encryption)),
+  });
   const leaving = (/** @type {() => Promise<void>} */ leave) => () =>
-    encryption || client.unsent.length > 0 ? confirmed(warning, () => attempt(leave())) : leave();
+    encryption || client.unsent.length > 0 ? confirmed(warning(), () => attempt(leave())) : leave();
   const here = () => provider.signOut();
   const everywhere = () => client.signOut("everywhere").then(here);
   const entries = menuEntries(app, { type: "settings" }, [

@@ -1,7 +1,7 @@
 // Why something was refused, in the page's language. The server's own words are for developers.
 
-import { errorText } from "../tertulia-client/views/index.js";
-import { words } from "./texts.js";
+import { encryptionErrorOf, errorText } from "../tertulia-client/views/index.js";
+import { t, words } from "./texts.js";
 
 /** @param {unknown} refusal an error, or the `reason` of something that was not sent */
 export function refusalText(refusal) {
@@ -12,4 +12,10 @@ export function refusalText(refusal) {
   );
   if (text === words.errorHint) console.warn("tertulia:", refusal);
   return text;
+}
+
+/** The same for a call of the encryption. */
+export function encryptionRefusalText(/** @type {unknown} */ refusal) {
+  const key = encryptionErrorOf(refusal);
+  return key ? t.encryption[key] : refusalText(refusal);
 }

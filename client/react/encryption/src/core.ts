@@ -10,11 +10,19 @@ import { expoPrimitives } from "./primitives";
 import { checkPrimitives } from "./self-check";
 import { openKeyStore, openPrivateDatabase } from "./storage";
 
+/** Returns 32 random bytes for this user, or a list of such with the newest first. With `replace`, it stores a new secret first. */
+export type RecoverySecret = (request: {
+  userId: string;
+  replace: boolean;
+}) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>;
+
 export interface EncryptionOptions {
   /** Encrypts every conversation. Otherwise the back end, the user or an encrypted message turns it on. */
   always?: boolean;
   /** Shown in the user's list of devices. The server sees it. */
   deviceName?: string;
+  /** Supplies the secret of the user's key backup, so that the screens ask for no recovery key. It is read when the chat opens. */
+  recoverySecret?: RecoverySecret;
 }
 
 /** The calls of `tertulia-web-encryption`, and which engine runs them. */
@@ -40,8 +48,17 @@ async function open(setup: EncryptionSetup, options: EncryptionOptions): Promise
     starting = undefined;
     throw error;
   });
-  const { always: alwaysEncrypt, deviceName = DEVICE_NAMES[Platform.OS] } = options;
-  const settings = { userId: setup.userId, alwaysEncrypt, deviceName, storesText: true, replacesLostKeys: true };
+  const { always: alwaysEncrypt, deviceName = DEVICE_NAMES[Platform.OS], recoverySecret: supply } = options;
+  const recoverySecret =
+    supply && (({ replace }: { replace: boolean }) => supply({ userId: String(setup.userId), replace }));
+  const settings = {
+    userId: setup.userId,
+    alwaysEncrypt,
+    deviceName,
+    recoverySecret,
+    storesText: true,
+    replacesLostKeys: true,
+  };
   const device = await PortableEncryption.openWith(settings, await openKeyStore(setup), engine);
   device.on("error", setup.report);
   return Object.assign(device, { engine: kind });

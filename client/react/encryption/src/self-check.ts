@@ -24,7 +24,11 @@ export async function checkPrimitives({ digest, hmac, aesKey, encrypt, decrypt }
 }
 
 export async function checkEngine(engine: Engine) {
-  const call = (input: object) => engine(JSON.stringify([[...bytesOf(known.pickle_key)], input]));
+  const key = [...bytesOf(known.pickle_key)];
+  const call = (input: object) => engine(JSON.stringify([key, input]));
+  // An update over the air brings new JavaScript to an old native module. This is the newest call.
+  const { error } = JSON.parse(await call({ accountFrom: { signing: key, identity: key, fallback: key } }));
+  if (error) throw new Error("it is from an older release, so the app needs a new build");
   for (const { input, result } of known.calls) {
     const { ok } = JSON.parse(await call(input));
     if (JSON.stringify(ok) !== JSON.stringify(result)) throw new Error(`${Object.keys(input)} gave a wrong result`);

@@ -38,9 +38,13 @@ test("the answers that phones check at start are the vectors'", () => {
   assert.deepEqual(JSON.parse(read("../src/known-answers.json")), { primitives, pickle_key, calls });
 });
 
-test("the check at start notices a mangled text, keys that are not random, and AES that does not authenticate", async (t) => {
+test("the check at start notices an old module, a mangled text, keys that are not random, and AES that does not authenticate", async (t) => {
   const { call, stop } = nativeEngine();
   t.after(stop);
+  await assert.rejects(
+    checkEngine((request) => call(request.replace("accountFrom", "unknown"))),
+    /needs a new build/,
+  );
   await assert.rejects(
     checkEngine(async (request) => (await call(request)).replaceAll("🐈", "??")),
     /acceptOlm gave a wrong/,

@@ -25,6 +25,8 @@ interface MessagesOptions extends ScreenOptions {
   threads?: "folded" | "inline";
   /** With `folded`, a run of joins and leaves is one row, which has `events`. Default: `each`. */
   lines?: "folded" | "each";
+  /** With `folded`, a run of messages whose keys are missing is one row, which has `unreadable`. Default: `each`. */
+  unreadable?: "folded" | "each";
 }
 
 export interface PagedMessages extends Messages {
@@ -53,10 +55,13 @@ function useScreen(id: string, active: boolean) {
 
 export function useMessages(
   id: string,
-  { active = true, markRead: marksAll = true, threads, lines }: MessagesOptions = {},
+  { active = true, markRead: marksAll = true, threads, lines, unreadable }: MessagesOptions = {},
 ): ConversationMessages {
   const client = useClient();
-  const view = useMemo(() => messagesView(client, id, { threads, lines }), [client, id, threads, lines]);
+  const view = useMemo(
+    () => messagesView(client, id, { threads, lines, unreadable }),
+    [client, id, threads, lines, unreadable],
+  );
   const messages = useView(view);
   const visible = useScreen(id, active);
   const markRead = useCallback((message?: Event) => void (visible() && client.markRead(message)), [client, visible]);

@@ -2,6 +2,7 @@
 /** @typedef {import("../protocol.js").Content} Content */
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Profile} Profile */
+/** @typedef {import("../protocol.js").WithPayload} WithPayload */
 /** @typedef {import("./options.js").ClientOptions} ClientOptions */
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 /** Events that stay in memory of a conversation that nobody looks at. */
@@ -120,7 +121,10 @@ export class Client extends ClientBase {
     watchSettings(conversation: Conversation): void;
     /** Fetches `conversation.members` of a group that is not shown. */
     loadMembers(conversation: Conversation): Promise<void>;
-    /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
+    /**
+     * Marks the shown conversation as read: up to and including `message`, or all of it that is held. Encrypted messages at
+     * its end stay unread while this device has yet to open the backup.
+     */
     markRead(message?: Event | undefined): void;
     /**
      * Fetches the page before the oldest event held, where there is one.
@@ -143,6 +147,9 @@ export class Client extends ClientBase {
     }): Promise<import("../protocol.js").Event | null>;
     /** Up to 25 events on each side of one, for `excerpt`: from the server, or else from SQLite. */
     around(conversation: Conversation, seq: number): Promise<import("../protocol.js").Event[]>;
+    /** Stores on this device, until the user signs out, that they have dismissed a hint. */
+    dismiss(hint: string): Promise<void>;
+    isDismissed(hint: string): Promise<boolean>;
     /**
      * Whether the conversation is encrypted and this client cannot encrypt. Then a message without `ciphertext` is refused with
      * `encrypted`, and the draft stays on this device.
@@ -161,13 +168,13 @@ export class Client extends ClientBase {
         ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
     /**
-     * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments` and
-     * `custom`, stays where it is not given. `app_data` always stays.
+     * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments`,
+     * `payload` and `custom`, stays where it is not given. `app_data` always stays.
      * @param {Conversation} conversation
      * @param {Event} message
-     * @param {string | Content} content
+     * @param {string | (Content & WithPayload)} content
      */
-    edit(conversation: Conversation, message: Event, content: string | Content): Promise<import("./outbox.js").Outgoing>;
+    edit(conversation: Conversation, message: Event, content: string | (Content & WithPayload)): Promise<import("./outbox.js").Outgoing>;
     /**
      * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
      * @param {Conversation} conversation
@@ -216,6 +223,14 @@ export class Client extends ClientBase {
     retry(item: Outgoing): Promise<import("./outbox.js").Outgoing>;
     /** Forgets what has failed, or cancels an upload. A group that was not made, or not joined, takes with it what was to be said there. */
     discard(item: Outgoing): void;
+    /**
+     * Replaces the text and the mentions of a message in the outbox, which keeps its place. One that has failed is tried again.
+     * @param {Outgoing} item
+     * @param {string | (Content & WithPayload)} content
+     */
+    editUnsent(item: Outgoing, content: string | (Content & WithPayload)): Promise<import("./outbox.js").Outgoing>;
+    /** Takes a message out of the outbox. Unlike `discard`, it also deletes the message if the server turns out to have it. */
+    withdraw(item: Outgoing): Promise<void>;
     /** A new `temp_id`: for what is encrypted with it before it is sent. */
     newTempId(): string;
     /**
@@ -271,6 +286,7 @@ export type Conversation = import("../model/conversation.js").Conversation;
 export type Content = import("../protocol.js").Content;
 export type Event = import("../protocol.js").Event;
 export type Profile = import("../protocol.js").Profile;
+export type WithPayload = import("../protocol.js").WithPayload;
 export type ClientOptions = import("./options.js").ClientOptions;
 export type Outgoing = import("./outbox.js").Outgoing;
 import { ClientBase } from "./client-base.js";

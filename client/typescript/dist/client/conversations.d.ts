@@ -1,5 +1,11 @@
 export class Conversations {
-    constructor(me: string);
+    /**
+     * @param {string} me
+     * @param {{ encryption: import("../protocol.js").EncryptionPolicy }} [cluster]
+     */
+    constructor(me: string, cluster?: {
+        encryption: import("../protocol.js").EncryptionPolicy;
+    });
     /** @type {Map<string, number>} the last event of each deleted one, so that a late push does not bring it back */
     tombstones: Map<string, number>;
     get all(): Conversation[];

@@ -11,6 +11,10 @@ export class Features {
     createsGroups: boolean;
     /** Whether users may create groups with the setting `encrypted`. */
     createsEncrypted: boolean;
+    /** Whether conversations have the settings `encryption` and `encryption_on`. */
+    hasEncryptionPolicy: boolean;
+    /** @type {import("../protocol.js").EncryptionPolicy} for conversations that have no policy of their own */
+    encryption: import("../protocol.js").EncryptionPolicy;
     /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
     uploads: import("../protocol.js").UploadRules | undefined;
     load(): Promise<void>;

@@ -34,6 +34,7 @@
  * @typedef {object} EncryptionHost
  * @property {string} url
  * @property {() => string | null} token that of the connection
+ * @property {() => number} [level] the cluster's
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
@@ -55,6 +56,9 @@
  * @property {(events: Event[]) => Promise<void>} [preload] reads the stored texts of events that are about to be shown
  * @property {(events: Event[]) => Promise<void>} [stored] these events were written to SQLite
  * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
+ * @property {(event: Event) => Promise<unknown>} [decrypted] resolves once it has tried to decrypt a message
+ * @property {(event: Event) => boolean | Promise<unknown>} [awaitsBackup] whether a message lacks its key, and the user has
+ *   a backup that this device has not opened. A promise means: not known until it resolves
  * @property {(conversation: Conversation, event: Event) => Promise<object>} [forwarded] the content to forward
  * @property {import("../files/types.js").FileCipher} [files]
  */
@@ -175,6 +179,10 @@ export type EncryptionHost = {
      * that of the connection
      */
     token: () => string | null;
+    /**
+     * the cluster's
+     */
+    level?: (() => number) | undefined;
     changed: () => void;
     /**
      * without retries
@@ -229,6 +237,15 @@ export type EncryptionHook = {
      * decrypts stored messages for a search. Resolves early with `false` if it takes long
      */
     index?: (() => Promise<boolean>) | undefined;
+    /**
+     * resolves once it has tried to decrypt a message
+     */
+    decrypted?: ((event: Event) => Promise<unknown>) | undefined;
+    /**
+     * whether a message lacks its key, and the user has
+     * a backup that this device has not opened. A promise means: not known until it resolves
+     */
+    awaitsBackup?: ((event: Event) => boolean | Promise<unknown>) | undefined;
     /**
      * the content to forward
      */

@@ -43,6 +43,14 @@ export class Outbox {
     /** What was refused for good is tried as something new, with a `temp_id` of its own, after everything else. */
     retry(item: Outgoing): Outgoing;
     /**
+     * Puts a command with a `temp_id` of its own in the place of a message.
+     * @param {Outgoing} item
+     * @param {string} type
+     * @param {Omit<OutgoingData, "temp_id">} fields
+     * @param {Outgoing["uploads"]} [uploads]
+     */
+    replace(item: Outgoing, type: string, fields: Omit<OutgoingData, "temp_id">, uploads?: Outgoing["uploads"]): Outgoing;
+    /**
      * Acknowledged as this `seq`: no longer stored, but shown until the log reaches it.
      * @param {Outgoing} item
      * @param {number} seq
@@ -58,9 +66,9 @@ export class Outbox {
 }
 /**
  * with `encrypts` it is sent only once an encryption
- *   has replaced that, `content` and `files`
+ *   has replaced that, `content`, `payload` and `files`
  */
-export type OutgoingData = import("../protocol.js").Content & {
+export type OutgoingData = import("../protocol.js").Content & import("../protocol.js").WithPayload & {
     temp_id: string;
     to?: string;
     conversation_id?: string;
@@ -122,6 +130,10 @@ export type Outgoing = {
      * files that become attachments before it is sent
      */
     uploads?: import("../files/types.js").Upload[] | undefined;
+    /**
+     * the `temp_id`s of the unsent message that it edits or withdraws
+     */
+    replaces?: string[] | undefined;
     /**
      * in the storage
      */

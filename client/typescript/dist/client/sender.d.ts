@@ -1,4 +1,3 @@
-/** @typedef {import("./outbox.js").Outgoing} Outgoing */
 /**
  * @typedef {object} SenderParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
@@ -10,6 +9,7 @@
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
  * @property {(conversationId: string) => number | undefined} [newestSeq]
+ * @property {(conversationId: string) => number | undefined} [readSeq] how far the user has read
  * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
@@ -53,6 +53,10 @@ export type SenderParts = {
     reload: () => Promise<void>;
     changed: () => void;
     newestSeq?: ((conversationId: string) => number | undefined) | undefined;
+    /**
+     * how far the user has read
+     */
+    readSeq?: ((conversationId: string) => number | undefined) | undefined;
     /**
      * the cluster's
      */

@@ -29,6 +29,7 @@ export class Uploader {
         app_data?: import("../schemas.generated.js").Custom | undefined;
         media?: (import("../schemas.generated.js").Media | null)[] | undefined;
         thread?: string | undefined;
+        payload?: import("../protocol.js").Custom;
         temp_id: string;
         to?: string;
         conversation_id?: string;

@@ -2,12 +2,17 @@
 export function isGroupEvent(event: Event): boolean;
 /** Whether a direct conversation that was deleted begins again with this event. */
 export function reopens(event: Event): boolean;
+/** Whether an event marks those before it as read by its sender. */
+export function isReading(event: Event): boolean;
 export class Conversation {
     /**
      * @param {string} id
      * @param {string} me the user's own id
+     * @param {{ encryption: import("../protocol.js").EncryptionPolicy }} [cluster] its features, which a `welcome` can change
      */
-    constructor(id: string, me: string);
+    constructor(id: string, me: string, cluster?: {
+        encryption: import("../protocol.js").EncryptionPolicy;
+    });
     id: string;
     log: Log;
     /** @type {"direct" | "group" | "large_group" | null} `null` while nothing has told */
@@ -85,6 +90,13 @@ export class Conversation {
     get isActive(): boolean;
     /** The seconds that this user must wait between messages. */
     get slowModeS(): number;
+    /**
+     * Its own policy for encryption, or else the cluster's.
+     * @returns {import("../protocol.js").EncryptionPolicy}
+     */
+    get encryptionPolicy(): import("../protocol.js").EncryptionPolicy;
+    /** Whether the server takes encrypted messages here. */
+    get acceptsCiphertext(): boolean;
     /** Events up to this one were cleared or deleted. */
     get goneSeq(): number;
     get hasStaleSettings(): boolean;

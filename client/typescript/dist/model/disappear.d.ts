@@ -5,12 +5,14 @@
  * A timer from reading is counted from sending for the user's own message, and for one that comes already read: when that
  * was is not known, and a new device must not give it more time.
  * @param {Event} event
- * @param {{ me: string, readNo: number, nowMs: number }} reader
+ * @param {{ me: string, readNo: number, readSeq?: number, nowMs: number }} reader `readSeq` is for an event outside the
+ *   window, where `readNo` can include the user's own later messages
  * @returns {Event}
  */
-export function timed(event: Event, { me, readNo, nowMs }: {
+export function timed(event: Event, { me, readNo, readSeq, nowMs }: {
     me: string;
     readNo: number;
+    readSeq?: number;
     nowMs: number;
 }): Event;
 /** Whether nothing is shown of it any more. The first message of a thread keeps its place. */

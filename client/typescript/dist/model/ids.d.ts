@@ -27,6 +27,7 @@ export function retryId(tempId: string): string;
 /** The `sender_id` of the app's own events. No user can have it. */
 export const APP_ID: "00000000000000000000000000";
 export function isDirectId(id: string): boolean;
+export function timeOfUlid(id: string): number;
 /**
  * the app's own id: `42` and `"42"` are the same user
  */

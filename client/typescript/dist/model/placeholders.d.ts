@@ -18,7 +18,8 @@ export function attachmentsOf({ attachments, placeholders, media }: Content): Co
  * @returns {Data}
  */
 export function forWire<Data extends Content>(data: Data, level: number): Data;
-/** @typedef {import("../protocol.js").Content} Content */
+/** @typedef {import("../protocol.js").Content & import("../protocol.js").WithPayload} Content */
 /** The cluster level that has placeholders, push providers and time zones. */
 export const MOBILE_LEVEL: 9;
-export type Content = import("../protocol.js").Content;
+export function customOf({ custom, payload }: Content): import("../schemas.generated.js").Custom | undefined;
+export type Content = import("../protocol.js").Content & import("../protocol.js").WithPayload;

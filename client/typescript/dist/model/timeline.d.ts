@@ -44,6 +44,8 @@ export function newestItem(conversation: Conversation, outgoing: Outgoing[], me:
 export function isComingOrGoing({ kind, merged, members }: Event, me: string): boolean;
 /** Whether an event has a place of its own; others show by what they change. */
 export function isShown(event: Event): boolean;
+/** Whether it turned encryption on in a conversation that had begun without it. */
+export function turnsEncryptionOn({ kind, changed, settings }: Event): boolean;
 /**
  * The newest message of one's own that may be edited.
  * @param {Conversation} conversation
@@ -79,7 +81,7 @@ export type UnreadItem = {
     atMs: number;
 };
 /**
- * What happened to the group, or to the timer.
+ * What happened to the group, the timer or encryption.
  */
 export type LineItem = {
     type: "line";
@@ -147,6 +149,10 @@ export type MessageItem = {
     decryptState?: DecryptState | undefined;
     files?: MessageFile[] | undefined;
     /**
+     * the members who cannot decrypt this message of the user's
+     */
+    unreadableBy?: string[] | undefined;
+    /**
      * its conversation is encrypted, and it or one of its files is not
      */
     lacksEncryption?: boolean | undefined;
@@ -156,6 +162,10 @@ export type MessageItem = {
      * as its sender wrote it
      */
     custom?: import("../schemas.generated.js").Custom | undefined;
+    /**
+     * from inside the ciphertext; in a plain message, its `custom`
+     */
+    payload?: import("../schemas.generated.js").Custom | undefined;
     /**
      * only the back end can write it
      */

@@ -33,9 +33,10 @@ export class Writer {
      */
     change(id: string, work: (log: StoredLog) => Promise<void>): Promise<void>;
     /** The user's read position and the time, from which the timers of disappearing messages start. */
-    readerOf({ readNo }: Conversation): {
+    readerOf({ readNo, readSeq }: Conversation): {
         me: string;
         readNo: number;
+        readSeq: number;
         nowMs: number;
     };
     #private;

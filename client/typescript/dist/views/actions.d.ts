@@ -22,15 +22,22 @@ export function messageActions(client: Client, chat: ConversationInfo, message: 
     delete: boolean;
     report: boolean;
 };
+/**
+ * Deletes a message for everybody, whether it is sent or not.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {MessageItem} message
+ */
+export function deleteMessage(client: Client, conversation: Conversation, message: MessageItem): Promise<void>;
 /** @typedef {(typeof COMPOSER_FEATURES)[number]} ComposerFeature */
 /**
- * What the composer offers besides text. An encrypted chat has no polls and places, because the server would see their `custom`.
+ * What the composer offers besides text.
  * @param {Client} client
- * @param {Pick<ConversationInfo, "isGroup" | "isEncrypted">} chat
+ * @param {Pick<ConversationInfo, "isGroup">} chat
  * @param {readonly string[]} [without] what the app has turned off
  * @returns {Record<ComposerFeature, boolean>}
  */
-export function composerOffers(client: Client, { isGroup, isEncrypted }: Pick<ConversationInfo, "isGroup" | "isEncrypted">, without?: readonly string[]): Record<ComposerFeature, boolean>;
+export function composerOffers(client: Client, { isGroup }: Pick<ConversationInfo, "isGroup">, without?: readonly string[]): Record<ComposerFeature, boolean>;
 /**
  * Whether a message can be forwarded to a conversation. Files are not uploaded again, so they stay as encrypted or as plain as
  * they are.
@@ -75,6 +82,7 @@ export function conversationActions(client: Client, conversation: Conversation):
 export function removeConversation(client: Client, conversation: Conversation): Promise<void>;
 /** The choices for muting a conversation. */
 export const MUTE_SECONDS: number[];
+export function maySendAgain(chat: Pick<ConversationInfo, "readOnly" | "isEncrypted" | "isEncryptionRefused">): boolean;
 export function mayReact({ readOnly }: Pick<ConversationInfo, "readOnly">): boolean;
 export function mayVote(chat: Pick<ConversationInfo, "readOnly">, { event, poll }: MessageItem & {
     poll?: import("./polls/index.js").Poll;

@@ -10,13 +10,14 @@ export function cardPictureOf(message: Partial<MessageItem>): ShownFile | undefi
 /** The files that are shown by themselves: not a video's thumbnail, or a link card's picture. */
 export function filesOf(message: Partial<MessageItem>): ShownFile[];
 /**
- * The registered type of a message, with its data. Any member can write `custom`, so it counts only for types with `fromUsers`.
+ * The registered type of a message, with its data. Any member can write `payload` and `custom`, so they count only for types
+ * with `fromUsers`.
  * @template {MessageTypeRules} Type
  * @param {ContentRules<Type>} rules
  * @param {Partial<MessageItem>} message
  * @returns {{ type: Type, data: Custom } | null}
  */
-export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentRules<Type>, { appData, custom, isDeleted }: Partial<MessageItem>): {
+export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentRules<Type>, { appData, payload, custom, isDeleted }: Partial<MessageItem>): {
     type: Type;
     data: Custom;
 } | null;
@@ -26,7 +27,7 @@ export function typeOf<Type extends MessageTypeRules>({ messageTypes }: ContentR
  * @param {Partial<MessageItem>} message
  * @param {string} type
  */
-export function dataOf({ appData, custom, isDeleted, attachments, uploads, link }: Partial<MessageItem>, type: string): import("../schemas.generated.js").Custom | undefined;
+export function dataOf({ appData, payload, custom, isDeleted, attachments, uploads, link }: Partial<MessageItem>, type: string): import("../schemas.generated.js").Custom | undefined;
 /**
  * Empty if the message has no type, or data that its type cannot read.
  * @param {ContentRules} rules

@@ -96,6 +96,8 @@ declare function infoOf(client: Client, conversation: Conversation, expireAt: Ex
     };
     isEncrypted?: boolean;
     needsEncryption?: boolean;
+    mayEncrypt?: boolean;
+    isEncryptionRefused?: boolean;
     appData?: import("../protocol.js").Custom;
     isBlocked: boolean;
     readOnly: "left" | "blocked" | "merged" | "closed" | "role" | "not_opened" | null;

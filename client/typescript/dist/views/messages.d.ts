@@ -2,11 +2,13 @@
  * The client fetches the messages while the conversation is shown: see `showing`.
  * @param {import("../client/client.js").Client} client
  * @param {string} id
- * @param {{ threads?: "folded" | "inline", lines?: "folded" | "each", dayOf?: (ms: number) => number }} [options]
+ * @param {{ threads?: "folded" | "inline", lines?: "folded" | "each", unreadable?: "folded" | "each",
+ *   dayOf?: (ms: number) => number }} [options]
  */
-export function messagesView(client: import("../client/client.js").Client, id: string, { threads, lines, dayOf }?: {
+export function messagesView(client: import("../client/client.js").Client, id: string, { threads, lines, unreadable, dayOf }?: {
     threads?: "folded" | "inline";
     lines?: "folded" | "each";
+    unreadable?: "folded" | "each";
     dayOf?: (ms: number) => number;
 }): {
     loadOlder: () => Promise<void>;

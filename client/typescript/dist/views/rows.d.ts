@@ -34,12 +34,18 @@ export function withUsualTypes(item: MessageItem): import("../model/timeline.js"
  * @param {string} me
  */
 export function foldLines(all: Row[], me: string): Row[];
+/**
+ * Makes one row of consecutive messages whose keys are missing. It stands under the day of the newest.
+ * @param {Row[]} all
+ * @param {import("./view.js").ExpireAt} expireAt
+ */
+export function foldUnreadable(all: Row[], expireAt: import("./view.js").ExpireAt): Row[];
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */
 export function foldThreads(all: Row[]): Row[];
 export function localDayOf(ms: number): number;
 export type MessageItem = import("../model/timeline.js").MessageItem;
 export type TimelineItem = import("../model/timeline.js").TimelineItem;
-export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState"> & Blocked;
+export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "payload" | "appData" | "link" | "files" | "decryptState"> & Blocked;
 /**
  * `isBlocked`: it is in a group, and the user has blocked its sender
  */
@@ -50,7 +56,16 @@ export type BuiltInTypes = {
     poll?: import("./polls/index.js").Poll;
     place?: import("./places.js").Place;
 };
+/**
+ * `isMine`: the user has sent all of them
+ */
+export type UnreadableRun = {
+    count: number;
+    isMine: boolean;
+};
 export type MessageRow = MessageItem & Blocked & BuiltInTypes & {
+    unreadable?: UnreadableRun;
+} & {
     quoted: Quoted | null;
     replyCount: number;
     isPinned: boolean;

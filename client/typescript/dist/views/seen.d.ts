@@ -7,7 +7,7 @@ export class ThreadMarks {
      * @param {() => Row[]} rows of the thread
      */
     constructor(client: Client, id: string, rows: () => Row[]);
-    /** The replies up to this one are read. Who replies has read what came before. */
+    /** The replies up to this one are read. The user's own reply counts too, unless it keeps earlier messages unread. */
     readSeq: () => number;
     /** Marks the thread as read, up to this message or to its end. The conversation's own mark follows, as far as all before is seen. */
     markRead: (/** @type {Event | undefined} */ upTo?: Event | undefined) => void;

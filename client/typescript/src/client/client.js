@@ -1,6 +1,6 @@
 // What an app asks of the client. No DOM.
 
-import { APP_ID, checkedUser, directConversationId, isDirectBetween, userText, newUlid } from "../model/ids.js";
+import { APP_ID, checkedUser, directConversationId, isDirectBetween, userKey, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
 import { keptByEdit } from "../model/revise.js";
@@ -9,16 +9,19 @@ import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
 import { lookUp } from "./look-up.js";
 import { patiently } from "./patience.js";
+import { markRead } from "./reading.js";
 import { signedOut } from "./rest.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { Signals } from "./signals.js";
+import { editUnsent, withdraw } from "./unsent.js";
 import { isWipeUnfinished, wipe } from "./wipe.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Content} Content */
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Profile} Profile */
+/** @typedef {import("../protocol.js").WithPayload} WithPayload */
 /** @typedef {import("./options.js").ClientOptions} ClientOptions */
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
@@ -26,6 +29,7 @@ import { isWipeUnfinished, wipe } from "./wipe.js";
 export const IDLE_EVENTS_MAX = 200;
 
 const utcDayOf = (/** @type {number} */ ms) => Math.floor(ms / 86_400_000);
+const dismissedKey = (/** @type {string} */ userId, /** @type {string} */ hint) => `tertulia.dismissed.${userKey(userId)}.${hint}`;
 
 export class Client extends ClientBase {
   #core;
@@ -60,6 +64,7 @@ export class Client extends ClientBase {
     core.encryption = options.encryption?.attach(client, {
       url: options.url,
       token: () => core.connection.token,
+      level: () => core.level,
       changed: () => core.changed(),
       request: (type, data) => core.connection.request(type, data),
       texts: core.archive?.texts,
@@ -189,7 +194,7 @@ export class Client extends ClientBase {
    * @param {{ thread?: string, dayOf?: (ms: number) => number }} [options] with `thread`, unsent replies in it are included
    */
   excerpt(conversation, events, { thread, dayOf = utcDayOf } = {}) {
-    const reader = { me: this.userId, readNo: conversation.readNo, nowMs: Date.now() };
+    const reader = { me: this.userId, readNo: conversation.readNo, readSeq: conversation.readSeq, nowMs: Date.now() };
     const left = events.filter(({ seq }) => seq > conversation.goneSeq).map((event) => timed(event, reader));
     const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, thread };
     const items = excerpt(left, conversation, this.outgoing(conversation), options);
@@ -277,18 +282,17 @@ export class Client extends ClientBase {
     return this.#core.members.load(conversation);
   }
 
-  /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
+  /**
+   * Marks the shown conversation as read: up to and including `message`, or all of it that is held. Encrypted messages at
+   * its end stay unread while this device has yet to open the backup.
+   */
   markRead(/** @type {Event | undefined} */ message = undefined) {
     const conversation = this.#core.shown;
     // An app may pass this function as a listener, which is called with something else.
     const isReal = message?.conversation_id === conversation?.id && !conversation?.notified.some((it) => it.id === message?.id);
     const last = isReal ? message : conversation?.log.last;
     // What is known to be there and is not held yet is unread all the same, and this cannot change it.
-    if (!conversation || !last || last.message_no <= conversation.readNo) return;
-    conversation.readUpTo(last);
-    this.#core.touched(conversation);
-    this.#core.marker.read(conversation, last.seq);
-    this.#core.changed();
+    if (conversation && last) markRead(this.#core, conversation, last);
   }
 
   /**
@@ -313,6 +317,15 @@ export class Client extends ClientBase {
   /** Up to 25 events on each side of one, for `excerpt`: from the server, or else from SQLite. */
   around(/** @type {Conversation} */ conversation, /** @type {number} */ seq) {
     return this.#core.history.around(conversation, seq);
+  }
+
+  /** Stores on this device, until the user signs out, that they have dismissed a hint. */
+  async dismiss(/** @type {string} */ hint) {
+    await this.#core.store.set(dismissedKey(this.userId, hint), "1");
+  }
+
+  async isDismissed(/** @type {string} */ hint) {
+    return (await this.#core.store.get(dismissedKey(this.userId, hint)).catch(() => null)) === "1";
   }
 
   // --- writing: each resolves once the storage has it, whether there is a network or not ---
@@ -341,15 +354,19 @@ export class Client extends ClientBase {
   }
 
   /**
-   * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments` and
-   * `custom`, stays where it is not given. `app_data` always stays.
+   * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments`,
+   * `payload` and `custom`, stays where it is not given. `app_data` always stays.
    * @param {Conversation} conversation
    * @param {Event} message
-   * @param {string | Content} content
+   * @param {string | (Content & WithPayload)} content
    */
   edit(conversation, message, content) {
     const waiting = this.outgoing(conversation).findLast((it) => it.type === "dm:edit" && it.state !== "failed" && it.data.message_id === message.id);
-    return this.#core.about(conversation, message, "dm:edit", { ...keptByEdit(waiting?.data ?? message), ...contentOf(content), app_data: undefined });
+    const kept = { ...keptByEdit(waiting?.data ?? message), ...(waiting?.data.payload && { payload: waiting.data.payload }) };
+    const given = contentOf(content);
+    // A plain message has its earlier payload there.
+    if ("payload" in given && message.ciphertext === undefined) delete kept.custom;
+    return this.#core.about(conversation, message, "dm:edit", { ...kept, ...given, app_data: undefined });
   }
 
   /**
@@ -366,7 +383,9 @@ export class Client extends ClientBase {
     }
     const { custom, link, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
     const text = contentOf(content ?? { content: message.content });
-    return this.send(conversation, { attachments: attachmentsOf(message), custom, link, forwarded_from, ...text, app_data: undefined }, options);
+    // The `custom` of a plain message is its payload too.
+    const copy = custom && message.ciphertext === undefined && !("custom" in text) && this.isEncrypted(conversation) ? { payload: custom } : {};
+    return this.send(conversation, { attachments: attachmentsOf(message), custom, ...copy, link, forwarded_from, ...text, app_data: undefined }, options);
   }
 
   /**
@@ -444,6 +463,20 @@ export class Client extends ClientBase {
       if (this.#core.shown?.id === item.conversationId) this.show(null);
     }
     this.#core.changed();
+  }
+
+  /**
+   * Replaces the text and the mentions of a message in the outbox, which keeps its place. One that has failed is tried again.
+   * @param {Outgoing} item
+   * @param {string | (Content & WithPayload)} content
+   */
+  async editUnsent(item, content) {
+    return editUnsent(this.#core, item, contentOf(content));
+  }
+
+  /** Takes a message out of the outbox. Unlike `discard`, it also deletes the message if the server turns out to have it. */
+  withdraw(/** @type {Outgoing} */ item) {
+    return withdraw(this.#core, item);
   }
 
   /** A new `temp_id`: for what is encrypted with it before it is sent. */

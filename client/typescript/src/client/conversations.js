@@ -6,13 +6,19 @@ const TOMBSTONES_MAX = 1_000;
 
 export class Conversations {
   #me;
+  #cluster;
   /** @type {Map<string, Conversation>} */
   #all = new Map();
   /** @type {Map<string, number>} the last event of each deleted one, so that a late push does not bring it back */
   tombstones = new Map();
 
-  constructor(/** @type {string} */ me) {
+  /**
+   * @param {string} me
+   * @param {{ encryption: import("../protocol.js").EncryptionPolicy }} [cluster]
+   */
+  constructor(me, cluster) {
     this.#me = me;
+    this.#cluster = cluster;
   }
 
   get all() {
@@ -26,7 +32,7 @@ export class Conversations {
   ensure(/** @type {string} */ id) {
     const known = this.#all.get(id);
     if (known) return known;
-    const conversation = new Conversation(id, this.#me);
+    const conversation = new Conversation(id, this.#me, this.#cluster);
     conversation.deletedSeq = this.deletedSeqOf(id);
     this.#all.set(id, conversation);
     return conversation;

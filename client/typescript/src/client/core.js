@@ -37,6 +37,7 @@ import { SettingsLoader } from "./settings.js";
 import { Streams } from "./streams.js";
 import { Threads } from "./threads.js";
 import { Typing } from "./typing.js";
+import { settleReplacement } from "./unsent.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Event} Event */
@@ -118,7 +119,7 @@ export class Core {
       },
     });
     const changed = () => this.changed();
-    const conversations = new Conversations(me);
+    const conversations = new Conversations(me, this.features);
     const outbox = new Outbox(key, store, this.random);
     this.connection = connection;
     this.conversations = conversations;
@@ -184,6 +185,7 @@ export class Core {
       outbox,
       reload: () => this.#reloadOutbox(),
       prepare: async (item) => {
+        if (item.replaces && !(await settleReplacement(this, item))) return item.data;
         // It would begin a conversation again that was deleted meanwhile.
         const mayReopen = this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId);
         // The conversation may require encryption by now.
@@ -196,6 +198,7 @@ export class Core {
       check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
       level: () => this.level,
       newestSeq: (id) => conversations.get(id)?.log.knownSeq,
+      readSeq: (id) => conversations.get(id)?.readSeq,
       mayBeSlow: (id) => {
         const it = conversations.get(id);
         return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0);

@@ -4,6 +4,7 @@ import { failure } from "../errors.js";
 
 const APP_RULES_LEVEL = 8;
 const REQUIRED_ENCRYPTION_LEVEL = 15;
+const ENCRYPTION_POLICY_LEVEL = 18;
 
 export class Features {
   #key;
@@ -15,6 +16,10 @@ export class Features {
   createsGroups = true;
   /** Whether users may create groups with the setting `encrypted`. */
   createsEncrypted = false;
+  /** Whether conversations have the settings `encryption` and `encryption_on`. */
+  hasEncryptionPolicy = false;
+  /** @type {import("../protocol.js").EncryptionPolicy} for conversations that have no policy of their own */
+  encryption = "unset";
   /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
   uploads;
 
@@ -42,6 +47,8 @@ export class Features {
     this.createsGroups = welcome.users_create_groups !== false;
     this.createsEncrypted =
       (welcome.level ?? 0) >= REQUIRED_ENCRYPTION_LEVEL && welcome.users_require_encryption !== false;
+    this.hasEncryptionPolicy = (welcome.level ?? 0) >= ENCRYPTION_POLICY_LEVEL;
+    this.encryption = welcome.encryption ?? "unset";
     this.uploads = welcome.uploads;
     if (JSON.stringify(this) !== before) void this.#store?.set(this.#key, JSON.stringify(this));
   }

@@ -38,6 +38,7 @@ export class Groups {
     Object.assign(conversation, { kind: "group", name, lastAtMs: nowMs });
     // What is written before the server answers must already be encrypted.
     if (settings?.encrypted) conversation.settings = { ...conversation.settings, encrypted: true };
+    if (settings?.encryption_on) conversation.settings = { ...conversation.settings, encryption_on: true };
     const data = { conversation_id: conversation.id, name, user_ids: users, ...(settings && { settings }) };
     await add(conversation, "conversation:create", data);
     return conversation;

@@ -4,7 +4,7 @@
 // filled from `history`; an own event with a pending `temp_id` is as good as its ack; a conversation that nobody knew is
 // looked up in `sync`; who was away and is back begins a new window.
 
-import { reopens } from "../model/conversation.js";
+import { isReading, reopens } from "../model/conversation.js";
 import { directConversationId, isDirectId } from "../model/ids.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -112,7 +112,7 @@ export class Intake {
       streams.end(event);
       typing.ended(conversation.id, event.sender_id);
       if (!mine) arrivedSeq = event.seq;
-      else if (!event.on_behalf && conversation.answers(event)) answeredSeq = event.seq;
+      else if (isReading(event) && conversation.answers(event)) answeredSeq = event.seq;
     }
     outbox.dropSettled(conversation.id, conversation.log.lastSeq);
     // A message that a moderator has released may be in an older page.

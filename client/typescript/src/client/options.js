@@ -40,6 +40,7 @@ import { globalWebSocket } from "../environment.js";
  * @typedef {object} EncryptionHost
  * @property {string} url
  * @property {() => string | null} token that of the connection
+ * @property {() => number} [level] the cluster's
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
  * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
@@ -62,6 +63,9 @@ import { globalWebSocket } from "../environment.js";
  * @property {(events: Event[]) => Promise<void>} [preload] reads the stored texts of events that are about to be shown
  * @property {(events: Event[]) => Promise<void>} [stored] these events were written to SQLite
  * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
+ * @property {(event: Event) => Promise<unknown>} [decrypted] resolves once it has tried to decrypt a message
+ * @property {(event: Event) => boolean | Promise<unknown>} [awaitsBackup] whether a message lacks its key, and the user has
+ *   a backup that this device has not opened. A promise means: not known until it resolves
  * @property {(conversation: Conversation, event: Event) => Promise<object>} [forwarded] the content to forward
  * @property {import("../files/types.js").FileCipher} [files]
  */

@@ -9,12 +9,12 @@ import { OutboxFull } from "../errors.js";
 import { newUlid, retryId } from "../model/ids.js";
 
 /** A command's data: fields of docs/reference/commands.md.
- * @typedef {import("../protocol.js").Content & { temp_id: string, to?: string, conversation_id?: string,
+ * @typedef {import("../protocol.js").Content & import("../protocol.js").WithPayload & { temp_id: string, to?: string, conversation_id?: string,
  *   message_id?: string, emoji?: string, change?: "add" | "remove" | import("../protocol.js").ConversationChange,
  *   name?: string, code?: string, user_ids?: string[], user_id?: string, role?: import("../protocol.js").Role,
  *   if_last_message_no?: number,
  *   encrypts?: true, files?: { attachment_key: string }[] }} OutgoingData with `encrypts` it is sent only once an encryption
- *   has replaced that, `content` and `files`
+ *   has replaced that, `content`, `payload` and `files`
  */
 
 /**
@@ -31,6 +31,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {number} [failedAfterSeq] the same when it failed
  * @property {number} [delayedUntilMs] while slow mode holds it back
  * @property {import("../files/types.js").Upload[]} [uploads] files that become attachments before it is sent
+ * @property {string[]} [replaces] the `temp_id`s of the unsent message that it edits or withdraws
  * @property {string} key in the storage
  */
 
@@ -195,6 +196,28 @@ export class Outbox {
   }
 
   /**
+   * Puts a command with a `temp_id` of its own in the place of a message.
+   * @param {Outgoing} item
+   * @param {string} type
+   * @param {Omit<OutgoingData, "temp_id">} fields
+   * @param {Outgoing["uploads"]} [uploads]
+   */
+  replace(item, type, fields, uploads) {
+    const { conversationId, createdAtMs, afterSeq } = item;
+    const id = newUlid(Date.now(), this.#random);
+    const key = item.key.slice(0, -item.data.temp_id.length) + id;
+    const replaces = [...(item.replaces ?? []), item.data.temp_id];
+    /** @type {Outgoing} */
+    const next = { conversationId, createdAtMs, afterSeq, type, data: { ...fields, temp_id: id }, state: "pending", replaces, key };
+    // Completing an upload again renews its receipt.
+    if (uploads) next.uploads = uploads.map((it) => ({ ...it, attachment: undefined }));
+    this.items.splice(this.items.indexOf(item), 1, next);
+    this.#save(next);
+    void this.#store.remove(item.key);
+    return next;
+  }
+
+  /**
    * Acknowledged as this `seq`: no longer stored, but shown until the log reaches it.
    * @param {Outgoing} item
    * @param {number} seq
@@ -227,8 +250,8 @@ export class Outbox {
   }
 
   #save(/** @type {Outgoing} */ { key, ...item }) {
-    // An older client would send `data` in plain, or without its files.
-    const place = item.uploads ? "withFiles" : item.data.encrypts && "secret";
+    // An older client would send `data` in plain, or without its files or its payload.
+    const place = item.data.payload ? "withPayload" : item.uploads ? "withFiles" : item.data.encrypts && "secret";
     const hidden = place && { data: { temp_id: item.data.temp_id }, [place]: item.data };
     const uploads = item.uploads?.map((it) => ({ ...it, uri: null, progress: it.attachment ? 1 : 0 }));
     const saved = this.#store.set(key, JSON.stringify({ ...item, ...hidden, uploads, delayedUntilMs: undefined }));
@@ -245,12 +268,12 @@ export class Outbox {
  */
 function parsed(text, key) {
   try {
-    const { secret, withFiles, ...item } = JSON.parse(text);
+    const { secret, withFiles, withPayload, ...item } = JSON.parse(text);
     if (typeof item.conversationId !== "string" || typeof item.data?.temp_id !== "string") return null;
     if (item.uploads?.some((/** @type {{ id: unknown }} */ it) => typeof it.id !== "string")) return null;
     // Earlier versions kept a text for people.
     const reason = typeof item.reason === "string" ? { code: "failed", message: item.reason } : item.reason;
-    return { type: "dm:send", ...item, data: secret ?? withFiles ?? item.data, reason, key };
+    return { type: "dm:send", ...item, data: withPayload ?? secret ?? withFiles ?? item.data, reason, key };
   } catch {
     return null;
   }

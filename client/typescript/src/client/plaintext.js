@@ -1,8 +1,11 @@
 // Keeps plain text and plain files out of encrypted conversations.
 //
-// A conversation is encrypted once this device has seen ciphertext or the setting `encrypted` in it, and stays
+// A conversation is encrypted once this device has seen ciphertext, `encrypted` or `encryption_on` in it, and stays
 // so: a later plain message, which anybody can send, does not undo that. A write is checked when the app makes it, and
 // again before each attempt to send it, after a look at the recent events that the client does not hold.
+//
+// Where the server refuses ciphertext, that of other members does not count: the app has undone what they started. It still
+// counts if the user has encrypted there, or encryption was required.
 //
 // With the option `encryption`, that decides which conversations are encrypted, and handles their messages itself.
 
@@ -27,7 +30,10 @@ export const encrypted = () =>
   });
 
 const showsEncryption = (/** @type {Event | undefined} */ event) =>
-  event?.ciphertext !== undefined || event?.settings?.encrypted === true;
+  event?.ciphertext !== undefined || event?.settings?.encrypted === true || event?.settings?.encryption_on === true;
+
+/** The entry for a conversation that stays encrypted under any policy. */
+const forGood = (/** @type {string} */ id) => `${id}.always`;
 
 /** Events up to this `seq` need no check: they were checked already, are too old, or cannot be read. */
 function floorOf(/** @type {Conversation} */ conversation, /** @type {number} */ newestSeq) {
@@ -51,8 +57,10 @@ export class PlaintextGuard {
     this.#prefix = `tertulia.encrypted.${userKey(core.userId)}.`;
     // Large groups allow plain text: no client encrypts them, and one member's ciphertext must not block everyone.
     this.#isAllowed = (/** @type {Conversation} */ it) =>
-      !it.settings.encrypted &&
-      (it.kind === "large_group" || (typeof allowed === "function" ? allowed(it) : allowed) === true);
+      it.encryptionPolicy !== "required" &&
+      (it.kind === "large_group" ||
+        (!it.acceptsCiphertext && !this.#ids.has(forGood(it.id))) ||
+        (typeof allowed === "function" ? allowed(it) : allowed) === true);
   }
 
   /** Rejects with a `StorageError`. */
@@ -67,8 +75,14 @@ export class PlaintextGuard {
    */
   observe(conversation, message) {
     const { id, log, settings, summary } = conversation;
-    if (settings.encrypted || [summary?.message, message].some(showsEncryption) || log.events.some(showsEncryption))
+    const holds = (/** @type {typeof showsEncryption} */ fits) =>
+      [summary?.message, message].some(fits) || log.events.some(fits);
+    if (settings.encrypted || settings.encryption_on || holds(showsEncryption)) {
       this.#remember(id);
+      const isOwn = (/** @type {Event | undefined} */ it) =>
+        it?.ciphertext !== undefined && it.sender_id === this.#core.userId;
+      if (settings.encrypted || holds(isOwn)) this.#remember(forGood(id));
+    }
     if (log.firstSeq <= floorOf(conversation, log.knownSeq) + 1) {
       conversation.checkedSeq = Math.max(conversation.checkedSeq, log.lastSeq);
     }
@@ -80,7 +94,7 @@ export class PlaintextGuard {
     const conversation = conversations.get(id);
     if (!conversation) return this.#ids.has(id);
     if (encryption) return !encryption.mayStream?.(conversation);
-    return (this.#ids.has(id) || conversation.settings.encrypted === true) && !this.#isAllowed(conversation);
+    return (this.#ids.has(id) || conversation.encryptionPolicy === "required") && !this.#isAllowed(conversation);
   }
 
   /** Whether it is encrypted, and this client cannot encrypt. */

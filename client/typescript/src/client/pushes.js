@@ -48,7 +48,9 @@ export function arrived(core, conversation, events) {
 function applyReceipt(/** @type {Core} */ core, /** @type {import("../protocol.js").Receipt} */ receipt) {
   const conversation = core.conversations.get(receipt.conversation_id);
   if (!conversation) return;
+  const wasStale = conversation.isCountStale;
   conversation.applyReceipt(receipt);
+  if (conversation.isCountStale && !wasStale) void core.inbox.syncUntil(() => !conversation.isCountStale);
   core.touched(conversation);
 }
 

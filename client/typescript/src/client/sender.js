@@ -8,6 +8,10 @@ import { Timers } from "./timers.js";
 
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
+/** From this cluster level on, these commands say how far the user has seen. */
+const SEEN_LEVEL = 18;
+const SEEN_COMMANDS = ["dm:send", "dm:edit", "dm:delete", "dm:react"];
+
 /**
  * @typedef {object} SenderParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
@@ -19,6 +23,7 @@ import { Timers } from "./timers.js";
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
  * @property {(conversationId: string) => number | undefined} [newestSeq]
+ * @property {(conversationId: string) => number | undefined} [readSeq] how far the user has read
  * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
@@ -94,8 +99,10 @@ export class Sender {
     const { conversationId: id, type } = item;
     if (outbox.items.includes(item)) await check?.(item, data);
     if (!outbox.items.includes(item)) return null;
+    const level = this.#parts.level?.() ?? 0;
+    const seen = level >= SEEN_LEVEL && SEEN_COMMANDS.includes(type) && { seen_seq: this.#parts.readSeq?.(id) ?? 0 };
     try {
-      return await connection.request(type, forWire(data, this.#parts.level?.() ?? 0));
+      return await connection.request(type, { ...forWire(data, level), ...seen });
     } catch (error) {
       const { code, retryAfterMs } = asError(error);
       if (type !== "dm:send" || code !== "rate_limited" || !retryAfterMs || !mayBeSlow?.(id)) throw error;
@@ -106,10 +113,15 @@ export class Sender {
   }
 
   async #send(/** @type {Outgoing} */ item) {
-    const { outbox, prepare, acked, failed, changed } = this.#parts;
+    const { outbox, prepare, acked, failed, changed, reload } = this.#parts;
     await outbox.kept(item);
     try {
-      const data = await patiently(async () => prepare?.(item) ?? item.data);
+      let attempts = 0;
+      const data = await patiently(async () => {
+        // Another window may have edited or withdrawn it while it waited.
+        if (attempts++ > 0) await reload();
+        return (outbox.items.includes(item) && prepare?.(item)) || item.data;
+      });
       // Discarded, or seen in the log, while it was waited for.
       if (!outbox.items.includes(item)) return;
       if (data.encrypts) throw failure("failed", "no encryption");
@@ -122,7 +134,7 @@ export class Sender {
       const error = asError(thrown);
       if (error.retryable !== false) throw error;
       // Another window may have sent it, with another ciphertext.
-      if (error.code === "conflict") await this.#parts.reload();
+      if (error.code === "conflict") await reload();
       // It is so already: all that was wanted.
       if (error.code === "no_change") outbox.remove(item.data.temp_id);
       else if (outbox.items.includes(item)) {

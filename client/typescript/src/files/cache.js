@@ -166,11 +166,11 @@ export class FileCache {
     if (this.isWiped || message.seq <= conversations.deletedSeqOf(message.conversation_id)) return true;
     const conversation = conversations.get(message.conversation_id);
     if (!conversation) return false;
-    const { beginsAtSeq, goneSeq, joinedSeq, log, readNo } = conversation;
+    const { beginsAtSeq, goneSeq, joinedSeq, log, readNo, readSeq } = conversation;
     const held = log.find(message.id);
     if (message.seq <= goneSeq || log.contradicts(message.seq, message.id)) return true;
     if (held ? !hasKey(held, key) : message.seq < Math.max(beginsAtSeq, joinedSeq)) return true;
-    return timed(held ?? message, { me, readNo, nowMs: Date.now() }).deleted_at_ms !== undefined;
+    return timed(held ?? message, { me, readNo, readSeq, nowMs: Date.now() }).deleted_at_ms !== undefined;
   }
 
   /** Drops the files of messages that were deleted, edited, cleared or have disappeared. */
@@ -187,7 +187,8 @@ export class FileCache {
       if (!conversation || changes.get(id)?.affect(entry) || this.isGone(message, key)) {
         this.drop(entry);
       } else if (message.timer) {
-        entry.message = timed(message, { me, readNo: conversation.readNo, nowMs: Date.now() });
+        const { readNo, readSeq } = conversation;
+        entry.message = timed(message, { me, readNo, readSeq, nowMs: Date.now() });
         if (entry.message !== message) this.#save();
         dueMs = Math.min(dueMs, entry.message.disappears_at_ms ?? 0);
       }

@@ -40,22 +40,30 @@ export function reopens(/** @type {Event} */ event) {
   return event.kind === "joined" && event.sender_id === APP_ID && !event.merged && isDirectId(event.conversation_id);
 }
 
+/** Whether an event marks those before it as read by its sender. */
+export function isReading(/** @type {Event} */ event) {
+  return !event.on_behalf && !event.keeps_unread;
+}
+
 export class Conversation {
   #me;
+  #cluster;
   /** The `seq` as of which name and membership are known. */
   #knownAsOf = 0;
   /** The `seq` as of which `members` is known. */
   #membersAsOf = 0;
-  /** How many messages are not unread: those up to `readSeq`, and later ones that were sent in the user's name. */
+  /** How many messages are not unread: those up to `readSeq`, and the user's own later ones. */
   #readCount = 0;
 
   /**
    * @param {string} id
    * @param {string} me the user's own id
+   * @param {{ encryption: import("../protocol.js").EncryptionPolicy }} [cluster] its features, which a `welcome` can change
    */
-  constructor(id, me) {
+  constructor(id, me, cluster) {
     this.id = id;
     this.#me = me;
+    this.#cluster = cluster;
     this.log = new Log(me);
     /** @type {"direct" | "group" | "large_group" | null} `null` while nothing has told */
     this.kind = null;
@@ -82,6 +90,8 @@ export class Conversation {
     /** `message_no` of the newest message. */
     this.newestNo = 0;
     this.readSeq = 0;
+    /** Whether `unread` may include the user's own messages, because another device has moved the mark outside the window. */
+    this.isCountStale = false;
     /** The farthest watermarks of the others. */
     this.others = { deliveredSeq: 0, readSeq: 0 };
     /** Up to here all events are this user's own, or told to be read. */
@@ -147,6 +157,23 @@ export class Conversation {
   /** The seconds that this user must wait between messages. */
   get slowModeS() {
     return this.mayAs("admin") ? 0 : this.settings.slow_mode_s;
+  }
+
+  /**
+   * Its own policy for encryption, or else the cluster's.
+   * @returns {import("../protocol.js").EncryptionPolicy}
+   */
+  get encryptionPolicy() {
+    const { encrypted, encryption = "unset" } = this.settings;
+    if (encrypted) return "required";
+    return encryption === "unset" ? (this.#cluster?.encryption ?? "unset") : encryption;
+  }
+
+  /** Whether the server takes encrypted messages here. */
+  get acceptsCiphertext() {
+    const { encryption_on: isOn = false, locked } = this.settings;
+    if (this.encryptionPolicy === "allowed") return isOn || (isDirectId(this.id) && !locked);
+    return this.encryptionPolicy !== "never";
   }
 
   /** Events up to this one were cleared or deleted. */
@@ -299,6 +326,7 @@ export class Conversation {
     this.newestNo = Math.max(this.newestNo, row.last_message_no);
     this.#readCount = Math.max(this.#readCount, row.last_message_no - row.unread);
     this.readSeq = Math.max(this.readSeq, row.read_seq);
+    if (row.read_seq === this.readSeq) this.isCountStale = false;
     this.#raiseOthers(row.others_delivered_seq, row.others_read_seq);
     this.settingsSeq = Math.max(this.settingsSeq, row.settings_seq ?? 0);
     this.applyKept(row.kept);
@@ -340,12 +368,14 @@ export class Conversation {
     if (event.kind === "message") {
       this.lastAtMs = Math.max(this.lastAtMs, event.created_at_ms);
       if (event.sender_id !== this.#me || event.silent) return;
-      if (!event.on_behalf) this.readUpTo(event);
+      if (isReading(event)) this.readUpTo(event);
       else if (!wasCounted) this.#readCount++;
+      // The mark may have moved since its row counted it.
+      else this.#recount();
       return;
     }
-    // The server counts any event of the user's own as reading.
-    if (event.sender_id === this.#me && !event.on_behalf) this.readUpTo(event);
+    // The server counts events of any kind as reading.
+    if (event.sender_id === this.#me && isReading(event)) this.readUpTo(event);
     this.applySettings(event.settings);
     if (!isGroupEvent(event) && event.name === undefined) return;
     this.kind ??= isDirectId(this.id) ? "direct" : "group";
@@ -357,7 +387,9 @@ export class Conversation {
   /** A `dm:receipt`. */
   applyReceipt(/** @type {import("../protocol.js").Receipt} */ receipt) {
     if (receipt.user_id === this.#me) {
+      const hasMoved = receipt.read_seq > this.readSeq;
       this.readUpTo({ seq: receipt.read_seq, message_no: receipt.read_message_no });
+      if (hasMoved) this.isCountStale = this.unread > 0 && !this.#firstUnread;
       return;
     }
     this.#raiseOthers(receipt.delivered_seq, receipt.read_seq);
@@ -365,6 +397,16 @@ export class Conversation {
     if (!member) return;
     member.delivered_seq = Math.max(member.delivered_seq, receipt.delivered_seq);
     member.read_seq = Math.max(member.read_seq, receipt.read_seq);
+  }
+
+  /** The event after the read mark, if it is held. */
+  get #firstUnread() {
+    return this.log.events[this.readSeq + 1 - this.log.firstSeq];
+  }
+
+  #recount() {
+    const next = this.#firstUnread;
+    if (next) this.readUpTo({ seq: this.readSeq, message_no: next.message_no - Number(isCounted(next)) });
   }
 
   readUpTo(/** @type {Pick<Event, "seq" | "message_no">} */ event) {

@@ -50,6 +50,9 @@ export function newUlid(nowMs = Date.now(), random = fillRandom) {
   return toText(bytes);
 }
 
+/** When a ULID says that it was made. */
+export const timeOfUlid = (/** @type {string} */ id) => [...id.slice(0, 10)].reduce((ms, digit) => ms * 32 + ALPHABET.indexOf(digit), 0);
+
 /**
  * @param {UserId} userA
  * @param {UserId} userB

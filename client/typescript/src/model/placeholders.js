@@ -1,7 +1,7 @@
 // An app sees a placeholder, a waveform and `thumbnail_of` in their attachment. The protocol has them in lists beside the
 // attachments.
 
-/** @typedef {import("../protocol.js").Content} Content */
+/** @typedef {import("../protocol.js").Content & import("../protocol.js").WithPayload} Content */
 
 /** The cluster level that has placeholders, push providers and time zones. */
 export const MOBILE_LEVEL = 9;
@@ -43,6 +43,9 @@ function mediaOf(/** @type {import("../schemas.generated.js").Media} */ { wavefo
   return thumbnail_of === undefined ? waveform && { waveform } : { thumbnail_of };
 }
 
+/** The `custom` of a plain message, which carries its payload too. */
+export const customOf = (/** @type {Content} */ { custom, payload }) => (payload ? { ...custom, ...payload } : custom);
+
 /**
  * Converts a command's data for a cluster of this level. An encrypted message loses the details that would reveal its
  * content.
@@ -67,5 +70,6 @@ export function forWire(data, level) {
     placeholders: (level >= MOBILE_LEVEL && !ciphertext && listOf((it) => it.placeholder)) || data.placeholders,
     media: hasMedia ? (listOf(mediaOf) ?? data.media) : undefined,
     link: hasMedia ? link : undefined,
+    ...(data.payload && { payload: undefined, custom: ciphertext ? data.custom : customOf(data) }),
   };
 }

@@ -39,7 +39,7 @@ export function revise(message, event, me) {
  * @returns {Event}
  */
 export function emptied(message, atMs) {
-  return { ...pick(message, [...ENVELOPE, ...THREAD, "message_id", "message_seq", "timer", "on_behalf"]), deleted_at_ms: atMs };
+  return { ...pick(message, [...ENVELOPE, ...THREAD, "message_id", "message_seq", "timer", "on_behalf", "keeps_unread"]), deleted_at_ms: atMs };
 }
 
 /**

@@ -30,7 +30,8 @@ export function applyPreview(conversation, row) {
   if (!conversation.hasStaleSettings) return;
   const { type = "", title = "", picture_url = "", closed = false, hidden_until_message = false } = preview;
   const shown = { type, title, picture_url, closed, hidden_until_message, key, encrypted: preview.encrypted === true };
-  conversation.settings = { ...conversation.settings, ...shown };
+  const { encryption = "unset", encryption_on = false } = preview;
+  conversation.settings = { ...conversation.settings, ...shown, encryption, encryption_on };
 }
 
 /** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */

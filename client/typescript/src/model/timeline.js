@@ -4,7 +4,7 @@
 import { isGroupEvent, reopens } from "./conversation.js";
 import { hasDisappeared, setsTimer } from "./disappear.js";
 import { APP_ID } from "./ids.js";
-import { attachmentsOf } from "./placeholders.js";
+import { attachmentsOf, customOf } from "./placeholders.js";
 import { changeReactions } from "./revise.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -13,7 +13,7 @@ import { changeReactions } from "./revise.js";
 
 /** @typedef {{ type: "day", key: string, atMs: number }} DayItem */
 /** @typedef {{ type: "unread", key: string, atMs: number }} UnreadItem */
-/** What happened to the group, or to the timer. @typedef {{ type: "line", key: string, event: Event, atMs: number }} LineItem */
+/** What happened to the group, the timer or encryption. @typedef {{ type: "line", key: string, event: Event, atMs: number }} LineItem */
 /** A change of the group that is on its way.
  * @typedef {{ type: "change", key: string, atMs: number, state: Outgoing["state"], outgoing: Outgoing }} ChangeItem
  */
@@ -40,10 +40,12 @@ import { changeReactions } from "./revise.js";
  * @property {boolean} isEncrypted
  * @property {DecryptState} [decryptState] only with the option `encryption`, as are the next two
  * @property {MessageFile[]} [files]
+ * @property {string[]} [unreadableBy] the members who cannot decrypt this message of the user's
  * @property {boolean} [lacksEncryption] its conversation is encrypted, and it or one of its files is not
  * @property {import("../protocol.js").Content["attachments"] & {}} attachments
  * @property {import("../protocol.js").Reaction[]} reactions
  * @property {import("../protocol.js").Custom} [custom] as its sender wrote it
+ * @property {import("../protocol.js").Custom} [payload] from inside the ciphertext; in a plain message, its `custom`
  * @property {import("../protocol.js").Custom} [appData] only the back end can write it
  * @property {import("../protocol.js").Link} [link]
  * @property {{ id: string, event: Event | null, seq?: number } | null} quote what it answers; without an event where that is
@@ -168,7 +170,13 @@ export function isShown(/** @type {Event} */ event) {
   // Of a merge's two events in a group, the first says it all.
   if (event.merged && event.kind === "left") return false;
   if (reopens(event)) return false;
-  return event.kind === "message" ? !hasDisappeared(event) : isGroupEvent(event) || setsTimer(event);
+  return event.kind === "message" ? !hasDisappeared(event) : isGroupEvent(event) || setsTimer(event) || turnsEncryptionOn(event);
+}
+
+/** Whether it turned encryption on in a conversation that had begun without it. */
+export function turnsEncryptionOn(/** @type {Event} */ { kind, changed = [], settings }) {
+  const sets = (/** @type {"encrypted" | "encryption_on"} */ name) => changed.includes(name) && settings?.[name] === true;
+  return kind === "updated" && !changed.includes("opened") && (sets("encrypted") || sets("encryption_on"));
 }
 
 /**
@@ -238,7 +246,9 @@ function messageItem(event, conversation, later, me, formerIds = []) {
 /** What an edit replaces. */
 function contentOf(/** @type {import("../protocol.js").Content} */ content) {
   const { content: text, ciphertext, custom, link } = content;
-  return { text, custom, link, isEncrypted: ciphertext !== undefined, attachments: attachmentsOf(content) ?? [] };
+  const isEncrypted = ciphertext !== undefined;
+  const payload = isEncrypted ? undefined : customOf(content);
+  return { text, custom, payload, link, isEncrypted, attachments: attachmentsOf(content) ?? [] };
 }
 
 /**

@@ -138,7 +138,9 @@ export class StoredLog {
   /** Starts the timers of the messages that have been read. */
   async startTimers(/** @type {Reader} */ reader) {
     while (this.state.runs.length > 0) {
-      const read = await this.where(`unread_no <= ? LIMIT ${ROWS_AT_ONCE}`, reader.readNo);
+      // The `+` keeps SQLite on the index of unread messages.
+      const isRead = `unread_no <= ? AND +seq <= ? LIMIT ${ROWS_AT_ONCE}`;
+      const read = await this.where(isRead, reader.readNo, reader.readSeq ?? Number.MAX_SAFE_INTEGER);
       await this.#write(read.map(({ event, asOf }) => ({ event: timed(event, reader), asOf })));
       if (read.length < ROWS_AT_ONCE) return;
     }

@@ -105,8 +105,8 @@ export class Writer {
   }
 
   /** The user's read position and the time, from which the timers of disappearing messages start. */
-  readerOf(/** @type {Conversation} */ { readNo }) {
-    return { me: this.#core.userId, readNo, nowMs: Date.now() };
+  readerOf(/** @type {Conversation} */ { readNo, readSeq }) {
+    return { me: this.#core.userId, readNo, readSeq, nowMs: Date.now() };
   }
 
   /**

@@ -2,8 +2,10 @@
 
 import { readersOf } from "../model/progress.js";
 import { typeOf } from "./content.js";
+import { isEncryptionRefused } from "./encryption.js";
 import { placeOf } from "./places.js";
 import { pollFormOf } from "./polls/format.js";
+import { whereIs } from "./unsent.js";
 
 /** @import { Client, Conversation, MessageItem } from "../index.js" */
 /** @import { ContentRules } from "./content.js" */
@@ -23,12 +25,17 @@ export const MUTE_SECONDS = [3_600, 28_800, 604_800, Infinity];
  */
 export function messageActions(client, chat, message, options = {}) {
   const { conversation, may, isMember, readOnly } = chat;
-  const { canWrite = !readOnly && !chat.needsEncryption } = options;
+  const { canWrite = !readOnly && !chat.needsEncryption && !chat.isEncryptionRefused } = options;
   const { event, mine, isDeleted, isEncrypted, decryptState } = message;
   const isSent = event !== null && !isDeleted;
+  const { outgoing } = whereIs(client, conversation, message);
+  // The server has a message that a moderator holds, and does not give it back.
+  const isUnsent = outgoing !== undefined && outgoing.reason?.moderation?.kind !== "held";
   // A custom message type does not show its text, and its data means nothing in another chat.
   const isPlain = !isDeleted && !typeOf(options, message);
   const isReadable = !isEncrypted || decryptState === "decrypted";
+  // The edit of an encrypted message is encrypted too.
+  const isEditable = isPlain && isReadable && (!isEncrypted || conversation.acceptsCiphertext);
   const vote = mayVote(chat, message);
   return {
     reply: isSent && canWrite,
@@ -40,11 +47,28 @@ export function messageActions(client, chat, message, options = {}) {
     forward: isSent && isPlain && isReadable && !pollFormOf(message),
     whoReacted: isSent && isMember && client.features.hasAppRules && message.reactions.length > 0,
     pin: isSent && (may.pin ?? may.change),
-    edit: isSent && canWrite && mine && isPlain && isReadable && message.text !== undefined && !hasForm(message),
-    delete: isSent && (mine ? conversation.isActive : may.moderate),
+    edit: (isSent || isUnsent) && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
+    delete: isUnsent || (isSent && (mine ? conversation.isActive : may.moderate)),
     report: isSent && !mine && !message.fromApp,
   };
 }
+
+/**
+ * Deletes a message for everybody, whether it is sent or not.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {MessageItem} message
+ */
+export async function deleteMessage(client, conversation, message) {
+  const { event, outgoing } = whereIs(client, conversation, message);
+  if (event) await client.erase(conversation, event);
+  else if (outgoing) await client.withdraw(outgoing);
+}
+
+/** Whether a message that has `unreadableBy` offers "Send again". Only the user may choose that. */
+export const maySendAgain = (
+  /** @type {Pick<ConversationInfo, "readOnly" | "isEncrypted" | "isEncryptionRefused">} */ chat,
+) => !chat.readOnly && chat.isEncrypted === true && !chat.isEncryptionRefused;
 
 /** Those who may not write in a group can still react. */
 export const mayReact = (/** @type {Pick<ConversationInfo, "readOnly">} */ { readOnly }) =>
@@ -63,20 +87,20 @@ export const COMPOSER_FEATURES = /** @type {const} */ (["files", "voice", "emoji
 /** @typedef {(typeof COMPOSER_FEATURES)[number]} ComposerFeature */
 
 /**
- * What the composer offers besides text. An encrypted chat has no polls and places, because the server would see their `custom`.
+ * What the composer offers besides text.
  * @param {Client} client
- * @param {Pick<ConversationInfo, "isGroup" | "isEncrypted">} chat
+ * @param {Pick<ConversationInfo, "isGroup">} chat
  * @param {readonly string[]} [without] what the app has turned off
  * @returns {Record<ComposerFeature, boolean>}
  */
-export function composerOffers(client, { isGroup, isEncrypted }, without = []) {
+export function composerOffers(client, { isGroup }, without = []) {
   const isOn = (/** @type {ComposerFeature} */ feature) => !without.includes(feature);
   return {
     files: isOn("files") && Boolean(client.files),
     voice: isOn("voice") && Boolean(client.files),
     emoji: isOn("emoji"),
-    polls: isOn("polls") && isGroup && !isEncrypted,
-    places: isOn("places") && !isEncrypted,
+    polls: isOn("polls") && isGroup,
+    places: isOn("places"),
   };
 }
 
@@ -89,7 +113,7 @@ export function composerOffers(client, { isGroup, isEncrypted }, without = []) {
  */
 export function mayForward(client, message, to) {
   const fits = message.attachments.length === 0 || client.isEncrypted(to) === message.isEncrypted;
-  return fits && !(hasForm(message) && client.isEncrypted(to)) && to.isActive && !client.needsEncryption(to);
+  return fits && to.isActive && !client.needsEncryption(to) && !isEncryptionRefused(client, to);
 }
 
 /**

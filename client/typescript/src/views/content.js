@@ -67,14 +67,15 @@ export function filesOf(/** @type {Partial<MessageItem>} */ message) {
 export const webHostOf = (/** @type {string} */ url) => (/^https?:\/\//i.test(url) ? hostOf(url) : undefined);
 
 /**
- * The registered type of a message, with its data. Any member can write `custom`, so it counts only for types with `fromUsers`.
+ * The registered type of a message, with its data. Any member can write `payload` and `custom`, so they count only for types
+ * with `fromUsers`.
  * @template {MessageTypeRules} Type
  * @param {ContentRules<Type>} rules
  * @param {Partial<MessageItem>} message
  * @returns {{ type: Type, data: Custom } | null}
  */
-export function typeOf({ messageTypes = {} }, { appData, custom, isDeleted }) {
-  for (const data of isDeleted ? [] : [appData, custom]) {
+export function typeOf({ messageTypes = {} }, { appData, payload, custom, isDeleted }) {
+  for (const data of isDeleted ? [] : [appData, payload, custom]) {
     const name = data?.type;
     const type = typeof name === "string" && Object.hasOwn(messageTypes, name) && messageTypes[name];
     if (data && type && (data === appData || type.fromUsers)) return { type, data };
@@ -88,9 +89,9 @@ export function typeOf({ messageTypes = {} }, { appData, custom, isDeleted }) {
  * @param {Partial<MessageItem>} message
  * @param {string} type
  */
-export function dataOf({ appData, custom, isDeleted, attachments = [], uploads = [], link }, type) {
+export function dataOf({ appData, payload, custom, isDeleted, attachments = [], uploads = [], link }, type) {
   const hasMore = isDeleted || link || attachments.length + uploads.length > 0;
-  return hasMore ? undefined : [appData, custom].find((it) => it?.type === type);
+  return hasMore ? undefined : [appData, payload, custom].find((it) => it?.type === type);
 }
 
 /** What was typed or pasted into a field of one line. */

@@ -1,5 +1,6 @@
 // The list of conversations, the header of one, and the badge.
 
+import { isEncryptionRefused, mayEncrypt } from "./encryption.js";
 import { withBlock, withUsualTypes } from "./rows.js";
 import { select } from "./view.js";
 
@@ -162,10 +163,15 @@ function infoOf(client, conversation, expireAt) {
   const readOnly = whyReadOnly(client, conversation);
   // Encryption is separate from `readOnly`, because an app that passes `ciphertext` can still write. The fields are
   // optional for apps that build this type themselves.
-  /** @type {{ isEncrypted?: boolean, needsEncryption?: boolean, appData?: import("../protocol.js").Custom }} */
+  /**
+   * @type {{ isEncrypted?: boolean, needsEncryption?: boolean, mayEncrypt?: boolean, isEncryptionRefused?: boolean,
+   *   appData?: import("../protocol.js").Custom }}
+   */
   const optional = {
     isEncrypted: client.isEncrypted(conversation),
     needsEncryption: client.needsEncryption(conversation),
+    mayEncrypt: readOnly !== "blocked" && readOnly !== "merged" && mayEncrypt(client, conversation),
+    isEncryptionRefused: isEncryptionRefused(client, conversation),
     appData: settings.app_data,
   };
   const mayEdit = conversation.isGroup ? conversation.mayAs(settings.who_changes) : conversation.isActive;

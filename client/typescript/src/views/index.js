@@ -8,8 +8,10 @@ export { FILES_MAX } from "./composer/model.js";
 export { cardPictureOf, fileKindOf, filesOf, isPhotoFile, typeOf, typedPreview, webHostOf } from "./content.js";
 export { conversationView, listView, unreadView } from "./conversations.js";
 export { isDeleted } from "./deleted.js";
+export { mayRequireEncryption, turnOnEncryption } from "./encryption.js";
 export { contextView, threadView } from "./excerpts.js";
 export * from "./following.js";
+export { keysView } from "./keys.js";
 export { lookUpView } from "./look-up.js";
 export { messagesView } from "./messages.js";
 export { pinnedBarView, pinsView, togglePin } from "./pins.js";
@@ -17,6 +19,7 @@ export { mapsLinkOf, placeMessage } from "./places.js";
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
 export { messageOf } from "./quotes.js";
+export { encryptionErrorOf, recoveryPage, signOutAdvice } from "./recovery.js";
 export { localDayOf } from "./rows.js";
 export { share } from "./share.js";
 export { showing } from "./showing.js";
@@ -41,6 +44,9 @@ export * from "./words/values.js";
 /** @typedef {import("./conversations.js").ConversationInfo} ConversationInfo */
 /** @typedef {import("./conversations.js").ConversationList} ConversationList */
 /** @typedef {import("./conversations.js").ConversationRow} ConversationRow */
+/** @typedef {import("./keys.js").Keys} Keys */
+/** @typedef {import("./keys.js").KeysView} KeysView */
+/** @typedef {import("./keys.js").OtherDevice} OtherDevice */
 /** @typedef {import("./look-up.js").LookUpState} LookUpState */
 /** @typedef {import("./messages.js").Messages} Messages */
 /** @typedef {import("./pins.js").PinnedBar} PinnedBar */
@@ -48,10 +54,14 @@ export * from "./words/values.js";
 /** @typedef {import("./places.js").Position} Position */
 /** @typedef {import("./polls/count.js").PollOption} PollOption */
 /** @typedef {import("./polls/index.js").Poll} Poll */
+/** @typedef {import("./recovery.js").RecoveryChoice} RecoveryChoice */
+/** @typedef {import("./recovery.js").RecoveryState} RecoveryState */
+/** @typedef {import("./recovery.js").RecoveryStep} RecoveryStep */
 /** @typedef {import("./rows.js").MessageRow} MessageRow */
 /** @typedef {import("./rows.js").Quoted} Quoted */
 /** @typedef {import("./rows.js").RepliesRow} RepliesRow */
 /** @typedef {import("./rows.js").Row} Row */
+/** @typedef {import("./rows.js").UnreadableRun} UnreadableRun */
 /**
  * @template T
  * @typedef {import("./view.js").View<T>} View

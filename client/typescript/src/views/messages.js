@@ -5,7 +5,7 @@ import { CommandError } from "../errors.js";
 import { isCounted } from "../model/summary.js";
 import { ROWS_MAX, eventOfRow } from "./following.js";
 import { quotesOf } from "./quotes.js";
-import { foldLines, foldThreads, loadMissing, localDayOf, rowsOf } from "./rows.js";
+import { foldLines, foldThreads, foldUnreadable, loadMissing, localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -28,9 +28,14 @@ const PAGES_MAX = 10;
  * The client fetches the messages while the conversation is shown: see `showing`.
  * @param {import("../client/client.js").Client} client
  * @param {string} id
- * @param {{ threads?: "folded" | "inline", lines?: "folded" | "each", dayOf?: (ms: number) => number }} [options]
+ * @param {{ threads?: "folded" | "inline", lines?: "folded" | "each", unreadable?: "folded" | "each",
+ *   dayOf?: (ms: number) => number }} [options]
  */
-export function messagesView(client, id, { threads = "folded", lines = "each", dayOf = localDayOf } = {}) {
+export function messagesView(
+  client,
+  id,
+  { threads = "folded", lines = "each", unreadable = "each", dayOf = localDayOf } = {},
+) {
   const unreachable = new CommandError({ code: "lost", message: "the messages could not be fetched", retryable: true });
   /** @type {number | null} the read mark at which the unread line is */
   let lineSeq = null;
@@ -53,11 +58,12 @@ export function messagesView(client, id, { threads = "folded", lines = "each", d
     const items = [...client.timeline(conversation, dayOf, unreadFromNo), ...client.streams.in(conversation)];
     const all = rowsOf(items, client, conversation, expireAt);
     const rows = lines === "folded" ? foldLines(all, client.userId) : all;
+    const shown = threads === "folded" ? foldThreads(rows) : rows;
     const isMissing = isMember && !log.last && log.knownSeq > conversation.goneSeq;
     const isLoading = isMissing && (loadingOlder || client.state !== "offline");
     const hasFailed = failedAtSeq === log.firstSeq && conversation.hasOlder && !loadingOlder;
     return {
-      items: threads === "folded" ? foldThreads(rows) : rows,
+      items: unreadable === "folded" ? foldUnreadable(shown, expireAt) : shown,
       isLoading,
       // A former member has only what is on the device.
       hasOlder: conversation.hasOlder && (isMember || !hasFailed),
@@ -79,13 +85,13 @@ export function messagesView(client, id, { threads = "folded", lines = "each", d
 
   async function loadOlder() {
     const conversation = client.conversation(id);
-    const count = view.getSnapshot().items.length;
+    const count = countOf(view.getSnapshot().items);
     for (let pages = 0; pages < PAGES_MAX && conversation?.hasOlder; pages++) {
       const { firstSeq } = conversation.log;
       await client.loadOlder(conversation);
       failedAtSeq = conversation.log.firstSeq === firstSeq ? firstSeq : null;
       view.refresh();
-      if (failedAtSeq !== null || view.getSnapshot().items.length > count) return;
+      if (failedAtSeq !== null || countOf(view.getSnapshot().items) > count) return;
     }
   }
 
@@ -124,6 +130,9 @@ export function messagesView(client, id, { threads = "folded", lines = "each", d
 
   return { ...view, loadOlder, locate, reach, trim };
 }
+
+const countOf = (/** @type {import("./rows.js").Row[]} */ rows) =>
+  rows.reduce((sum, row) => sum + ((row.type === "message" && row.unreadable?.count) || 1), 0);
 
 /**
  * The `message_no` at an event, as far as the window shows it. The count of read messages is no substitute: it includes later ones

@@ -38,7 +38,7 @@ export function placeMessage({ name = "", position }) {
   if (position && !isOnEarth(position))
     throw failure("bad_request", "`latitude` must be a number from -90 to 90, and `longitude` from -180 to 180");
   const link = position ? `\n${mapsLinkOf({ name, position })}` : "";
-  return { content: `📍 ${title}`.trim() + link, custom: { type: TYPE } };
+  return { content: `📍 ${title}`.trim() + link, payload: { type: TYPE } };
 }
 
 /**

@@ -47,7 +47,7 @@ class Quotes {
 
   /** The message as it is now, if it is in the window or was fetched. */
   find(/** @type {string} */ id) {
-    const { goneSeq, joinedSeq, readNo } = this.#conversation;
+    const { goneSeq, joinedSeq, readNo, readSeq } = this.#conversation;
     const held = this.#log.find(id);
     const entry = held ? undefined : this.#entry(id);
     if (!entry?.event || entry.event.seq <= Math.max(goneSeq, joinedSeq - 1)) return held;
@@ -55,7 +55,7 @@ class Quotes {
       if (event.message_id === id) entry.event = revise(entry.event, event, this.#client.userId);
     }
     entry.asOf = Math.max(entry.asOf, this.#log.lastSeq);
-    return (entry.event = timed(entry.event, { me: this.#client.userId, readNo, nowMs: Date.now() }));
+    return (entry.event = timed(entry.event, { me: this.#client.userId, readNo, readSeq, nowMs: Date.now() }));
   }
 
   /** Whether the server has answered that the user cannot read it. */

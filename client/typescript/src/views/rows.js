@@ -10,10 +10,14 @@ import { messageOf, quotesOf } from "./quotes.js";
 
 /** @typedef {import("../model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("../model/timeline.js").TimelineItem} TimelineItem */
-/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState"> & Blocked} Quoted */
+/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "payload" | "appData" | "link" | "files" | "decryptState"> & Blocked} Quoted */
 /** @typedef {{ isBlocked?: boolean }} Blocked `isBlocked`: it is in a group, and the user has blocked its sender */
 /** @typedef {{ poll?: import("./polls/index.js").Poll, place?: import("./places.js").Place }} BuiltInTypes */
-/** @typedef {MessageItem & Blocked & BuiltInTypes & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
+/**
+ * A run of messages whose keys this device lacks. Its row is that of the newest, with a `key` of its own.
+ * @typedef {{ count: number, isMine: boolean }} UnreadableRun `isMine`: the user has sent all of them
+ */
+/** @typedef {MessageItem & Blocked & BuiltInTypes & { unreadable?: UnreadableRun } & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
 /**
  * Consecutive replies in a thread whose first message is not right above them.
  * @typedef {{ type: "replies", key: string, atMs: number, thread: string, count: number, last: MessageItem }} RepliesRow
@@ -21,6 +25,11 @@ import { messageOf, quotesOf } from "./quotes.js";
 /** @typedef {import("../model/timeline.js").LineItem} LineItem */
 /** With `events`, a run of joins and leaves. @typedef {LineItem & { events?: LineItem["event"][] }} LineRow */
 /** @typedef {Exclude<TimelineItem, MessageItem | LineItem> | LineRow | MessageRow | RepliesRow} Row */
+
+/** The key of a message that has just arrived is usually on its way. */
+const KEY_WAIT_MS = 3_000;
+/** A list loads older pages until it is full, which a single line would never make it. */
+const UNREADABLE_RUN_MAX = 200;
 
 export const localDayOf = (/** @type {number} */ ms) =>
   Math.floor((ms - new Date(ms).getTimezoneOffset() * 60_000) / 86_400_000);
@@ -109,9 +118,11 @@ export function withUsualTypes(/** @type {MessageItem} */ item) {
  */
 function quotedOf(item, event) {
   if (!item) return { sender: event.sender_id, text: undefined, isDeleted: true, attachments: [] };
-  const { sender, text, isDeleted, attachments, custom, appData, link, files, decryptState } = withUsualTypes(item);
+  const { sender, text, isDeleted, attachments, custom, payload, appData, link, files, decryptState } =
+    withUsualTypes(item);
   const decrypted = decryptState && { files, decryptState };
-  return { sender, text: isDeleted ? undefined : text, isDeleted, attachments, custom, appData, link, ...decrypted };
+  const content = { attachments, custom, payload, appData, link };
+  return { sender, text: isDeleted ? undefined : text, isDeleted, ...content, ...decrypted };
 }
 
 /**
@@ -131,6 +142,42 @@ export function foldLines(all, me) {
     } else rows.push(row);
   }
   return rows;
+}
+
+/**
+ * Makes one row of consecutive messages whose keys are missing. It stands under the day of the newest.
+ * @param {Row[]} all
+ * @param {import("./view.js").ExpireAt} expireAt
+ */
+export function foldUnreadable(all, expireAt) {
+  /** @type {Row[]} */
+  const rows = [];
+  const isRun = (/** @type {Row | undefined} */ row) => row?.type === "message" && row.unreadable !== undefined;
+  for (const row of all) {
+    if (row.type !== "message" || !isFolded(row, expireAt)) {
+      rows.push(row.type === "message" && isRun(rows.at(-1)) ? { ...row, startsGroup: true } : row);
+      continue;
+    }
+    const day = rows.at(-1)?.type === "day" ? rows.splice(-1) : [];
+    const above = rows.at(-1);
+    const run = above?.type === "message" ? above.unreadable : undefined;
+    const joined = run && run.count < UNREADABLE_RUN_MAX ? run : undefined;
+    if (joined) rows.pop();
+    else if (above?.type === "message") above.endsGroup = true;
+    if (day.length > 0 && rows.at(-1)?.type === "day") rows.pop();
+    const unreadable = { count: (joined?.count ?? 0) + 1, isMine: row.mine && (joined?.isMine ?? true) };
+    rows.push(...day, { ...row, key: `unreadable-${row.key}`, unreadable });
+  }
+  return rows;
+}
+
+/** A message keeps its own row if that leads to a thread, or has a failure. */
+function isFolded(/** @type {MessageRow} */ row, /** @type {import("./view.js").ExpireAt} */ expireAt) {
+  const { decryptState, isDeleted, isBlocked, replyCount, failures, atMs } = row;
+  if (decryptState !== "key_missing" || isDeleted || isBlocked || replyCount > 0 || failures.length > 0) return false;
+  if (Date.now() >= atMs + KEY_WAIT_MS) return true;
+  expireAt(atMs + KEY_WAIT_MS);
+  return false;
 }
 
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */

@@ -1,5 +1,6 @@
 // What counts as read in a thread.
 
+import { isReading } from "../model/conversation.js";
 import { eventOfRow } from "./following.js";
 
 /** @import { Client, Conversation, Event } from "../index.js" */
@@ -23,12 +24,12 @@ export class ThreadMarks {
     this.#rows = rows;
   }
 
-  /** The replies up to this one are read. Who replies has read what came before. */
+  /** The replies up to this one are read. The user's own reply counts too, unless it keeps earlier messages unread. */
   readSeq = () => {
     const events = this.#events;
     const threadSeq = events[0]?.thread_seq ?? events[0]?.seq;
     const mark = this.#client.conversation(this.#id)?.kept.threads_read.find((it) => it.thread_seq === threadSeq);
-    const own = events.findLast((event) => event.sender_id === this.#client.userId && !event.on_behalf);
+    const own = events.findLast((event) => event.sender_id === this.#client.userId && isReading(event));
     return Math.max(this.#markedSeq, mark?.read_seq ?? 0, own?.seq ?? 0);
   };
 

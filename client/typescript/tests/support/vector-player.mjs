@@ -215,9 +215,14 @@ export class Player {
   }
 }
 
-/** Encrypts where the settings require it, as far as the client knows them by then. The ciphertext is the text. */
+/** Encrypts from when the client knows that the settings or the cluster ask for it. The ciphertext is the text. */
 function cipher(client) {
-  const isRequired = (id) => client.conversation(id).settings.encrypted;
+  const turnedOn = new Set();
+  const isRequired = (id) => {
+    const { encryptionPolicy, settings } = client.conversation(id);
+    if (settings.encryption_on) turnedOn.add(id);
+    return turnedOn.has(id) || encryptionPolicy === "required";
+  };
   return {
     writing: (_conversation, _type, data) => data,
     sending: async ({ conversationId }, data) =>

@@ -116,7 +116,8 @@ export class Server {
     const line = words.filter((it) => it !== undefined).join(" ");
     const key = `${line}${data.change}`;
     if (!this.#tempIds.has(key)) this.#tempIds.set(key, data.temp_id);
-    this.note("sent", this.#tempIds.get(key) === data.temp_id ? line : `${line} (new temp_id)`);
+    const sent = this.#tempIds.get(key) === data.temp_id ? line : `${line} (new temp_id)`;
+    this.note("sent", data.seen_seq === undefined ? sent : `${sent} (seen ${data.seen_seq})`);
   }
 
   #execute(type, data) {
@@ -142,6 +143,7 @@ export class Server {
       sender_id: ME,
       message_seq: seqOf(data.message_id),
       thread_seq: seqOf(data.thread),
+      keeps_unread: log.events.some((it) => it?.kind === "message" && it.seq > data.seen_seq),
     };
     const earlier = log.events.find((it) => it?.temp_id === data.temp_id);
     return { temp_id: data.temp_id, message: earlier ?? this.store(id, { ...own, ...EVENTS[type], ...data }) };
@@ -164,8 +166,10 @@ function rowOf(id, log) {
   const last = events.at(-1);
   const aboutMe = events.filter((it) => it.members?.some((member) => member.user_id === ME));
   const joinedSeq = aboutMe.findLast((it) => it.kind === "joined")?.seq ?? 0;
-  const read_seq = Math.max(log.read_seq, events.findLast((it) => it.sender_id === ME)?.seq ?? 0);
-  const readNo = log.events[Math.max(read_seq, joinedSeq) - 1]?.message_no ?? 0;
+  const own = events.filter((it) => it.sender_id === ME);
+  const read_seq = Math.max(log.read_seq, own.findLast((it) => !it.keeps_unread)?.seq ?? 0);
+  const ownLater = own.filter((it) => it.kind === "message" && it.seq > read_seq).length;
+  const readNo = (log.events[Math.max(read_seq, joinedSeq) - 1]?.message_no ?? 0) + ownLater;
   const groupKind = newest(log, "became_large") ? "large_group" : "group";
   return {
     ...(id === GROUP ? { kind: groupKind } : { kind: "direct", peer_id: ANA }),

@@ -1,20 +1,35 @@
-// Creates, restores and fills the key backup. Each step holds the lock `network`, so the backup in use does not change
+// Replaces, restores and fills the key backup. Each step holds the lock `network`, so the backup in use does not change
 // under an upload, and no session arrives during one.
 
-import { entryKeys, newBackup, readHeader } from "../crypto/recovery.js";
-import { codeOf, refused } from "../errors.js";
+import { newBackup, readHeader, withOlderKeys } from "../crypto/recovery.js";
+import { codeOf } from "../errors.js";
 import { entryKeyInUse, restore, settle, toBeBackedUp, useBackup } from "../rules/backup.js";
-import { backupOf } from "../rules/inbound.js";
+import { missingOf } from "../rules/inbound.js";
+import { due } from "../rules/missing.js";
+import { isRecoveryRemoved, removeRecovery } from "../rules/recovery.js";
+
+/** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
+/** @typedef {import("../crypto/recovery.js").Header} Header */
 
 /** Entries per request, at about 700 bytes each. */
 const ENTRIES_MAX = 50;
 /** Pages of a restore: more than a full backup has. */
 const PAGES_MAX = 1_000;
+/** Missing sessions that are looked up on each connection, and the entries that are read for one. */
+const SOUGHT_MAX = 50;
+const SOUGHT_ENTRIES = 8;
+const SESSION_ID = /^[A-Za-z\d+/]{43}$/;
 
 export class Backups {
   #parts;
   #isChecked = false;
+  #isSought = false;
   #isFull = false;
+  /**
+   * The id of a backup whose recovery device was removed, or has somebody else's keys. Only a new backup mends that.
+   * @type {string | null}
+   */
+  broken = null;
 
   /** @param {import("./parts.js").SharedParts} parts */
   constructor(parts) {
@@ -22,44 +37,76 @@ export class Backups {
   }
 
   connected() {
-    this.#isChecked = this.#isFull = false;
+    this.#isChecked = this.#isSought = this.#isFull = false;
   }
 
-  /** Replaces the backup, and resolves with the new recovery key. An unreadable backup is replaced too. */
-  create() {
+  /**
+   * Starts a new backup. Rejects with `conflict` if the server has another one than `body` by now.
+   * @param {import("../crypto/bytes.js").Bytes} secret
+   * @param {{ body: string | null, entryKey: EntryKey | null }} replaced with its key, if that is known
+   */
+  replace(secret, { body, entryKey: known }) {
     const { server, vault } = this.#parts;
     return vault.store.exclusive("network", async () => {
-      const older = readHeader((await server.backup()) ?? "");
-      const { recoveryKey, header, entryKey } = await newBackup(older, await vault.transact(entryKeyInUse));
-      await server.beginBackup(JSON.stringify(header));
-      await vault.transact((tx) => useBackup(tx, entryKey));
-      return recoveryKey;
+      const { header, entryKey } = await newBackup(secret, readHeader(body ?? ""), known);
+      await server.beginBackup(JSON.stringify(header), body);
+      await vault.transact(async (tx) => {
+        await useBackup(tx, entryKey);
+        if (body !== null && server.hasRecovery) await removeRecovery(tx, known);
+      });
     });
   }
 
-  /** Resolves with the number of sessions that were new. */
-  async restore(/** @type {string} */ recoveryKey) {
-    const { notices, server, switches, vault } = this.#parts;
-    const body = await server.backup();
-    if (body === null) throw refused("not_found", "there is no backup");
-    const header = readHeader(body);
-    if (!header) throw refused("too_new", "the backup cannot be read");
-    const keys = await entryKeys(header, recoveryKey);
+  /**
+   * Resolves with the number of sessions that were new.
+   * @param {Header} header
+   * @param {EntryKey} entryKey
+   */
+  async restore(header, entryKey) {
+    const { server, vault } = this.#parts;
+    const [keys, stored] = [await withOlderKeys(header, entryKey), new Set()];
     let [count, after] = [0, /** @type {string | undefined} */ (undefined)];
     for (let pages = 0; pages < PAGES_MAX; pages++) {
       const { entries, hasMore } = await server.entries(after);
-      const restored = await vault.store.exclusive("network", () => vault.transact((tx) => restore(tx, keys, entries)));
-      // A new device writes there as the others do, whatever the server shows it first.
-      await Promise.all([...new Set(restored)].map((id) => switches.set(id, { isOn: true, plainSeq: 0 })));
-      notices.announce({ hasKeys: true });
-      count += restored.length;
+      const restored = await this.#import(keys, entries);
+      for (const id of restored.stored) stored.add(id);
+      count += restored.conversations.length;
       after = entries.at(-1)?.id;
       if (!hasMore || after === undefined) break;
     }
     // A backup that was opened with an older recovery key is not written to.
-    if (keys[0].backup !== header.salt) return count;
-    await vault.store.exclusive("network", () => vault.transact((tx) => useBackup(tx, keys[0])));
+    if (entryKey.backup !== header.salt) return count;
+    await vault.store.exclusive("network", () => vault.transact((tx) => useBackup(tx, entryKey, stored)));
     return count;
+  }
+
+  /** Looks for missing sessions, which another device may have backed up since: before each request, and on each connection. */
+  async seek() {
+    const { server, vault } = this.#parts;
+    const missing = this.#isSought ? await vault.transact(due) : (await vault.transact(missingOf)).slice(-SOUGHT_MAX);
+    const ids = missing.filter((it) => !it.isFound && SESSION_ID.test(it.id)).map((it) => it.id);
+    const backup = ids.length > 0 && (await this.inUse());
+    if (backup) {
+      const keys = await withOlderKeys(backup.header, backup.entryKey);
+      for (const id of ids) {
+        const entries = (await server.entries(id, SOUGHT_ENTRIES)).entries.filter((it) => it.id.startsWith(id));
+        if (entries.length > 0) await this.#import(keys, entries);
+      }
+    }
+    this.#isSought = true;
+  }
+
+  /**
+   * @param {EntryKey[]} keys
+   * @param {import("../rules/backup.js").Entry[]} entries
+   */
+  async #import(keys, entries) {
+    const { notices, switches, vault } = this.#parts;
+    const restored = await vault.store.exclusive("network", () => vault.transact((tx) => restore(tx, keys, entries)));
+    // A new device writes there as the others do, whatever the server shows it first.
+    await Promise.all([...new Set(restored.conversations)].map((id) => switches.set(id, { isOn: true, plainSeq: 0 })));
+    notices.announce({ hasKeys: true });
+    return restored;
   }
 
   /** Uploads the sessions that the backup lacks. */
@@ -73,11 +120,12 @@ export class Backups {
     const { notices, server, vault } = this.#parts;
     const { keys, entries } = await vault.transact((tx) => toBeBackedUp(tx, limit));
     // An entry under an old key would overwrite one of the backup that has replaced it.
-    if ((keys.length > 0 || !this.#isChecked) && !(await this.#isInUse())) return 0;
-    if (keys.length === 0) return 0;
+    const backup = (keys.length > 0 || !this.#isChecked) && (await this.#inUse());
+    if (!backup || keys.length === 0) return 0;
     try {
-      await server.backUp(entries);
+      await server.backUp(entries, backup.body);
     } catch (error) {
+      if (codeOf(error) === "conflict" && !(await this.#inUse())) return 0;
       if (codeOf(error) !== "limit_reached") throw error;
       // The server takes all or none, so the batch is halved to find the entries that fit.
       if (keys.length > 1) return keys.length >> 1;
@@ -90,15 +138,31 @@ export class Backups {
     return Math.min(ENTRIES_MAX, limit * 2);
   }
 
-  /** Whether this device uses a backup, and the server still has that one. */
-  async #isInUse() {
-    const { notices, server, vault } = this.#parts;
-    const here = await vault.transact(backupOf);
-    const isSame = here !== null && readHeader((await server.backup()) ?? "")?.salt === here.id;
+  /** The backup that this device uses, if the server still has that one. */
+  inUse() {
+    return this.#parts.vault.store.exclusive("network", () => this.#inUse());
+  }
+
+  async #inUse() {
+    const entryKey = await this.#parts.vault.transact(entryKeyInUse);
+    const body = (entryKey && (await this.#parts.server.backup())) ?? "";
+    const header = readHeader(body);
     this.#isChecked = true;
-    if (!here || isSame) return isSame;
-    await vault.transact((tx) => useBackup(tx, null));
-    notices.announce({ backup: "replaced" });
-    return false;
+    if (!entryKey) return null;
+    if (header?.salt !== entryKey.backup) return this.abandon();
+    return (await this.#parts.vault.transact(isRecoveryRemoved))
+      ? this.abandon(header.salt)
+      : { body, header, entryKey };
+  }
+
+  /**
+   * Stops using the backup.
+   * @param {string | null} [broken] its id, if the server still has it
+   */
+  async abandon(broken = null) {
+    this.broken = broken;
+    await this.#parts.vault.transact((tx) => useBackup(tx, null));
+    this.#parts.notices.announce({ backup: "replaced" });
+    return null;
   }
 }

@@ -1,11 +1,11 @@
 // The background work: publishing, fetching device messages, requesting and giving keys, passing on statements and
-// confirmations, and backing up. One turn runs at a time, and only while the client is online.
+// confirmations, recovery and backing up. One turn runs at a time, and only while the client is online.
 
 import { CommandError } from "tertulia-client";
 
 import { confirm, confirmable } from "../rules/additions.js";
 import { missingOf } from "../rules/inbound.js";
-import { answer, ask, requestsOf, toBeAsked } from "../rules/missing.js";
+import { answer, ask, hold, requestsOf, toBeAsked } from "../rules/missing.js";
 import { isWithin, queueOf } from "../rules/records.js";
 import { tell, toBeTold } from "../rules/telling.js";
 import { membersOf } from "./members.js";
@@ -19,8 +19,8 @@ const PAUSE_LEAST_MS = 50;
 
 export class Chores {
   #parts;
-  #backups;
-  #sealer;
+  /** Blocked users for whom requests are held back. @type {string[]} */
+  #held = [];
   #isRunning = false;
   #isDue = false;
   #isFetchDue = true;
@@ -31,19 +31,21 @@ export class Chores {
   #timer;
 
   /**
-   * @param {import("./parts.js").SharedParts} parts
-   * @param {import("./backups.js").Backups} backups
-   * @param {import("./sealer.js").Sealer} sealer
+   * @param {import("./parts.js").SharedParts & { backups: import("./backups.js").Backups, sealer: import("./sealer.js").Sealer,
+   *   recovery: import("./recovery.js").Recovery, secret?: import("./secret.js").SuppliedSecret }} parts
    */
-  constructor(parts, backups, sealer) {
+  constructor(parts) {
     this.#parts = parts;
-    this.#backups = backups;
-    this.#sealer = sealer;
+    parts.client.on(
+      "change",
+      () => this.#held.some((user) => !parts.client.blocks.has(user)) && ((this.#held = []), this.wake()),
+    );
   }
 
-  /** Starts a turn that also fetches the device's messages. */
+  /** Starts a turn that also fetches the messages of this device and of the recovery device. */
   fetch() {
     this.#isFetchDue = true;
+    this.#parts.recovery.expect();
     this.#isRefused = false;
     this.wake();
   }
@@ -61,6 +63,7 @@ export class Chores {
 
   stop() {
     this.#isStopped = true;
+    this.#parts.secret?.stop();
     this.rest();
   }
 
@@ -82,7 +85,7 @@ export class Chores {
 
   /** Resolves with the time until the next turn. */
   async #turn() {
-    const { client, exchange, notices, readings, vault } = this.#parts;
+    const { backups, client, exchange, notices, readings, recovery, sealer, secret, vault } = this.#parts;
     let pauseMs = 0;
     const attempt = async (/** @type {() => Promise<unknown>} */ step) => {
       try {
@@ -101,14 +104,18 @@ export class Chores {
     }
     // One step's failure, such as a shard that is down, does not hold up the others.
     await attempt(() => this.#fetch());
+    await attempt(() => recovery.collect());
+    await attempt(() => backups.seek());
     await attempt(() => this.#ask());
     await attempt(() => this.#answer());
     await attempt(() => this.#tell());
     await attempt(() => this.#confirm());
     await attempt(() => exchange.flush());
     await attempt(() => exchange.publish());
-    await attempt(() => this.#backups.fill());
-    await attempt(() => this.#sealer.sweep());
+    await attempt(() => backups.fill());
+    await attempt(() => recovery.acknowledge());
+    await attempt(async () => secret?.ensure());
+    await attempt(() => sealer.sweep());
     readings.prune(client);
     let dueMs = IDLE_MS;
     await attempt(async () => (dueMs = await vault.transact(dueInMs)));
@@ -125,7 +132,8 @@ export class Chores {
   }
 
   async #ask() {
-    const { exchange, vault } = this.#parts;
+    const { client, exchange, vault } = this.#parts;
+    this.#held = await vault.transact((tx) => hold(tx, (user) => client.blocks.has(user)));
     const users = await vault.transact(toBeAsked);
     if (users.length === 0) return;
     await exchange.prepare(users);
@@ -133,7 +141,7 @@ export class Chores {
   }
 
   async #answer() {
-    const { exchange, vault } = this.#parts;
+    const { exchange, notices, vault } = this.#parts;
     const requests = await vault.transact(requestsOf);
     await eachOf(
       requests,
@@ -143,6 +151,7 @@ export class Chores {
         // Last, so that the list is not stale after a long wait.
         const members = await this.#membersOf(request.conversation, [request.from.user]);
         await vault.transact((tx) => answer(tx, request, members));
+        notices.announce({ hasReaders: true });
       },
     );
   }

@@ -8,7 +8,7 @@ import { upload, uploaded } from "../rules/account.js";
 import { lookedAt, needs } from "../rules/devices.js";
 import { beginSessions } from "../rules/olm.js";
 import { sent, unsent } from "../rules/queue.js";
-import { receive, strangers } from "../rules/receive.js";
+import { collect, receive, strangers } from "../rules/receive.js";
 
 /** @typedef {import("./notices.js").Notices} Notices */
 
@@ -22,6 +22,8 @@ export class Exchange {
   #deviceName;
   /** On this connection, and since a one-time key was last used. */
   #isPublished = false;
+  /** On this connection. */
+  #isFetched = false;
 
   /**
    * @param {{ vault: import("../storage/vault.js").Vault, server: import("./server.js").Server, notices: Notices,
@@ -32,6 +34,10 @@ export class Exchange {
     this.#vault = vault;
     this.#server = server;
     this.#notices = notices;
+  }
+
+  connected() {
+    this.#isPublished = this.#isFetched = false;
   }
 
   /** Makes the next `publish` ask the server how many one-time keys are left. */
@@ -60,19 +66,25 @@ export class Exchange {
     return this.#vault.store.exclusive("network", () => this.#look(users));
   }
 
-  /** Fetches the devices and starts the sessions that are needed to write to these users. */
-  prepare(/** @type {string[]} */ users) {
+  /**
+   * Fetches the devices and starts the sessions that are needed to write to these users.
+   * @param {string[]} users
+   * @param {number} [sinceMs] lists from before then are fetched again
+   */
+  prepare(users, sinceMs) {
     return this.#repeat(async () => {
-      const need = await this.#vault.transact((tx) => needs(tx, users));
+      const need = await this.#vault.transact((tx) => needs(tx, users, sinceMs));
       if (need.users.length > 0) {
         await this.#look(need.users);
       } else if (need.keys.length > 0) {
         const claimed = await this.#server.claim(need.keys);
-        const total = need.keys.length;
+        const asked = need.keys.filter((it) => !claimed.unavailable.includes(it.device));
+        const total = asked.length;
         const progress = (/** @type {number} */ done) => this.#notices.emit("progress", done, total);
         await this.#vault
-          .transact((tx) => beginSessions(tx, need.keys, claimed, progress))
+          .transact((tx) => beginSessions(tx, asked, claimed.keys, progress))
           .finally(() => progress(total));
+        if (total < need.keys.length) throw unavailable("the keys of some devices are not available");
       }
       return need.users.length + need.keys.length > 0;
     });
@@ -87,15 +99,41 @@ export class Exchange {
         if (codeOf(error) === "not_found") this.republish();
         throw error;
       });
+      this.#isFetched ||= upTo === 0;
       if (upTo === 0) return false;
-      const unknown = await this.#vault.transact((tx) => strangers(tx, messages));
-      if (unknown.length > 0) await this.#look(unknown);
+      await this.#lookForSenders(messages);
       const changes = await this.#vault.transact((tx) => receive(tx, messages));
       this.#notices.announce({ ...changes, hasKeys: true });
       if (messages.some(({ body }) => body.startsWith("olm1.0."))) this.republish();
       await this.#server.acknowledge(device, upTo);
+      this.#isFetched ||= !hasMore;
       return hasMore;
     });
+  }
+
+  /** Fetches once on each connection, so that approvals and removals arrive before anything is encrypted. */
+  async catchUp() {
+    if (!this.#isFetched) await this.fetch();
+  }
+
+  /**
+   * Takes the sessions that wait for the recovery device, without acknowledging them. Resolves with the last position, and with
+   * the number of sessions that were new.
+   * @param {import("../rules/olm.js").RecoveryAccount} account
+   * @param {number} [after]
+   */
+  async collect(account, after = 0) {
+    const collected = { upTo: after, count: 0 };
+    await this.#repeat(async () => {
+      const { messages, upTo, hasMore } = await this.#server.messages(account.address.device, collected.upTo);
+      if (upTo <= collected.upTo) return false;
+      await this.#lookForSenders(messages);
+      const { count, ...changes } = await this.#vault.transact((tx) => collect(tx, account, messages));
+      this.#notices.announce({ ...changes, hasKeys: count > 0 });
+      Object.assign(collected, { upTo, count: collected.count + count });
+      return hasMore;
+    });
+    return collected;
   }
 
   /** Sends the queued device messages that are due. */
@@ -111,6 +149,11 @@ export class Exchange {
       await this.#vault.transact((tx) => sent(tx, ids, results));
       return true;
     });
+  }
+
+  async #lookForSenders(/** @type {import("../rules/receive.js").WaitingMessage[]} */ messages) {
+    const unknown = await this.#vault.transact((tx) => strangers(tx, messages));
+    if (unknown.length > 0) await this.#look(unknown);
   }
 
   async #look(/** @type {string[]} */ users) {

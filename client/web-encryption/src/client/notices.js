@@ -10,10 +10,14 @@ import { codeOf } from "../errors.js";
  *   progress: [done: number, total: number],
  *   removed: [],
  *   backup: [state: "replaced" | "full"],
+ *   backupInUse: [],
  *   error: [error: unknown],
  * }} EncryptionEvents
  */
-/** @typedef {{ users?: string[], unverified?: string[], hasKeys?: boolean, isErased?: boolean, backup?: "replaced" | "full" }} Notice */
+/**
+ * @typedef {{ users?: string[], unverified?: string[], hasKeys?: boolean, hasReaders?: boolean,
+ *   isErased?: boolean, backup?: "replaced" | "full", isBackupInUse?: boolean }} Notice
+ */
 
 export class Notices {
   #store;
@@ -21,6 +25,8 @@ export class Notices {
   #listeners = new Set();
   /** Called when sessions or confirmations may have arrived, in any tab. */
   onKeys = () => {};
+  /** Called when more may be known of who can read this user's messages, in any tab. */
+  onReaders = () => {};
   /** Called when this device's keys were erased, in any tab. */
   onErased = () => {};
   /** Whether this device can do nothing more: it was removed, or its keys are gone. */
@@ -76,11 +82,15 @@ export class Notices {
     }
   }
 
-  #deliver(/** @type {Notice} */ { users = [], unverified = [], hasKeys, isErased, backup }) {
+  #deliver(
+    /** @type {Notice} */ { users = [], unverified = [], hasKeys, hasReaders, isErased, backup, isBackupInUse },
+  ) {
     if (isErased) this.onErased();
     if (hasKeys) this.onKeys();
+    if (hasReaders) this.onReaders();
     for (const user of users) this.emit("devices", user);
     for (const user of unverified) this.emit("unverified", user);
     if (backup) this.emit("backup", backup);
+    if (isBackupInUse) this.emit("backupInUse");
   }
 }

@@ -1,16 +1,20 @@
 // Puts the parts together for one client, and is the hook that the client calls.
 
 import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile } from "../crypto/files.js";
+import { isRecovery } from "../crypto/recovery.js";
 import { refused } from "../errors.js";
 import { noteOwnAddition } from "../rules/additions.js";
-import { detailsOf, withMedia } from "../rules/details.js";
+import { PAYLOAD_BYTES, PAYLOAD_DEPTH, detailsOf, isPayload, payloadAfterEdit, withMedia } from "../rules/details.js";
 import { Backups } from "./backups.js";
 import { Chores } from "./chores.js";
 import { Exchange } from "./exchange.js";
 import { Readings, readingOf } from "./readings.js";
+import { Recovery } from "./recovery.js";
 import { Sealer } from "./sealer.js";
+import { SuppliedSecret } from "./secret.js";
 import { Server } from "./server.js";
 import { Texts } from "./texts.js";
+import { UnreadableMessages } from "./unreadable.js";
 
 /** @typedef {import("tertulia-client").Conversation} Conversation */
 /** @typedef {import("tertulia-client").EncryptionHook} EncryptionHook */
@@ -36,6 +40,7 @@ const INDEX_WAIT_MS = 500;
 
 /** @implements {EncryptionHook} */
 export class Parts {
+  #backups;
   #sealer;
   #texts;
   #storesText;
@@ -44,12 +49,13 @@ export class Parts {
 
   /**
    * @param {GivenParts} given
-   * @param {{ deviceName?: string, fetch?: typeof fetch, storesText?: boolean }} options
+   * @param {import("../encryption.js").CommonOptions} options
    */
-  constructor(given, { deviceName, fetch = globalThis.fetch, storesText = false }) {
+  constructor(given, { deviceName, fetch = globalThis.fetch, storesText = false, recoverySecret }) {
     const { client, host, notices, vault } = given;
     const failed = (/** @type {unknown} */ error) => notices.failed(error);
-    const server = new Server(host.url, () => (client.state === "online" ? host.token() : null), fetch);
+    const token = () => (client.state === "online" ? host.token() : null);
+    const server = new Server({ url: host.url, token, level: () => host.level?.() ?? 0 }, fetch);
     const exchange = new Exchange({ vault, server, notices, deviceName });
     const done = (/** @type {boolean} */ isKeyMissing) => {
       host.changed();
@@ -62,15 +68,30 @@ export class Parts {
     this.#storesText = storesText;
     /** @type {SharedParts} */
     this.shared = { ...given, server, exchange, readings };
-    this.backups = new Backups(this.shared);
-    this.#sealer = new Sealer(this.shared);
+    const backups = (this.#backups = new Backups(this.shared));
+    const sealer = (this.#sealer = new Sealer({ ...this.shared, backups }));
+    const recovery = new Recovery(this.shared, backups);
+    this.recovery = recovery;
+    /** @type {SuppliedSecret | undefined} */
+    this.secret =
+      recoverySecret &&
+      new SuppliedSecret({ ...this.shared, backups, recovery, done: () => this.chores.wake() }, recoverySecret);
     /** @type {Chores} */
-    this.chores = new Chores(this.shared, this.backups, this.#sealer);
+    this.chores = new Chores({ ...this.shared, backups, sealer, recovery, secret: this.secret });
+    this.unreadable = new UnreadableMessages(given);
 
+    notices.onReaders = () => void this.unreadable.load().catch(failed);
+    notices.onReaders();
     notices.onKeys = () => {
       readings.keysArrived();
       host.changed();
     };
+    for (const name of ["backup", "backupInUse"]) {
+      notices.on(name, () => {
+        recovery.backupChanged();
+        host.changed();
+      });
+    }
     notices.onErased = () => {
       readings.clear();
       void texts?.clear();
@@ -80,7 +101,7 @@ export class Parts {
     // So that its key is requested and backed up, whether the app shows it or not.
     client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
     const ended = (/** @type {Outgoing} */ item) => {
-      const isRequired = client.conversation(item.conversationId)?.settings.encrypted;
+      const isRequired = client.conversation(item.conversationId)?.encryptionPolicy === "required";
       const isSealed = isRequired || item.data.encrypts || item.uploads?.some((it) => it.sealed);
       if (isSealed) this.#sealer.forget(item).catch(failed);
       if (isSealed || ADDITIONS.includes(item.type)) this.chores.wake();
@@ -91,10 +112,11 @@ export class Parts {
   }
 
   #connected() {
-    this.shared.exchange.republish();
+    this.shared.exchange.connected();
     this.shared.notices.onKeys();
     this.#sealer.connected();
-    this.backups.connected();
+    this.#backups.connected();
+    this.recovery.connected();
     this.chores.fetch();
   }
 
@@ -127,10 +149,17 @@ export class Parts {
       data = { link: before.details?.link, ...data, attachments };
     }
     const hasEncryptedFile = data.attachments?.some((/** @type {any} */ it) => it.content_type === ENCRYPTED_FILE_TYPE);
-    const hasText = data.content !== undefined && data.content !== null;
-    if (hasEncryptedFile || data.files || (hasText && (isEncrypted || before)))
-      return { ...data, ...(files && { files }), encrypts: true };
-    return data;
+    const details = before?.state === "decrypted" ? before.details : undefined;
+    const payload = message && !("payload" in data) ? payloadAfterEdit(message, details, data.custom) : data.payload;
+    const hasContent = (data.content !== undefined && data.content !== null) || Boolean(payload);
+    if (!hasEncryptedFile && !data.files && !(hasContent && (isEncrypted || before))) return data;
+    if (payload && !isPayload(payload)) {
+      throw refused(
+        "bad_request",
+        `a payload must be an object of at most ${PAYLOAD_BYTES} bytes and ${PAYLOAD_DEPTH} levels`,
+      );
+    }
+    return { ...data, ...(files && { files }), ...(payload && { payload }), encrypts: true };
   }
 
   /** @returns {Promise<Outgoing["data"]>} */
@@ -138,7 +167,7 @@ export class Parts {
     const { type, conversationId: group, createdAtMs: atMs } = item;
     const conversation = this.shared.client.conversation(group);
     // It may be older than the setting, and the server would refuse it.
-    if (conversation?.settings.encrypted && !data.encrypts && !data.attachments?.length)
+    if (conversation?.encryptionPolicy === "required" && !data.encrypts && !data.attachments?.length)
       data = /** @type {typeof data} */ (this.writing(conversation, type, data));
     if (data.encrypts) return this.#sealer.seal(item, data);
     if (ADDITIONS.includes(type)) {
@@ -156,10 +185,22 @@ export class Parts {
     const { exchange, notices, readings } = this.shared;
     const result = await readings.settled(event);
     if (result.state !== "key_missing") return result;
-    await exchange.fetch().catch((error) => notices.failed(error));
+    this.recovery.expect();
+    await exchange
+      .fetch()
+      .then(() => this.recovery.collect())
+      .catch((error) => notices.failed(error));
     // Another tab may have taken the key from the queue, and its notice may still be on its way.
     readings.keysArrived();
     return readings.settled(event);
+  }
+
+  awaitsBackup(/** @type {Event} */ event) {
+    if (event.ciphertext === undefined) return false;
+    const { state } = this.shared.readings.peek(event);
+    return state === "waiting"
+      ? this.shared.readings.settled(event)
+      : state === "key_missing" && this.recovery.isLocked();
   }
 
   /** The description and the key of an encrypted file. */
@@ -184,10 +225,11 @@ export class Parts {
   async forwarded(/** @type {Conversation} */ conversation, /** @type {Event} */ event) {
     const result = await this.decrypted(event);
     if (result?.state !== "decrypted") throw refused("not_found", "the message cannot be decrypted on this device");
-    const [{ content, files }, link] = [result.disclosure, result.details?.link];
-    if (files.length === 0) return { content, link };
+    const { content, files } = result.disclosure;
+    const { link, payload } = result.details ?? {};
+    if (files.length === 0) return { content, link, payload };
     if (!this.shared.isEncrypted(conversation)) throw refused("bad_request", "the conversation is not encrypted");
-    return { content, link, files, attachments: withMedia(event, result.details) };
+    return { content, link, payload, files, attachments: withMedia(event, result.details) };
   }
 
   preload(/** @type {Event[]} */ events) {
@@ -237,7 +279,7 @@ export class Parts {
   }
 
   keysWaiting(/** @type {string} */ device) {
-    if (device === this.shared.vault.me.device) this.chores.fetch();
+    if (device === this.shared.vault.me.device || isRecovery(device)) this.chores.fetch();
   }
 
   /**
@@ -254,13 +296,15 @@ export class Parts {
           ? type === "dm:edit" && state !== "failed" && data.message_id === event.id
           : item.key === `mine-${data.temp_id}`,
       );
-      const { state, text, files, link } = unsent
+      const { state, text, files, link, payload } = unsent
         ? readingOfUnsent(unsent)
         : this.read(event ?? { content: item.text });
       const isEncrypted = state !== "not_encrypted";
       Object.assign(item, { decryptState: state, isEncrypted, text, files: item.isDeleted ? [] : files });
+      const unreadableBy = event && !unsent && state === "decrypted" ? this.unreadable.by(event) : [];
+      if (unreadableBy.length > 0) item.unreadableBy = unreadableBy;
       // A card beside ciphertext would be the server's.
-      if (isEncrypted) item.link = link;
+      if (isEncrypted) Object.assign(item, { link, payload: item.isDeleted ? undefined : payload });
       if (isOn && !item.isDeleted && !(isEncrypted && files.every((it) => it.isEncrypted))) item.lacksEncryption = true;
     }
   }

@@ -9,7 +9,7 @@ import { claimsOf, decrypt } from "../rules/decrypt.js";
 /** @typedef {import("tertulia-client").MessageFile} MessageFile */
 /** @typedef {import("../rules/decrypt.js").Decryption | { state: "waiting" }} Result */
 /** @typedef {{ state: import("tertulia-client").DecryptState, text: string | undefined, files: MessageFile[],
- *   link?: import("tertulia-client").Link }} Reading */
+ *   link?: import("tertulia-client").Link, payload?: import("tertulia-client").Custom }} Reading */
 /**
  * `generation` is the one in which it was last tried, and `pending` resolves once the attempt in progress has ended.
  * @typedef {{ event: Event, result: Result, generation: number, pending: Promise<void> | null }} Entry
@@ -274,5 +274,6 @@ export function readingOf({ content, attachments = [] }, result) {
     return [{ index, name, content_type, size_bytes, ...measures, ...media, thumbnail_type, isEncrypted }];
   });
   const text = result ? disclosure?.content || undefined : content;
-  return { state: result?.state ?? "not_encrypted", text, files, ...(details?.link && { link: details.link }) };
+  const { link, payload } = details ?? {};
+  return { state: result?.state ?? "not_encrypted", text, files, ...(link && { link }), ...(payload && { payload }) };
 }

@@ -1,17 +1,20 @@
-// Encrypts the commands of the client's outbox, right before they are sent.
+// Encrypts the commands of the client's outbox, right before they are sent, and only once the server has their keys.
 //
 // The encrypted command is stored in the transaction that made it, so every retry, from any tab, sends the same bytes.
 
 import { CommandError } from "tertulia-client";
 
+import { isSameUser } from "../crypto/bytes.js";
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
 import { offline, refused, unavailable } from "../errors.js";
 import { detailsOf } from "../rules/details.js";
+import { SMALL_MEMBERS_MAX } from "../rules/devices.js";
 import { missingOf } from "../rules/inbound.js";
 import { requestsOf } from "../rules/missing.js";
 import { endSession, seal } from "../rules/outbound.js";
 import { areMembers, isDirect, progressOf, readLog } from "../rules/recipients.js";
 import { contactOf, removeWhere } from "../rules/records.js";
+import { listsOtherRecovery } from "../rules/recovery.js";
 import { policyOf, readers } from "../rules/trust.js";
 import { membersOf } from "./members.js";
 import { fetchSince, heldSince } from "./unread.js";
@@ -25,6 +28,8 @@ import { fetchSince, heldSince } from "./unread.js";
 
 /** Attempts in a row during which the members change. After them the message waits. */
 const ROUNDS_MAX = 3;
+/** In a small conversation, the lists of devices are newer than the message, and at most so old. */
+const LISTS_AGE_MS = 10_000;
 /** A command whose outcome no tab has seen is encrypted anew after so long. */
 const KEPT_MS = 24 * 60 * 60_000;
 
@@ -47,7 +52,7 @@ export class Sealer {
   /** Conversations whose newest events were fetched on this connection. @type {Set<string>} */
   #current = new Set();
 
-  /** @param {import("./parts.js").SharedParts} parts */
+  /** @param {import("./parts.js").SharedParts & { backups: import("./backups.js").Backups }} parts */
   constructor(parts) {
     this.#parts = parts;
   }
@@ -57,14 +62,15 @@ export class Sealer {
   }
 
   /**
-   * The command's data with ciphertext in place of its text and its files' keys. The client leaves the details out.
+   * The command's data with ciphertext in place of its text, its payload and its files' keys. The client leaves the other
+   * details out.
    * @param {Outgoing} item
    * @param {Outgoing["data"]} data
    * @returns {Promise<Outgoing["data"]>}
    */
   async seal(item, data) {
-    const { client, exchange, notices, readings } = this.#parts;
-    const { encrypts: _, content, files, ...open } = data;
+    const { client, notices, readings } = this.#parts;
+    const { encrypts: _, payload: __, content, files, ...open } = data;
     const conversation = client.conversation(item.conversationId);
     // Discarded while it waited. The client does not send it.
     if (!conversation || !client.outgoing(conversation).includes(item)) return data;
@@ -76,10 +82,10 @@ export class Sealer {
       if (open.attachments?.some((it) => it.content_type === ENCRYPTED_FILE_TYPE && !hasKey(it))) {
         throw refused("bad_request", "the key of an encrypted file is not on this device");
       }
-      const sealed = await this.#sealed(conversation, draft);
+      const ageMs = Math.min(LISTS_AGE_MS, Math.max(0, Date.now() - item.createdAtMs));
+      const sealed = await this.#sealed(conversation, draft, Date.now() - ageMs);
       readings.sealed(draft, sealed.ciphertext);
-      // Keys go first, so that the message is readable when it arrives. If that fails, they follow.
-      await exchange.flush().catch((error) => notices.failed(error));
+      notices.announce({ hasReaders: true });
       return { ...open, ...sealed };
     } catch (cause) {
       // The storage may work again later.
@@ -126,14 +132,16 @@ export class Sealer {
   /**
    * @param {Conversation} conversation
    * @param {Draft} draft
+   * @param {number} sinceMs how new the lists of devices must be in a small conversation
    */
-  async #sealed(conversation, draft) {
-    const { exchange, vault } = this.#parts;
+  async #sealed(conversation, draft, sinceMs) {
+    const { exchange, notices, vault } = this.#parts;
     const before = await vault.transact((tx) => sealedBefore(tx, draft));
     if (before) return before;
     await exchange.publish();
+    await exchange.catchUp().catch((error) => notices.failed(error));
     for (let rounds = 0; rounds < ROUNDS_MAX; rounds++) {
-      const sealed = await this.#attempt(conversation, draft);
+      const sealed = await this.#attempt(conversation, draft, sinceMs);
       if (sealed) return sealed;
       this.#current.delete(conversation.id);
     }
@@ -144,31 +152,34 @@ export class Sealer {
    * Resolves with `null` if the members changed while it waited.
    * @param {Conversation} conversation
    * @param {Draft} draft
+   * @param {number} sinceMs
    */
-  async #attempt(conversation, draft) {
-    const { client, exchange, vault } = this.#parts;
+  async #attempt(conversation, draft, sinceMs) {
+    const { backups, exchange, vault } = this.#parts;
     const { knownSeq } = conversation.log;
     const recipients = await this.#recipients(conversation);
     if (!recipients) return null;
     const { members, readSeq } = recipients;
-    await exchange.prepare(members);
-    const peer = isDirect(conversation.id) ? members.find((user) => user !== client.userId) : undefined;
-    const outcome = await vault.transact(async (tx) => {
-      const meanwhile = await sealedBefore(tx, draft);
-      if (meanwhile) return meanwhile;
-      if (!(await areMembers(tx, conversation.id, members))) return null;
-      if (mayHaveChanged(conversation, readSeq, knownSeq)) return null;
-      if (peer !== undefined && (await readers(tx, peer)).length === 0) {
-        (await contactOf(tx, peer)).isStale = true;
-        const lack = (await policyOf(tx)).isVerifiedOnly ? "verified device" : "device with encryption keys yet";
-        return Object.assign(unavailable(`the other user has no ${lack}`), { detail: "no_device" });
-      }
-      const sealed = await seal(tx, draft, members);
-      (await sealedOf(tx)).push({ conversation: conversation.id, tempId: draft.tempId, atMs: tx.nowMs, sealed });
-      return sealed;
-    });
-    if (outcome instanceof CommandError) throw outcome;
-    return outcome;
+    // The server's answer to the keys can show that a list of devices is stale.
+    for (let rounds = 0; rounds < ROUNDS_MAX; rounds++) {
+      await exchange.prepare(members, members.length <= SMALL_MEMBERS_MAX ? sinceMs : 0);
+      if (await vault.transact(listsOtherRecovery)) await backups.inUse();
+      const outcome = await vault.transact(async (tx) => {
+        const meanwhile = await sealedBefore(tx, draft);
+        if (meanwhile) return meanwhile;
+        if (!(await areMembers(tx, conversation.id, members)) || mayHaveChanged(conversation, readSeq, knownSeq))
+          return null;
+        return (
+          (await lackOfReaders(tx, conversation.id, members)) ??
+          (await sealAndKeep(tx, draft, members)) ??
+          "keys_queued"
+        );
+      });
+      if (outcome instanceof CommandError) throw outcome;
+      if (outcome !== "keys_queued") return outcome;
+      await exchange.flush();
+    }
+    throw unavailable("the server has not taken the message's keys yet");
   }
 
   /** Reads the log to its end. Resolves with `null` if the server's list, or another tab, is ahead of what it read. */
@@ -191,6 +202,32 @@ export class Sealer {
     notices.announce({ users: read.fresh.filter((user) => user !== client.userId) });
     return { members: read.users, readSeq: unread.end.seq };
   }
+}
+
+/**
+ * @param {Transaction} tx
+ * @param {Draft} draft
+ * @param {string[]} members
+ */
+async function sealAndKeep(tx, draft, members) {
+  const sealed = await seal(tx, draft, members);
+  if (sealed)
+    (await sealedOf(tx)).push({ conversation: draft.conversation, tempId: draft.tempId, atMs: tx.nowMs, sealed });
+  return sealed;
+}
+
+/**
+ * The reason to wait, if no device of the other user of a direct conversation would get the key.
+ * @param {Transaction} tx
+ * @param {string} conversation
+ * @param {string[]} members
+ */
+async function lackOfReaders(tx, conversation, members) {
+  const peer = isDirect(conversation) ? members.find((user) => !isSameUser(user, tx.me.user)) : undefined;
+  if (peer === undefined || (await readers(tx, peer)).length > 0) return null;
+  (await contactOf(tx, peer)).isStale = true;
+  const lack = (await policyOf(tx)).isVerifiedOnly ? "verified device" : "device with encryption keys yet";
+  return Object.assign(unavailable(`the other user has no ${lack}`), { detail: "no_device" });
 }
 
 /**

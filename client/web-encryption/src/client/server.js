@@ -15,6 +15,8 @@ const TRANSFER_MS = 10 * 60_000;
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 const MESSAGES_PAGE = 50;
 const ENTRIES_PAGE = 200;
+/** The level of recovery devices and of `if_header`. */
+const RECOVERY_LEVEL = 18;
 
 /**
  * The items of a list that have texts in these fields and pass the check.
@@ -33,17 +35,22 @@ const namesDevice = (/** @type {any} */ item) => isUser(item.user_id) && isId(it
 export class Server {
   #base;
   #token;
+  #level;
   #fetch;
 
   /**
-   * @param {string} url the client's
-   * @param {() => string | null} token `null` while there is no connection
+   * @param {{ url: string, token: () => string | null, level: () => number }} client `token` is `null` while there is no connection
    * @param {typeof fetch} fetch
    */
-  constructor(url, token, fetch) {
+  constructor({ url, token, level }, fetch) {
     this.#base = `${url.replace(/^ws/i, "http").replace(/(\/v1\/ws)?\/*$/, "")}/v1/`;
     this.#token = token;
+    this.#level = level;
     this.#fetch = fetch;
+  }
+
+  get hasRecovery() {
+    return this.#level() >= RECOVERY_LEVEL;
   }
 
   /**
@@ -64,18 +71,24 @@ export class Server {
 
   /** @returns {Promise<import("../rules/devices.js").DeviceKeys[]>} */
   async devices(/** @type {string[]} */ users) {
-    const { devices } = await this.#ask("POST", "keys/query", { user_ids: users });
+    const { devices } = await this.#ask("POST", "keys/query", {
+      user_ids: users,
+      recovery: this.hasRecovery || undefined,
+    });
     return itemsOf(devices, ["identity_key", "signing_key", "signature"], namesDevice);
   }
 
-  /** @returns {Promise<import("../rules/olm.js").ClaimedKey[]>} */
+  /**
+   * `unavailable` has the ids of the devices whose keys must be claimed again.
+   * @returns {Promise<{ keys: import("../rules/olm.js").ClaimedKey[], unavailable: string[] }>}
+   */
   async claim(/** @type {import("../rules/records.js").Address[]} */ addresses) {
     const devices = addresses.map(({ user, device }) => ({ user_id: user, device_id: device }));
-    return itemsOf(
-      (await this.#ask("POST", "keys/claim", { devices })).keys,
-      ["key_id", "key", "signature"],
-      namesDevice,
-    );
+    const { keys, unavailable = [] } = await this.#ask("POST", "keys/claim", { devices });
+    return {
+      keys: itemsOf(keys, ["key_id", "key", "signature"], namesDevice),
+      unavailable: itemsOf(unavailable, ["device_id"]).map((it) => it.device_id),
+    };
   }
 
   /** @returns {Promise<{ id: string, status: string }[]>} */
@@ -88,8 +101,8 @@ export class Server {
    * @param {string} device
    * @returns {Promise<{ messages: import("../rules/receive.js").WaitingMessage[], upTo: number, hasMore: boolean }>}
    */
-  async messages(device) {
-    const page = await this.#ask("GET", `keys/messages/${device}?after=0&limit=${MESSAGES_PAGE}`);
+  async messages(device, after = 0) {
+    const page = await this.#ask("GET", `keys/messages/${device}?after=${after}&limit=${MESSAGES_PAGE}`);
     const all = itemsOf(page.messages, [], (it) => Number.isSafeInteger(it?.position)).slice(0, MESSAGES_PAGE);
     const messages = itemsOf(all, ["body"], (it) => isId(it.id) && isUser(it.sender_id) && isId(it.sender_device_id));
     return { messages, upTo: Math.max(0, ...all.map((it) => it.position)), hasMore: page.has_more === true };
@@ -113,18 +126,32 @@ export class Server {
     }
   }
 
-  async beginBackup(/** @type {string} */ header) {
-    await this.#ask("PUT", "keys/backup", { body: header });
+  /**
+   * Rejects with `conflict` if the backup has another header than `replaced`.
+   * @param {string} body
+   * @param {string | null} replaced
+   */
+  async beginBackup(body, replaced) {
+    await this.#ask("PUT", "keys/backup", { body, ...this.#ifHeader(replaced) });
   }
 
-  async backUp(/** @type {Entry[]} */ entries) {
-    await this.#ask("POST", "keys/backup/entries", { entries });
+  /**
+   * Rejects with `conflict` if the backup has another header.
+   * @param {Entry[]} entries
+   * @param {string} header
+   */
+  async backUp(entries, header) {
+    await this.#ask("POST", "keys/backup/entries", { entries, ...this.#ifHeader(header) });
+  }
+
+  #ifHeader(/** @type {string | null} */ header) {
+    return this.hasRecovery ? { if_header: header ?? "" } : {};
   }
 
   /** @returns {Promise<{ entries: Entry[], hasMore: boolean }>} */
-  async entries(/** @type {string | undefined} */ after) {
+  async entries(/** @type {string | undefined} */ after, limit = ENTRIES_PAGE) {
     const from = after === undefined ? "" : `&after=${encodeURIComponent(after)}`;
-    const page = await this.#ask("GET", `keys/backup/entries?limit=${ENTRIES_PAGE}${from}`);
+    const page = await this.#ask("GET", `keys/backup/entries?limit=${limit}${from}`);
     return { entries: itemsOf(page.entries, ["id", "body"]), hasMore: page.has_more === true };
   }
 

@@ -1,6 +1,6 @@
 // Which conversations are encrypted. An encrypted message turns its conversation's switch on, whether this device can
 // read it or not. Only the app turns it off, and then only a later message turns it on again. The setting `encrypted`
-// turns it on too, and it stays on if a server drops that setting.
+// turns it on too, as does `encryption_on`, and it stays on if a server drops those settings. No policy turns it off.
 
 import { SETTINGS } from "../storage/vault.js";
 
@@ -32,11 +32,14 @@ export class Switches {
   }
 
   /** Looks at the held events too. */
-  isOn(/** @type {Conversation} */ { id, log, settings, summary }) {
+  isOn(/** @type {Conversation} */ { id, log, settings, summary, acceptsCiphertext, encryptionPolicy }) {
     const { isOn, plainSeq } = this.#all.get(id) ?? { isOn: false, plainSeq: 0 };
     const held = summary?.message ? [...log.events, summary.message] : log.events;
     const isLater = (/** @type {(typeof held)[number]} */ it) => it.ciphertext !== undefined && it.seq > plainSeq;
-    if (isOn || !(settings.encrypted || held.some(isLater))) return isOn;
+    const isAskedFor = settings.encryption_on && acceptsCiphertext && (plainSeq === 0 || settings.seq > plainSeq);
+    if (isOn) return true;
+    // The cluster's policy is not stored, because settings that are not known yet may replace it.
+    if (!(settings.encrypted || isAskedFor || held.some(isLater))) return encryptionPolicy === "required";
     this.set(id, { isOn: true, plainSeq }).catch(this.#failed);
     return true;
   }

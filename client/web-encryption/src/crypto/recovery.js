@@ -12,25 +12,39 @@ import { primitives } from "./primitives.js";
 /** `salt` is also the backup's id. @typedef {{ version: 1, salt: string, check: string, replaced: Replaced[] }} Header */
 /** The key of one backup's entries. @typedef {{ backup: string, key: Bytes }} EntryKey */
 
-const SECRET_BYTES = 32;
+export const SECRET_BYTES = 32;
 const CHECK_BYTES = 3;
 const LETTERS = 56;
+const ENTRIES = "tertulia/backup/v1/entries";
 const CHECK = "tertulia/backup/v1/check";
 const REPLACED = "tertulia/backup/v1/replaced";
 const REPLACED_MAX = 8;
+const RECOVERY_PREFIX = "0REC0VERY0";
+const ID_DIGEST_BYTES = 10;
 
-/** 14 groups of four letters: the secret, and the start of its hash. */
-async function written(/** @type {Bytes} */ secret) {
-  const value = numberOf(concat([secret, (await digest("SHA-256", secret)).subarray(0, CHECK_BYTES)]));
-  const letter = (/** @type {number} */ place) => CROCKFORD[Number((value >> BigInt(5 * (LETTERS - 1 - place))) & 31n)];
-  return Array.from({ length: LETTERS }, (_, place) => (place > 0 && place % 4 === 0 ? "-" : "") + letter(place)).join(
-    "",
-  );
+/** Five bytes are eight letters. */
+function toCrockford(/** @type {Bytes} */ bytes) {
+  const [value, length] = [numberOf(bytes), (bytes.length * 8) / 5];
+  return Array.from(
+    { length },
+    (_, place) => CROCKFORD[Number((value >> BigInt(5 * (length - 1 - place))) & 31n)],
+  ).join("");
 }
 
-/** Case, spaces and dashes do not matter; `O`, `I` and `L` count as the digits that they look like. */
-async function secretOf(/** @type {string} */ recoveryKey) {
-  const letters = recoveryKey.toUpperCase().replace(/[\s-]/g, "").replace(/O/g, "0").replace(/[IL]/g, "1");
+/** 14 groups of four letters: the secret, and the start of its hash. */
+export async function written(/** @type {Bytes} */ secret) {
+  const letters = toCrockford(concat([secret, (await digest("SHA-256", secret)).subarray(0, CHECK_BYTES)]));
+  return letters.replace(/.{4}(?=.)/g, "$&-");
+}
+
+/** Only letters and digits matter, in any case and width; `O`, `I` and `L` count as the digits that they look like. */
+export async function secretOf(/** @type {string} */ recoveryKey) {
+  const letters = recoveryKey
+    .normalize("NFKC")
+    .toUpperCase()
+    .replace(/[^0-9A-Z]/g, "")
+    .replace(/O/g, "0")
+    .replace(/[IL]/g, "1");
   const secret = bigEndian(fromCrockford(letters.slice(0, LETTERS)), SECRET_BYTES + CHECK_BYTES).slice(0, SECRET_BYTES);
   if ((await written(secret)).replaceAll("-", "") === letters) return secret;
   throw refused("wrong_recovery_key", "invalid recovery key: a character is wrong or missing");
@@ -40,10 +54,11 @@ async function secretOf(/** @type {string} */ recoveryKey) {
  * The first block of HKDF with SHA-256 (RFC 5869).
  * @param {Bytes} secret
  * @param {Bytes} salt
+ * @param {string} label
  */
-async function derived(secret, salt) {
+async function derived(secret, salt, label) {
   const extracted = await primitives.hmac(salt.length > 0 ? salt : new Uint8Array(32), secret);
-  return primitives.hmac(extracted, concat([utf8("tertulia/backup/v1/entries"), Uint8Array.of(1)]));
+  return primitives.hmac(extracted, concat([utf8(label), Uint8Array.of(1)]));
 }
 
 /**
@@ -58,12 +73,13 @@ export function readHeader(/** @type {string} */ body) {
 }
 
 /**
+ * @param {Bytes} secret
  * @param {Header | null} older the backup that it replaces
  * @param {EntryKey | null} known the key that this device has used so far
  */
-export async function newBackup(older, known) {
-  const [secret, salt] = [randomBytes(SECRET_BYTES), randomBytes(16)];
-  const key = await derived(secret, salt);
+export async function newBackup(secret, older, known) {
+  const salt = randomBytes(16);
+  const key = await derived(secret, salt, ENTRIES);
   const sealing = await aesKey(key);
   /** @type {Header} */
   const header = {
@@ -76,30 +92,50 @@ export async function newBackup(older, known) {
     const link = known?.backup === older.salt ? await seal(sealing, known.key, REPLACED) : undefined;
     header.replaced = [{ salt: older.salt, check: older.check, key: link }, ...older.replaced].slice(0, REPLACED_MAX);
   }
-  return { recoveryKey: await written(secret), header, entryKey: { backup: header.salt, key } };
+  return { header, entryKey: { backup: header.salt, key } };
 }
 
 /**
- * The keys that entries may be sealed with, the newest first. The recovery key of a replaced backup opens only the
- * entries that are still sealed with it.
+ * The key of the header's own backup or of one that it replaced, whichever the secret belongs to.
  * @param {Header} header
- * @param {string} recoveryKey
+ * @param {Bytes} secret
+ * @returns {Promise<EntryKey | null>}
  */
-export async function entryKeys({ salt, check, replaced }, recoveryKey) {
-  const secret = await secretOf(recoveryKey);
-  /** @type {EntryKey[]} */
-  const keys = [];
-  for (const link of [{ salt, check, key: undefined }, ...replaced]) {
-    const newer = keys.at(-1);
-    if (newer) {
-      const key = await unseal(await aesKey(newer.key), link.key, REPLACED);
-      if (key?.length !== SECRET_BYTES) break;
-      keys.push({ backup: link.salt, key });
-    } else {
-      const key = await derived(secret, fromBase64(link.salt) ?? new Uint8Array());
-      if (await unseal(await aesKey(key), link.check, CHECK)) keys.push({ backup: link.salt, key });
-    }
+export async function entryKeyOf(header, secret) {
+  for (const { salt, check } of [header, ...header.replaced]) {
+    const key = await derived(secret, fromBase64(salt) ?? new Uint8Array(), ENTRIES);
+    if (await unseal(await aesKey(key), check, CHECK)) return { backup: salt, key };
   }
-  if (keys.length === 0) throw refused("wrong_recovery_key", "the recovery key belongs to another backup");
+  return null;
+}
+
+/**
+ * This key, and the older ones that it opens: entries may be sealed with any of them.
+ * @param {Header} header
+ * @param {EntryKey} newest
+ */
+export async function withOlderKeys({ replaced }, newest) {
+  const keys = [newest];
+  for (const link of replaced.slice(replaced.findIndex((it) => it.salt === newest.backup) + 1)) {
+    const key = await unseal(await aesKey(keys[keys.length - 1].key), link.key, REPLACED);
+    if (key?.length !== SECRET_BYTES) break;
+    keys.push({ backup: link.salt, key });
+  }
   return keys;
 }
+
+/** The private keys of a backup's recovery device. */
+export async function recoveryKeys(/** @type {EntryKey} */ { key }) {
+  const keyFor = async (/** @type {string} */ use) => [
+    ...(await derived(key, new Uint8Array(), `tertulia/recovery/v1/${use}`)),
+  ];
+  return { signing: await keyFor("signing"), identity: await keyFor("identity"), fallback: await keyFor("fallback") };
+}
+
+/** The id of the recovery device of the backup with this header, as the server has it. */
+export async function recoveryDeviceId(/** @type {string} */ body) {
+  return RECOVERY_PREFIX + toCrockford((await digest("SHA-256", utf8(body))).subarray(0, ID_DIGEST_BYTES));
+}
+
+/** Whether a device is a recovery device: one that is never online, and receives keys for whoever has the secret. */
+export const isRecovery = (/** @type {string} */ device) => device.startsWith(RECOVERY_PREFIX);

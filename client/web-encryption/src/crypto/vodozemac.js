@@ -10,6 +10,8 @@
  * The arguments and the result of each call.
  * @typedef {{
  *   newAccount: [{}, { pickle: string, identityKey: string, signingKey: string, oneTimeKeysMax: number }],
+ *   accountFrom: [{ signing: number[], identity: number[], fallback: number[] },
+ *     { pickle: string, identityKey: string, signingKey: string, fallback: PublicKey[] }],
  *   renewKeys: [{ account: string, arePublished: boolean, oneTimeKeys: number, hasNewFallback: boolean },
  *     { pickle: string, oneTime: PublicKey[], fallback: PublicKey[] }],
  *   sign: [{ account: string, messages: string[] }, string[]],

@@ -3,6 +3,7 @@
 import { framed, idBytes, toBase64, userBytes } from "../crypto/bytes.js";
 import { accountOf, isWithin } from "./records.js";
 
+/** @typedef {import("../crypto/vodozemac.js").PublicKey} PublicKey */
 /** @typedef {import("./records.js").Address} Address */
 /** @typedef {import("./records.js").Transaction} Transaction */
 
@@ -41,11 +42,21 @@ export async function upload(/** @type {Transaction} */ tx) {
   const keyIds = [...Object.entries(account.keyIds ?? {}), ...oneTime.map(({ id, key }) => [key, id])];
   account.keyIds = Object.fromEntries(keyIds.slice(-KEY_IDS_MAX));
   if (hasNewFallback) account.fallbackAtMs = tx.nowMs;
+  return signedUpload(tx, tx.me, { pickle, identityKey, signingKey, oneTime, fallback });
+}
+
+/**
+ * The body of `PUT /v1/keys/devices/{device_id}`.
+ * @param {Transaction} tx
+ * @param {Address} address
+ * @param {{ pickle: string, identityKey: string, signingKey: string, oneTime?: PublicKey[], fallback: PublicKey[] }} account
+ */
+export async function signedUpload(tx, address, { pickle, identityKey, signingKey, oneTime = [], fallback }) {
   const keys = [
     ...oneTime.map(({ id, key }) => ({ key_id: `o:${id}`, key, fallback: false })),
     ...fallback.map(({ id, key }) => ({ key_id: `f:${id}`, key, fallback: true })),
   ];
-  const messages = [deviceMessage(tx.me, identityKey, signingKey), ...keys.map((key) => keyMessage(tx.me, key))];
+  const messages = [deviceMessage(address, identityKey, signingKey), ...keys.map((key) => keyMessage(address, key))];
   const [signature, ...signatures] = await tx.vodozemac.call("sign", { account: pickle, messages });
   const signed = keys.map(({ key_id, key }, place) => ({ key_id, key, signature: signatures[place] }));
   return {
@@ -53,6 +64,15 @@ export async function upload(/** @type {Transaction} */ tx) {
     one_time_keys: signed.slice(0, oneTime.length),
     fallback_key: signed[oneTime.length],
   };
+}
+
+/** This device's signature of its own keys. */
+export async function ownSignature(/** @type {Transaction} */ tx) {
+  const account = await accountOf(tx);
+  account.signature ??= (
+    await signedUpload(tx, tx.me, { ...tx.identity, pickle: account.pickle, fallback: [] })
+  ).signature;
+  return account.signature;
 }
 
 /**

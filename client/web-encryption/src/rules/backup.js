@@ -5,7 +5,7 @@ import { internalUserId } from "tertulia-client";
 
 import { aesKey, seal, unseal } from "../crypto/aes.js";
 import { isId, isUser, parsed, utf8 } from "../crypto/bytes.js";
-import { TO_BACK_UP, backupOf, inboundAt, inboundKey, keepInbound, value } from "./inbound.js";
+import { TO_BACK_UP, backupOf, inboundAt, inboundKey, keepInbound, offer, value } from "./inbound.js";
 
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
 /** @typedef {import("./records.js").Transaction} Transaction */
@@ -21,16 +21,33 @@ const NO_ROOM = "no-room/";
  */
 const about = (tx, backup, entry) => `tertulia/backup/v1 ${internalUserId(tx.me.user)} ${backup} ${entry}`;
 
+/** A session that lacks its start has an id of its own, so that it never replaces a longer one. */
+function entryId(/** @type {import("./inbound.js").Inbound} */ { id, owner, firstIndex }) {
+  return `${id}.${internalUserId(owner.user)}.${owner.device}${firstIndex > 0 ? `.${firstIndex}` : ""}`;
+}
+
 /**
  * Backs up to this backup from now on, starting with all valued sessions; or with `null` to none.
  * @param {Transaction} tx
  * @param {EntryKey | null} entryKey
+ * @param {Set<string>} [stored] the ids of entries that the backup is known to have under this key
  */
-export async function useBackup(tx, entryKey) {
+export async function useBackup(tx, entryKey, stored = new Set()) {
   for (const key of [...(await tx.keys(TO_BACK_UP)), ...(await tx.keys(NO_ROOM))]) tx.put(key, undefined);
   if (!entryKey) return tx.put("backup", undefined);
   tx.put("backup", { id: entryKey.backup, key: await seal(tx.hiddenKey, entryKey.key, entryKey.backup) });
-  for (const key of await tx.keys("inbound/")) if ((await inboundAt(tx, key))?.isValued) tx.put(TO_BACK_UP + key, true);
+  for (const key of await tx.keys("inbound/")) {
+    const inbound = await inboundAt(tx, key);
+    if (inbound?.isValued && !stored.has(entryId(inbound))) tx.put(TO_BACK_UP + key, true);
+  }
+}
+
+/** Values the unused sessions that an older version left out of the backup, as far as the budget allows. */
+export async function offerAll(/** @type {Transaction} */ tx) {
+  for (const key of await tx.keys("inbound/")) {
+    const inbound = await inboundAt(tx, key);
+    if (inbound && !inbound.isValued) await offer(tx, inbound);
+  }
 }
 
 /** @returns {Promise<EntryKey | null>} */
@@ -63,7 +80,7 @@ export async function toBeBackedUp(tx, limit) {
     const { owner, conversation, pickle, firstIndex } = inbound;
     const session_key = await tx.vodozemac.call("exportMegolm", { pickle, index: firstIndex });
     const entry = { conversation_id: conversation, sender_id: owner.user, device_id: owner.device, session_key };
-    const id = `${inbound.id}.${internalUserId(owner.user)}.${owner.device}`;
+    const id = entryId(inbound);
     batch.entries.push({ id, body: await seal(sealing, utf8(JSON.stringify(entry)), about(tx, entryKey.backup, id)) });
   }
   return batch;
@@ -82,24 +99,27 @@ export async function settle(tx, keys, outcome) {
 }
 
 /**
- * Imports the entries that these keys open. Resolves with the conversation of each session that is new.
+ * Imports the entries that these keys open. Resolves with the conversation of each session that is new, and with the ids of
+ * the entries that the first key opened.
  * @param {Transaction} tx
  * @param {EntryKey[]} keys
  * @param {Entry[]} entries
  */
 export async function restore(tx, keys, entries) {
-  const conversations = [];
+  const [conversations, stored] = [/** @type {string[]} */ ([]), /** @type {string[]} */ ([])];
   for (const { id, body } of entries) {
-    let plaintext = null;
-    for (const { backup, key } of keys) plaintext ??= await unseal(await aesKey(key), body, about(tx, backup, id));
+    let [plaintext, tried] = [/** @type {Uint8Array | null} */ (null), 0];
+    for (; !plaintext && tried < keys.length; tried++)
+      plaintext = await unseal(await aesKey(keys[tried].key), body, about(tx, keys[tried].backup, id));
     const entry = plaintext && parsed(new TextDecoder().decode(plaintext));
     if (!isId(entry?.conversation_id) || !isUser(entry.sender_id) || !isId(entry.device_id)) continue;
     const session = await tx.vodozemac.attempt("importMegolm", { sessionKey: entry.session_key });
     if (!session) continue;
     const origin = { owner: { user: entry.sender_id, device: entry.device_id }, conversation: entry.conversation_id };
-    if (await keepInbound(tx, origin, session)) conversations.push(origin.conversation);
+    if (await keepInbound(tx, origin, session, { isRestored: true })) conversations.push(origin.conversation);
     const inbound = await inboundAt(tx, inboundKey(origin.owner, session.id));
     if (inbound) await value(tx, inbound);
+    if (tried === 1 && inbound?.firstIndex === session.firstIndex) stored.push(id);
   }
-  return conversations;
+  return { conversations, stored };
 }

@@ -76,7 +76,7 @@ export async function decrypt(tx, event) {
   const opened = inbound ? await tx.vodozemac.attempt("decryptMegolm", { pickle: inbound.pickle, ciphertext }) : {};
   if (!opened) return FAILED;
   if (!inbound || opened.plaintext === undefined) {
-    await noteMissing(tx, { owner, conversation }, id);
+    await noteMissing(tx, { owner, conversation }, id, event.created_at_ms);
     return { state: "key_missing" };
   }
   const plaintext = parsed(opened.plaintext);

@@ -1,14 +1,28 @@
-// Requests missing sessions from the device that created them, and answers such requests.
+// Requests missing sessions from the device that created them, and answers such requests. A request that cannot be met is how
+// a sender learns that somebody cannot read.
 
-import { fromCrockford, isSameUser } from "../crypto/bytes.js";
-import { missingOf } from "./inbound.js";
+import { isSameUser } from "../crypto/bytes.js";
+import { inboundAt, inboundKey, missingOf } from "./inbound.js";
 import { write } from "./olm.js";
 import { give, outboundOf } from "./outbound.js";
-import { deviceOf, isSameDevice, isWithin, nameOf, pushBounded, removeWhere } from "./records.js";
+import {
+  contactOf,
+  createdAtMs,
+  deviceOf,
+  isSameDevice,
+  isWithin,
+  nameOf,
+  pushBounded,
+  removeWhere,
+} from "./records.js";
 import { readers } from "./trust.js";
+import { ALL, noteUnreadable } from "./unreadable.js";
 
 /** @typedef {import("./records.js").Transaction} Transaction */
-/** @typedef {{ from: import("./records.js").Address, id: string, conversation: string }} Request */
+/**
+ * The requester lacks the session below the index `before`, or all of it.
+ * @typedef {{ from: import("./records.js").Address, id: string, conversation: string, before?: number }} Request
+ */
 
 /** A session is requested again after each of these times, and then no more. */
 const PAUSES_MS = [20_000, 2 * 60_000, 20 * 60_000, 3 * 60 * 60_000, 24 * 60 * 60_000];
@@ -22,10 +36,25 @@ const ANSWER_AGAIN_MS = 10_000;
 /** Other devices' pending requests, the oldest first. */
 export const requestsOf = (/** @type {Transaction} */ tx) => tx.record("requests", /** @type {Request[]} */ ([]));
 
-async function due(/** @type {Transaction} */ tx) {
+export async function due(/** @type {Transaction} */ tx) {
   return (await missingOf(tx))
     .filter((it) => it.waitMs !== null && !isWithin(tx, it.sinceMs, it.waitMs))
     .slice(0, ASKED_MAX);
+}
+
+/**
+ * Holds back the requests to users who are blocked, and starts them anew after the block. The server would discard the
+ * answers, and repeated requests would reveal the block. Resolves with the users for whom some are held.
+ * @param {Transaction} tx
+ * @param {(user: string) => boolean} isBlocked
+ */
+export async function hold(tx, isBlocked) {
+  const all = await missingOf(tx);
+  for (const missing of all) {
+    if (isBlocked(missing.owner.user)) Object.assign(missing, { isHeld: true, waitMs: null });
+    else if (missing.isHeld) Object.assign(missing, { isHeld: false, times: 0, waitMs: 0 });
+  }
+  return [...new Set(all.filter((it) => it.isHeld).map((it) => it.owner.user))];
 }
 
 /** The users whose devices should be asked now. Prepare their sessions, then call `ask`. */
@@ -40,52 +69,71 @@ export async function toBeAsked(/** @type {Transaction} */ tx) {
  */
 export async function ask(tx, users) {
   for (const missing of (await due(tx)).filter((it) => users.includes(it.owner.user))) {
-    await write(tx, missing.owner, { type: "request", conversation_id: missing.conversation, session_id: missing.id });
+    const { owner, conversation, id, isOlder, isFound, times } = missing;
+    const before = (await inboundAt(tx, inboundKey(owner, id)))?.firstIndex;
+    // The sender's other devices can only show it. That a new device lacks old keys says nothing about a block.
+    const isForAll = isOlder && (times === 0 || isFound) && !isSameUser(owner.user, tx.me.user);
+    for (const device of isForAll ? (await contactOf(tx, owner.user)).devices.map((it) => it.id) : [owner.device]) {
+      const request = { conversation_id: conversation, session_id: id, device_id: owner.device, before };
+      await write(tx, { user: owner.user, device }, { type: "request", ...request });
+    }
     missing.sinceMs = tx.nowMs;
     missing.waitMs = PAUSES_MS[missing.times++] ?? null;
+    if (isFound) removeWhere(await missingOf(tx), (it) => it === missing);
   }
 }
 
 /**
- * Keeps a request if it is for a session of this device.
+ * Keeps a request if it is for a session of this user.
  * @param {Transaction} tx
  * @param {Request} request
+ * @param {string} device the one that created the session
  */
-export async function noteRequest(tx, request) {
-  if ((await outboundOf(tx, request.id))?.conversation !== request.conversation) return;
+export async function noteRequest(tx, request, device) {
+  const session = await inboundAt(tx, inboundKey({ user: tx.me.user, device }, request.id));
+  if (session?.conversation !== request.conversation) return;
   const requests = await requestsOf(tx);
-  if (!requests.some((it) => it.id === request.id && isSameDevice(it.from, request.from))) {
-    pushBounded(requests, request, REQUESTS_MAX);
-  }
+  removeWhere(requests, (it) => it.id === request.id && isSameDevice(it.from, request.from));
+  pushBounded(requests, request, REQUESTS_MAX);
 }
 
 /**
  * Answers or ignores a request. Only a device of a current member gets a session, and only from the index at which it
- * was shared with it. A device that the server had not listed yet gets what was encrypted since the device was created
- * and since the last query that did not list it.
+ * was shared with it. What it then still lacks is recorded as unreadable.
  * @param {Transaction} tx
  * @param {Request} request
  * @param {string[]} members
  */
-export async function answer(tx, { from, id }, members) {
-  removeWhere(await requestsOf(tx), (it) => it.id === id && isSameDevice(it.from, from));
-  const [session, device] = [await outboundOf(tx, id), await deviceOf(tx, from)];
+export async function answer(tx, request, members) {
+  const { from, id, before = ALL } = request;
+  removeWhere(
+    await requestsOf(tx),
+    (it) => it.id === id && isSameDevice(it.from, from) && it.before === request.before,
+  );
   const isReader =
     members.some((user) => isSameUser(user, from.user)) && (await readers(tx, from.user)).includes(from.device);
-  if (!session || !device || !isReader) return;
-  const name = nameOf(from);
-  if (!session.shares[name]) {
-    const wasFor = [tx.me, ...Object.values(session.shares).map((it) => it.to)].some((it) =>
-      isSameUser(it.user, from.user),
-    );
-    // The device chooses the time in its id, but gains nothing beyond the last query.
-    const sinceMs = Math.max(device.absentAtMs, Number(fromCrockford(from.device) >> 80n));
-    const fromIndex = session.sealedAtMs.findIndex((atMs) => atMs >= sinceMs);
-    if (!wasFor || fromIndex < 0) return;
-    session.shares[name] = { to: from, fromIndex, isGiven: false, answeredAtMs: 0 };
-  }
-  const share = session.shares[name];
-  if (isWithin(tx, share.answeredAtMs, ANSWER_AGAIN_MS)) return;
+  if (!isReader) return;
+  const session = await outboundOf(tx, id);
+  const share = session && (session.shares[nameOf(from)] ?? (await lateShare(tx, session, from)));
+  if (!isSameUser(from.user, tx.me.user))
+    await noteUnreadable(tx, id, from.user, Math.min(before, share?.fromIndex ?? ALL));
+  if (!share || share.fromIndex >= before || isWithin(tx, share.answeredAtMs, ANSWER_AGAIN_MS)) return;
   Object.assign(share, { isGiven: false, answeredAtMs: tx.nowMs });
   await give(tx, session);
+}
+
+/**
+ * A device that a cached list did not have yet gets what was encrypted since the device was created and since the last query
+ * that did not list it.
+ * @param {Transaction} tx
+ * @param {import("./outbound.js").Outbound} session
+ * @param {import("./records.js").Address} to
+ */
+async function lateShare(tx, { shares, sealedAtMs }, to) {
+  const wasFor = [tx.me, ...Object.values(shares).map((it) => it.to)].some((it) => isSameUser(it.user, to.user));
+  // The device chooses the time in its id, but gains nothing beyond the last query.
+  const sinceMs = Math.max((await deviceOf(tx, to))?.absentAtMs ?? Infinity, createdAtMs(to.device));
+  const fromIndex = sealedAtMs.findIndex((atMs) => atMs >= sinceMs);
+  if (!wasFor || fromIndex < 0) return null;
+  return (shares[nameOf(to)] = { to, fromIndex, isGiven: false, answeredAtMs: 0 });
 }

@@ -1,13 +1,16 @@
 // Outbound Megolm sessions, which encrypt this device's messages: who has each, and when it is rotated.
 
-import { randomBytes, toBase64 } from "../crypto/bytes.js";
+import { internalUserId, isSameUser, randomBytes, toBase64 } from "../crypto/bytes.js";
 import { checkedDisclosure, commit } from "../crypto/franking.js";
 import { refused } from "../errors.js";
+import { SMALL_MEMBERS_MAX } from "./devices.js";
 import { inboundAt, inboundKey, keepInbound } from "./inbound.js";
 import { write } from "./olm.js";
 import { pairOf } from "./pairs.js";
-import { allContacts, isKnown, isWithin, nameOf, removeWhere } from "./records.js";
+import { hurry } from "./queue.js";
+import { allContacts, isKnown, isWithin, nameOf, removeWhere, withRecovery } from "./records.js";
 import { readers } from "./trust.js";
+import { ALL, noteUnreadable, unreadableIn } from "./unreadable.js";
 
 /** @typedef {import("./records.js").Address} Address */
 /** @typedef {import("./records.js").Transaction} Transaction */
@@ -17,7 +20,7 @@ import { readers } from "./trust.js";
  * @property {string} id
  * @property {string} conversation
  * @property {string | null} pickle `null` once it encrypts no more
- * @property {number[]} sealedAtMs when each of its messages was encrypted
+ * @property {number[]} sealedAtMs when each of its messages was encrypted; 0 if the devices were fetched for it
  * @property {Record<string, Share>} shares by the name of the device
  */
 /**
@@ -50,12 +53,12 @@ const sessionsOf = (tx, conversation) =>
   tx.record(`sessions/${conversation}`, /** @type {{ id: string, beganAtMs: number }[]} */ ([]));
 
 /**
- * Encrypts for the readers among these members' devices, and queues the session for those that lack it. A member whose
- * devices were not fetched gets nothing.
+ * Encrypts for the readers among these members' devices. A member whose devices were not fetched gets nothing. If any reader
+ * lacks the session, it is queued instead, and the result is `null`: send the queue, and call this again.
  * @param {Transaction} tx
  * @param {Draft} draft
  * @param {string[]} members
- * @returns {Promise<Sealed>}
+ * @returns {Promise<Sealed | null>}
  */
 export async function seal(tx, { conversation, tempId, messageId, content, files, details }, members) {
   const disclosure = checkedDisclosure({ key: toBase64(randomBytes(32)), content, files });
@@ -66,10 +69,13 @@ export async function seal(tx, { conversation, tempId, messageId, content, files
     for (const device of await readers(tx, user)) recipients.set(nameOf({ user, device }), { user, device });
   }
   const session = await current(tx, conversation, recipients);
-  const index = session.sealedAtMs.push(tx.nowMs) - 1;
+  const index = session.sealedAtMs.length;
   for (const [name, to] of recipients)
     session.shares[name] ??= { to, fromIndex: index, isGiven: false, answeredAtMs: 0 };
   await give(tx, session);
+  if (await hurry(tx, conversation)) return null;
+  session.sealedAtMs.push(members.length > SMALL_MEMBERS_MAX ? tx.nowMs : 0);
+  await noteReaders(tx, session, members, index);
   const plaintext = JSON.stringify({
     ...{ content, conversation_id: conversation, temp_id: tempId, sender_id: tx.me.user, device_id: tx.me.device },
     ...{ message_id: messageId, franking_key: disclosure.key, files: disclosure.files, ...details },
@@ -79,6 +85,21 @@ export async function seal(tx, { conversation, tempId, messageId, content, files
   session.pickle = pickle;
   const nonce = await commit(disclosure, { conversation, sender: tx.me.user }, index);
   return { ciphertext, nonce, tag: tx.me.device, key_version: session.id, algorithm: ALGORITHM };
+}
+
+/**
+ * Records which members have no device with the session, and from which index the others can read.
+ * @param {Transaction} tx
+ * @param {Outbound} session
+ * @param {string[]} members
+ * @param {number} index
+ */
+async function noteReaders(tx, { id, shares }, members, index) {
+  const given = new Set(Object.values(shares).flatMap((it) => (it.isGiven ? internalUserId(it.to.user) : [])));
+  for (const user of members.filter((it) => !isSameUser(it, tx.me.user))) {
+    const before = (await unreadableIn(tx, id))?.users[internalUserId(user)]?.before ?? 0;
+    await noteUnreadable(tx, id, user, given.has(internalUserId(user)) ? Math.min(before, index) : ALL);
+  }
 }
 
 /**
@@ -143,15 +164,16 @@ export async function give(tx, { id, conversation, shares }) {
  */
 export async function meetOwn(tx, { id, index, conversation }) {
   const session = await outboundOf(tx, id);
-  if (session ? !session.pickle || index < session.sealedAtMs.length : await inboundAt(tx, inboundKey(tx.me, id)))
-    return;
+  const copy = await inboundAt(tx, inboundKey(tx.me, id));
+  if (session ? !session.pickle || index < session.sealedAtMs.length : copy && !copy.isRestored) return;
   // So that it is noticed once.
   if (!session) tx.put(`outbound/${id}`, { id, conversation, pickle: null, sealedAtMs: [], shares: {} });
   for (const key of await tx.keys("outbound/")) {
     const rewound = await outboundOf(tx, key.slice("outbound/".length));
     if (rewound) rewound.pickle = null;
   }
-  for (const { devices } of await allContacts(tx)) {
-    for (const device of devices.filter(isKnown)) Object.assign(device, { isBroken: true, claimedAtMs: 0 });
+  for (const contact of await allContacts(tx)) {
+    for (const device of withRecovery(contact).filter(isKnown))
+      Object.assign(device, { isBroken: true, claimedAtMs: 0 });
   }
 }

@@ -7,7 +7,7 @@ import { contactOf, isWithin, queueOf, removeWhere } from "./records.js";
 /** Messages in one request, and bytes of them. */
 const SENT_MAX = 100;
 const SENT_BYTES = 48 * 1024;
-/** A message is given up after so many attempts. If its device comes back, it requests the keys that it lacks. */
+/** A message that holds nothing up is given up after so many attempts. If its device comes back, it requests the keys that it lacks. */
 const ATTEMPTS_MAX = 40;
 const AGAIN_FIRST_MS = 2_000;
 const AGAIN_MOST_MS = 10 * 60_000;
@@ -35,7 +35,21 @@ export async function sent(tx, ids, results) {
     if (status === "not_found") (await contactOf(tx, message.to.user)).isStale = true;
     message.sinceMs = tx.nowMs;
     message.waitMs = Math.min(AGAIN_MOST_MS, AGAIN_FIRST_MS * 2 ** message.attempts++);
-    if (status === "ok" || status === "not_found" || message.attempts >= ATTEMPTS_MAX) over.add(message);
+    // A broken phone's queue stays full for good.
+    if (status === "limit_reached") delete message.holdsUp;
+    if (status === "ok" || status === "not_found" || (message.attempts >= ATTEMPTS_MAX && !message.holdsUp))
+      over.add(message);
   }
   removeWhere(queue, (message) => over.has(message));
+}
+
+/**
+ * Whether keys of this conversation have not reached the server yet. They are due at once.
+ * @param {Transaction} tx
+ * @param {string} conversation
+ */
+export async function hurry(tx, conversation) {
+  const waiting = (await queueOf(tx)).filter((it) => it.holdsUp === conversation);
+  for (const message of waiting) message.waitMs = 0;
+  return waiting.length > 0;
 }

@@ -6,12 +6,13 @@ import { isId, isText } from "../crypto/bytes.js";
 import { keepConfirmation } from "./additions.js";
 import { keepInbound } from "./inbound.js";
 import { noteRequest } from "./missing.js";
-import { read } from "./olm.js";
+import { read, readAsRecovery } from "./olm.js";
 import { isStrangerTo } from "./recipients.js";
-import { addUser, deviceOf, pushBounded } from "./records.js";
+import { addUser, deviceOf, isSameDevice, pushBounded } from "./records.js";
 import { takeStatements } from "./statements.js";
 import { afterChangesOf } from "./trust.js";
 
+/** @typedef {import("./records.js").Address} Address */
 /** @typedef {import("./records.js").Transaction} Transaction */
 /**
  * An item of `GET /v1/keys/messages/{device_id}`.
@@ -36,7 +37,8 @@ const senderOf = (/** @type {WaitingMessage} */ message) => ({
 export async function strangers(tx, messages) {
   /** @type {string[]} */
   const users = [];
-  for (const message of messages) if (!(await deviceOf(tx, senderOf(message)))) addUser(users, message.sender_id);
+  for (const from of messages.map(senderOf))
+    if (!isSameDevice(from, tx.me) && !(await deviceOf(tx, from))) addUser(users, from.user);
   return users;
 }
 
@@ -55,26 +57,79 @@ export async function receive(tx, messages) {
     pushBounded(received, name, REMEMBERED_MAX);
     const letter = await read(tx, from, message.body);
     if (!letter) continue;
-    if (await takeStatements(tx, from.user, letter.statements)) addUser(changed, from.user);
+    if (await changesDevices(tx, from.user, letter)) addUser(changed, from.user);
     await take(tx, from, letter.body);
   }
   return afterChangesOf(tx, changed);
 }
 
 /**
+ * Takes the sessions in letters to the user's recovery device. `count` is the number of those that were new.
+ * @param {Transaction} tx
+ * @param {import("./olm.js").RecoveryAccount} account
+ * @param {WaitingMessage[]} messages
+ */
+export async function collect(tx, account, messages) {
+  /** @type {string[]} */
+  const changed = [];
+  let count = 0;
+  for (const message of messages) {
+    const from = senderOf(message);
+    const letter = await readAsRecovery(tx, account, from, message.body);
+    if (!letter) continue;
+    // Otherwise a server could deliver a user's keys here, and withhold their removals.
+    if (await changesDevices(tx, from.user, letter)) addUser(changed, from.user);
+    if (letter.body.type !== "session" || !(await mayConcern(tx, from.user, letter.body))) continue;
+    if (await takeSession(tx, from, letter.body, { isRestored: true })) count++;
+  }
+  return { ...(await afterChangesOf(tx, changed)), count };
+}
+
+/**
+ * Takes a letter's statements. Resolves with whether it shows anything new about the user's devices.
+ * @param {Transaction} tx
+ * @param {string} user
+ * @param {import("./olm.js").Letter} letter
+ */
+async function changesDevices(tx, user, { statements, isFromNewDevice }) {
+  return (await takeStatements(tx, user, statements)) || isFromNewDevice;
+}
+
+/**
+ * Whether a body names a conversation that its sender can be in.
+ * @param {Transaction} tx
+ * @param {string} user
+ * @param {any} body
+ */
+async function mayConcern(tx, user, { conversation_id: conversation, conversation_key: key }) {
+  return isId(conversation) && !(await isStrangerTo(tx, conversation, user, key));
+}
+
+/**
+ * @param {Transaction} tx
+ * @param {Address} owner
+ * @param {any} body
+ * @param {{ isRestored?: boolean }} [source]
+ */
+async function takeSession(tx, owner, { conversation_id: conversation, session_key: sessionKey }, source) {
+  const session = await tx.vodozemac.attempt("importMegolm", { sessionKey });
+  return session !== null && keepInbound(tx, { owner, conversation }, session, source);
+}
+
+/**
  * A kind of body from a newer client is ignored.
  * @param {Transaction} tx
- * @param {import("./records.js").Address} from
+ * @param {Address} from
  * @param {any} body
  */
 async function take(tx, from, body) {
-  const { type, conversation_id: conversation, conversation_key, session_key, session_id, digest, at_ms } = body;
-  if (!isId(conversation) || (await isStrangerTo(tx, conversation, from.user, conversation_key))) return;
+  if (!(await mayConcern(tx, from.user, body))) return;
+  const { type, conversation_id: conversation, session_id, device_id, digest, at_ms } = body;
   if (type === "session") {
-    const session = await tx.vodozemac.attempt("importMegolm", { sessionKey: session_key });
-    if (session) await keepInbound(tx, { owner: from, conversation }, session);
+    await takeSession(tx, from, body);
   } else if (type === "request" && isText(session_id, DIGEST_BYTES)) {
-    await noteRequest(tx, { from, id: session_id, conversation });
+    const before = Number.isInteger(body.before) && body.before >= 0 ? body.before : undefined;
+    await noteRequest(tx, { from, id: session_id, conversation, before }, isId(device_id) ? device_id : tx.me.device);
   } else if (type === "added" && isText(digest, DIGEST_BYTES) && Number.isSafeInteger(at_ms)) {
     await keepConfirmation(tx, from.user, { digest, device: from.device, atMs: at_ms });
   }

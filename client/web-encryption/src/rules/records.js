@@ -1,6 +1,6 @@
 // The records that several rules share. Others are described where they are used.
 
-import { internalUserId, isSameUser } from "../crypto/bytes.js";
+import { fromCrockford, internalUserId, isSameUser } from "../crypto/bytes.js";
 
 /** @typedef {import("../storage/vault.js").Transaction} Transaction */
 /** A device of a user. @typedef {{ user: string, device: string }} Address */
@@ -18,8 +18,10 @@ import { internalUserId, isSameUser } from "../crypto/bytes.js";
  * @property {number} claimedAtMs when a key of it was last claimed
  * @property {boolean} isBroken it sent something that no session opens
  * @property {boolean} wasGone the server stopped listing it at some time
+ * @property {boolean} [wasNeverListed] it is known only from its own letters
  * @property {number} told how many of this user's statements it was sent; -1: write to it even if there are none
- * @property {{ id: string, pickle: string }[]} sessions Olm sessions, the most recently used first
+ * @property {{ id: string, pickle: string, letters?: number }[]} sessions Olm sessions, the most recently used first.
+ *   `letters` counts those to a recovery device
  */
 
 /** An approval, or with `keeps` a removal. @typedef {{ by: string, of: string, keeps?: string[], signature: string }} Statement */
@@ -37,12 +39,17 @@ import { internalUserId, isSameUser } from "../crypto/bytes.js";
  * @property {number | null} lookedAtMs when the server last listed the devices
  * @property {boolean} isStale
  * @property {Device[]} devices in the order of their ids, without this device
+ * @property {Device} [recovery] the recovery device that the server lists
  * @property {Statement[]} statements
  * @property {Compared | null} compared
  * @property {number} [acknowledgedAtMs] the user has been shown the devices that were seen until then
  */
 
-/** @typedef {{ id: string, to: Address, body: string, attempts: number, sinceMs: number, waitMs: number }} Queued */
+/**
+ * New messages of the conversation `holdsUp` wait until the server has taken or refused it.
+ * @typedef {{ id: string, to: Address, body: string, attempts: number, sinceMs: number, waitMs: number,
+ *   holdsUp?: string }} Queued
+ */
 
 /** Users whose devices changed, and users who are no longer verified. @typedef {{ users: string[], unverified: string[] }} Changes */
 
@@ -70,12 +77,19 @@ export async function allContacts(/** @type {Transaction} */ tx) {
  * @param {Address} address
  */
 export async function deviceOf(tx, { user, device }) {
-  return (await contactOf(tx, user)).devices.find((it) => it.id === device) ?? null;
+  return withRecovery(await contactOf(tx, user)).find((it) => it.id === device) ?? null;
 }
+
+/** A user's devices, and the recovery device. */
+export const withRecovery = (/** @type {Contact} */ { devices, recovery }) =>
+  recovery ? [...devices, recovery] : devices;
+
+/** When a device was created, by its own word. */
+export const createdAtMs = (/** @type {string} */ device) => Number(fromCrockford(device) >> 80n);
 
 /**
  * `keyIds` has the ids of the unused one-time keys by their public keys, except those that an older version made.
- * @returns {Promise<{ pickle: string, fallbackAtMs?: number, keyIds?: Record<string, string> }>}
+ * @returns {Promise<{ pickle: string, fallbackAtMs?: number, keyIds?: Record<string, string>, signature?: string }>}
  */
 export const accountOf = (/** @type {Transaction} */ tx) => tx.record("account", { pickle: "" });
 

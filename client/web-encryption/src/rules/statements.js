@@ -99,8 +99,10 @@ export async function takeStatements(tx, user, sent) {
     // Otherwise any device with the user's token could make this one spread its own removal.
     if (isHeld(contact, statement) || (keeps && of === tx.identity.signingKey && isSameUser(user, tx.me.user)))
       continue;
-    const isEffective =
-      keeps && !isRemoved(contact, of) && contact.devices.some((it) => it.signingKey === of && it.state !== "refused");
+    const getsKeys =
+      contact.recovery?.identityKey === of ||
+      contact.devices.some((it) => it.signingKey === of && it.state !== "refused");
+    const isEffective = keeps && !isRemoved(contact, of) && getsKeys;
     if (contact.statements.length >= STATEMENTS_MAX && !isEffective) continue;
     const isSigned = await tx.vodozemac.attempt("isSigned", {
       message: messageOf(user, statement),

@@ -7,6 +7,7 @@
 import { internalUserId } from "tertulia-client";
 
 import { isSameUser } from "../crypto/bytes.js";
+import { isRecovery } from "../crypto/recovery.js";
 import { SETTINGS } from "../storage/vault.js";
 import {
   addUser,
@@ -18,6 +19,7 @@ import {
   removeWhere,
   untoldUsers,
 } from "./records.js";
+import { listsOtherRecovery } from "./recovery.js";
 import { KEEPS_MAX, approvedBy, isRemoved, reach, removalsOf, signStatement } from "./statements.js";
 
 /** @typedef {import("../crypto/numbers.js").Half} Half */
@@ -65,13 +67,51 @@ export async function isVerifiedDevice(tx, address) {
 }
 
 /**
- * The ids of a user's devices that may be given keys, except this one.
+ * The ids of a user's devices that may be given keys, with the recovery device and without this one.
  * @param {Transaction} tx
  * @param {string} user
  */
 export async function readers(tx, user) {
-  if ((await policyOf(tx)).isVerifiedOnly) return verifiedDevices(tx, user);
-  return (await contactOf(tx, user)).devices.filter(isKnown).map((it) => it.id);
+  const [contact, { isVerifiedOnly }] = [await contactOf(tx, user), await policyOf(tx)];
+  const devices = isVerifiedOnly ? await verifiedDevices(tx, user) : contact.devices.filter(isKnown).map((it) => it.id);
+  const { recovery } = contact;
+  if (!recovery || !isKnown(recovery) || isRemoved(contact, recovery.identityKey)) return devices;
+  const isOwn = isSameUser(user, tx.me.user);
+  if (isOwn && (await listsOtherRecovery(tx))) return devices;
+  // It is in no safety number. So once a number was compared, it needs the approval of a device that gets keys itself.
+  const isCompared = isOwn ? (await comparedUsers(tx)).length > 0 : contact.compared !== null;
+  const isAccepted =
+    isVerifiedOnly || (isOwn && isCompared)
+      ? approvedKeys(tx, contact).has(recovery.identityKey)
+      : !isCompared || isRecoveryApproved(tx, contact);
+  return isAccepted ? [...devices, recovery.id] : devices;
+}
+
+/**
+ * Whether a chain of approvals leads to the user's recovery device from a current or a compared device.
+ * @param {Transaction} tx
+ * @param {Contact} contact
+ */
+export function isRecoveryApproved(tx, contact) {
+  const own = isSameUser(contact.user, tx.me.user) ? [ownKey(tx)] : [];
+  const roots = [
+    ...own,
+    ...contact.devices.filter(isKnown),
+    ...(contact.compared?.theirs.filter((it) => it.isCounted) ?? []),
+  ];
+  return roots.some((root) => reach(contact, root.signingKey).has(contact.recovery?.identityKey ?? ""));
+}
+
+/**
+ * This user has a device that no safety number has shown. From now on an unchanged number is no proof.
+ * @param {Transaction} tx
+ * @param {string} user
+ */
+export async function doubtNumbers(tx, user) {
+  for (const other of isSameUser(user, tx.me.user) ? await comparedUsers(tx) : [user]) {
+    const { compared } = await contactOf(tx, other);
+    if (compared?.covered) compared.covered = "";
+  }
 }
 
 /**
@@ -98,7 +138,7 @@ export async function userHalves(tx, other) {
  */
 export async function deviceHalves(tx, id) {
   const device = await deviceOf(tx, { user: tx.me.user, device: id });
-  if (!device || !isKnown(device)) return null;
+  if (!device || !isKnown(device) || isRecovery(id)) return null;
   return [ownKey(tx), { id, signingKey: device.signingKey }]
     .sort(byId)
     .map((key) => ({ user: tx.me.user, keys: [key] }));

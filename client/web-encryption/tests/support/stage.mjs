@@ -7,7 +7,9 @@ import { directConversationId, newUlid } from "tertulia-client";
 import { files } from "tertulia-client/files";
 
 import { Server } from "../../../typescript/tests/support/server.mjs";
+import { isRecovery, recoveryDeviceId } from "../../src/crypto/recovery.js";
 import { Encryption } from "../../src/index.js";
+import { SMALL_MEMBERS_MAX } from "../../src/rules/devices.js";
 import { Profile } from "./store.mjs";
 
 export const wasm = await WebAssembly.compile(readFileSync(new URL("../../dist/vodozemac.wasm", import.meta.url)));
@@ -86,6 +88,8 @@ export class Stage {
   bucket = new Map();
   /** `(route, answer, user)` may return another answer, or a `Response`. */
   lie = () => undefined;
+  /** Whether a request to this route fails, and has no effect. */
+  refuse = () => false;
   /** Whether a device message is accepted and then dropped. */
   isWithheld = () => false;
   /** All device messages that were sent, with `sender_id`. */
@@ -95,8 +99,10 @@ export class Stage {
   #position = 0;
   #apps = [];
 
-  static async open(t) {
+  /** `level` is the cluster's. Recovery devices need 18. */
+  static async open(t, { level } = {}) {
     const stage = new Stage();
+    stage.server.welcome.level = level;
     stage.server.intercept = (type, data, session) => stage.#command(type, data, session);
     await stage.server.listen();
     stage.t = t;
@@ -160,6 +166,11 @@ export class Stage {
     return group.id;
   }
 
+  /** With so many others, who have no devices, that lists of devices are cached. */
+  largeGroup(...users) {
+    return this.group(...users, ...Array.from({ length: SMALL_MEMBERS_MAX }, (_, place) => `other${place}`));
+  }
+
   /** `kind` is `joined` or `left`. */
   change(id, kind, user) {
     const group = this.server.conversations.get(id);
@@ -191,7 +202,7 @@ export class Stage {
     return { reply: ["conversation:members", { members: listed, has_more: false }] };
   }
 
-  #fetch(url, { method, headers, body }) {
+  async #fetch(url, { method, headers, body }) {
     if (url.protocol === "bucket:") {
       if (method === "PUT") this.bucket.set(url.pathname, body);
       return new Response(method === "GET" ? this.bucket.get(url.pathname) : null);
@@ -200,23 +211,36 @@ export class Stage {
     const user = headers.authorization.slice("Bearer ".length);
     const [, id] = /\/([0-9A-Z]{26})/.exec(url.pathname) ?? [];
     const route = `${method} ${url.pathname.slice("/v1/".length).replace(/\/([0-9A-Z]{26}|\d+)\b/g, "/*")}`;
-    const honest = this.#routes[route]({ user, id, url, data: body && JSON.parse(body) }) ?? {};
+    if (this.refuse(route)) return new Response(null, { status: 503 });
+    const honest = (await this.#routes[route]({ user, id, url, data: body && JSON.parse(body) })) ?? {};
     const answer = this.lie(route, structuredClone(honest), user) ?? honest;
     return answer instanceof Response ? answer : Response.json(answer, { status: answer.code ? 400 : 200 });
+  }
+
+  #isOtherHeader(user, expected) {
+    return expected !== undefined && expected !== (this.backups.get(user)?.body ?? "");
+  }
+
+  /** The recovery device that is listed for a user, with its `id`. */
+  recoveryOf(user) {
+    const found = [...this.devices].find(([id, it]) => isRecovery(id) && it.isListed && it.user_id === user);
+    return found && Object.assign(found[1], { id: found[0] });
   }
 
   #routes = {
     "PUT keys/devices/*": ({ user, id, data: { one_time_keys, fallback_key, ...keys } }) => {
       if (!this.devices.has(id)) this.devices.set(id, { user_id: user, keys, oneTime: [], queue: [], isListed: true });
       const device = this.devices.get(id);
-      if (!device.isListed) return { code: "conflict" };
+      if (!device.isListed || device.keys.identity_key !== keys.identity_key) return { code: "conflict" };
       device.fallback = fallback_key ?? device.fallback;
       return { one_time_keys: device.oneTime.push(...one_time_keys) };
     },
     "DELETE keys/devices/*": ({ id }) => void (this.devices.get(id).isListed = false),
     "POST session/sign_out": () => ({ current: true }),
     "POST keys/query": ({ data }) => {
-      const listed = [...this.devices].filter(([, it]) => it.isListed && data.user_ids.includes(it.user_id));
+      const listed = [...this.devices].filter(
+        ([id, it]) => it.isListed && data.user_ids.includes(it.user_id) && (data.recovery || !isRecovery(id)),
+      );
       return { devices: listed.map(([device_id, { user_id, keys }]) => ({ user_id, device_id, ...keys })) };
     },
     "POST keys/claim": ({ data }) => ({
@@ -232,21 +256,37 @@ export class Stage {
       }
       return { results: data.messages.map(({ id }) => ({ id, status: "ok" })) };
     },
-    "GET keys/messages/*": ({ id }) => ({ messages: this.devices.get(id).queue, has_more: false }),
+    "GET keys/messages/*": ({ id, url }) => {
+      const device = this.devices.get(id);
+      if (isRecovery(id) && !device?.isListed) return { code: "not_found" };
+      return {
+        messages: device.queue.filter((it) => it.position > Number(url.searchParams.get("after"))),
+        has_more: false,
+      };
+    },
     "DELETE keys/messages/*": ({ id, url }) => {
       const device = this.devices.get(id);
       device.queue = device.queue.filter((it) => it.position > Number(url.searchParams.get("up_to")));
     },
     "GET keys/backup": ({ user }) =>
       this.backups.has(user) ? { body: this.backups.get(user).body } : { code: "not_found" },
-    "PUT keys/backup": ({ user, data }) =>
-      void this.backups.set(user, { entries: new Map(), ...this.backups.get(user), ...data }),
-    "POST keys/backup/entries": ({ user, data }) =>
-      data.entries.forEach((it) => this.backups.get(user).entries.set(it.id, it)),
-    "GET keys/backup/entries": ({ user }) => ({
-      entries: [...this.backups.get(user).entries.values()],
-      has_more: false,
-    }),
+    "PUT keys/backup": async ({ user, data: { body, if_header } }) => {
+      if (this.#isOtherHeader(user, if_header)) return { code: "conflict" };
+      const old = this.backups.get(user);
+      this.backups.set(user, { entries: old?.entries ?? new Map(), body });
+      const device = old && this.devices.get(await recoveryDeviceId(old.body));
+      if (device) Object.assign(device, { isListed: false, queue: [] });
+    },
+    "POST keys/backup/entries": ({ user, data }) => {
+      if (this.#isOtherHeader(user, data.if_header)) return { code: "conflict" };
+      for (const entry of data.entries) this.backups.get(user).entries.set(entry.id, entry);
+    },
+    "GET keys/backup/entries": ({ user, url }) => {
+      const entries = [...this.backups.get(user).entries.values()].filter(
+        (it) => it.id > (url.searchParams.get("after") ?? ""),
+      );
+      return { entries, has_more: false };
+    },
     "POST attachments": () => {
       const attachment_id = newUlid();
       return { attachment_id, upload_url: `bucket:${attachment_id}`, headers: {} };

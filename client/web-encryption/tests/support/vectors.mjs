@@ -4,7 +4,7 @@ import { fromBase64 } from "../../src/crypto/bytes.js";
 import { decryptFile } from "../../src/crypto/files.js";
 import { franked } from "../../src/crypto/franking.js";
 import { safetyNumber } from "../../src/crypto/numbers.js";
-import { entryKeys } from "../../src/crypto/recovery.js";
+import { entryKeyOf, recoveryDeviceId, recoveryKeys, secretOf } from "../../src/crypto/recovery.js";
 import { Vodozemac } from "../../src/crypto/vodozemac.js";
 
 /** Resolves with what was computed and what the vectors expect, which must be equal. */
@@ -22,16 +22,19 @@ export async function runVectors({ pickle_key, calls, message, devices, backup }
 
   const keys = Object.entries(devices.signing_keys).map(([id, signingKey]) => ({ id, signingKey }));
   const number = await safetyNumber(keys.map((key) => ({ user: devices.user_id, keys: [key] })));
-  const [{ backup: id }] = await entryKeys(backup.header, backup.recovery_key);
+  const entryKey = await entryKeyOf(backup.header, await secretOf(backup.recovery_key));
+  const { identityKey, signingKey, fallback } = await vodozemac.call("accountFrom", await recoveryKeys(entryKey));
+  const device_id = await recoveryDeviceId(JSON.stringify({ ...backup.header, replaced: undefined }));
+  const recovery = { device_id, identity_key: identityKey, signing_key: signingKey, fallback_key: fallback[0].key };
   return [
-    [results, content, await part("file"), await part("thumbnail"), number, id],
+    [results, content, await part("file"), await part("thumbnail"), number, recovery],
     [
       calls.map((it) => it.result),
       message.content,
       message.file,
       message.thumbnail,
       devices.number,
-      backup.header.salt,
+      backup.recovery_device,
     ],
   ];
 }

@@ -40,6 +40,16 @@ impl StoredAccount {
         serde_json::to_vec(pickle).map(Zeroizing::new).map(Self)
     }
 
+    /// An account with these private keys, and no one-time keys.
+    pub fn from_keys(signing: &[u8; 32], identity: &[u8; 32], fallback: &[u8; 32]) -> Self {
+        let json = format!(
+            r#"{{"signing_key": {{"Normal": {signing:?}}}, "diffie_hellman_key": {identity:?},
+                "one_time_keys": {{"next_key_id": 0, "public_keys": {{}}, "private_keys": {{}}}},
+                "fallback_keys": {{"key_id": 1, "fallback_key": {{"key_id": 0, "key": {fallback:?}, "published": false}}}}}}"#
+        );
+        Self(Zeroizing::new(json.into_bytes()))
+    }
+
     /// The account without the one-time keys whose ids `is_left_out` accepts.
     pub fn load(&self, is_left_out: impl Fn(u64) -> bool) -> serde_json::Result<Account> {
         let mut fields = self.fields()?;

@@ -24,6 +24,8 @@ pub struct Request([u8; 32], Call);
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 enum Call {
     NewAccount {},
+    // The private keys of a recovery device.
+    AccountFrom { signing: [u8; 32], identity: [u8; 32], fallback: [u8; 32] },
     RenewKeys { account: String, are_published: bool, one_time_keys: usize, has_new_fallback: bool },
     Sign { account: String, messages: Vec<String> },
     IsSigned { message: String, key: String, signature: String },
@@ -84,6 +86,15 @@ impl Pickles {
                     "identityKey": account.curve25519_key().to_base64(),
                     "signingKey": account.ed25519_key().to_base64(),
                     "oneTimeKeysMax": account.max_number_of_one_time_keys(),
+                })
+            }
+            Call::AccountFrom { signing, identity, fallback } => {
+                let account = opened(StoredAccount::from_keys(&signing, &identity, &fallback).load(all))?;
+                json!({
+                    "pickle": account.pickle().encrypt(key),
+                    "identityKey": account.curve25519_key().to_base64(),
+                    "signingKey": account.ed25519_key().to_base64(),
+                    "fallback": listed(account.fallback_key()),
                 })
             }
             Call::RenewKeys { account, are_published, one_time_keys, has_new_fallback } => {

@@ -1,5 +1,6 @@
 import { View } from "react-native";
-import { useConversation } from "tertulia-react";
+import { turnOnEncryption } from "tertulia-client/views";
+import { useClient, useConversation } from "tertulia-react";
 import { Button, ListItem, Sheet, useOverlay } from "tertulia-react-native/screens";
 
 import { useEncryption } from "../core";
@@ -11,14 +12,15 @@ import { useWords } from "./words";
 /** Says what a chat's encryption means, or offers to turn it on. */
 export function About({ conversationId }: { conversationId: string }) {
   const [{ text, kit }, encryption, { attempt, close, open }] = [useWords(), useEncryption(), useOverlay()];
-  const chat = useConversation(conversationId);
+  const [client, chat] = [useClient(), useConversation(conversationId)];
   if (!chat || !encryption) return null;
-  const { conversation, isEncrypted, isNotes, peerId } = chat;
-  if (!isEncrypted)
+  const { conversation, isEncrypted, isEncryptionRefused, isNotes, mayEncrypt, peerId } = chat;
+  const turnOn = () => attempt(() => turnOnEncryption(client, encryption, conversation));
+  if (!isEncrypted || isEncryptionRefused)
     return (
       <Sheet title={text("turnOnTitle")} hint={text("turnOnHint")}>
         <View style={{ gap: 12, paddingHorizontal: 16, paddingVertical: 8 }}>
-          <Button label={text("turnOn")} onPress={() => attempt(() => encryption.setEncrypted(conversation, true))} />
+          <Button label={text("turnOn")} disabled={!mayEncrypt} onPress={turnOn} />
           <Button kind="secondary" label={kit.cancel} onPress={close} />
         </View>
       </Sheet>
@@ -29,7 +31,9 @@ export function About({ conversationId }: { conversationId: string }) {
         <ListItem icon="shield" label={text("safetyNumber")} onPress={() => open(<SafetyNumber userId={peerId} />)} />
       )}
       <ListItem icon="sliders" label={text("devices")} onPress={() => open(<Devices />)} />
-      <ListItem icon="lock" label={text("recoveryKey")} onPress={() => open(<Recovery />)} />
+      {!encryption.hasSuppliedSecret && (
+        <ListItem icon="lock" label={text("recoveryKey")} onPress={() => open(<Recovery />)} />
+      )}
     </Sheet>
   );
 }

@@ -1,28 +1,28 @@
 // The user's other devices, to approve or remove.
 
-import { withoutControls } from "tertulia-client/text";
-import { useClient } from "tertulia-react";
+import type { OtherDevice } from "tertulia-client/views";
 import { Button, ListItem, Sheet, Text, useDialogs } from "tertulia-react-native/screens";
-import type { KnownDevice } from "tertulia-web-encryption/portable";
 
-import { useEncryption } from "../core";
 import { Form, Groups, useLoaded } from "./forms";
+import { useKeys } from "./keys";
+import { Recovery } from "./Recovery";
 import { useWords } from "./words";
 
 export function Devices() {
-  const [{ text, kit }, { userId }, { open }] = [useWords(), useClient(), useDialogs()];
-  const state = useLoaded(async ({ devices }) => (await devices.of(userId)).filter((it) => it.state !== "gone"));
+  const [{ text, kit }, { view }, { open }] = [useWords(), useKeys(), useDialogs()];
+  const state = useLoaded(async () => view?.otherDevices());
+  const dated = (key: "setUpOn" | "seenSince", ms?: number) =>
+    ms === undefined ? [] : [text(key, { date: new Date(ms).toLocaleDateString(kit.locale, { dateStyle: "medium" }) })];
   return (
     <Sheet title={text("devices")} hint={text("devicesHint")}>
       {state.value?.map((device) => {
-        const name = withoutControls(device.name ?? "") || text("unnamedDevice");
-        const date = new Date(device.seenAtMs).toLocaleDateString(kit.locale, { dateStyle: "medium" });
+        const name = device.name || text("unnamedDevice");
         return (
           <ListItem
             key={device.id}
             icon={device.isVerified ? "shield" : "info"}
             label={name}
-            detail={text("seenSince", { date })}
+            detail={[...dated("setUpOn", device.setUpAtMs), ...dated("seenSince", device.seenAtMs)].join(" · ")}
             note={device.isVerified ? text("approved") : undefined}
             onPress={() => open(<Device device={device} name={name} />)}
           />
@@ -33,8 +33,8 @@ export function Devices() {
   );
 }
 
-function Device({ device: { id, isVerified, state: deviceState }, name }: { device: KnownDevice; name: string }) {
-  const [{ text }, encryption, { ask, open }] = [useWords(), useEncryption(), useDialogs()];
+function Device({ device: { id, isVerified, state: deviceState }, name }: { device: OtherDevice; name: string }) {
+  const [{ text }, { view }, { ask, open }] = [useWords(), useKeys(), useDialogs()];
   // A device whose keys were refused has no number, and can only be removed.
   const state = useLoaded(async ({ devices }) => (deviceState === "known" ? devices.deviceNumber(id) : ""));
   const number = state.value;
@@ -44,7 +44,9 @@ function Device({ device: { id, isVerified, state: deviceState }, name }: { devi
       title: name,
       hint: text("removeHint"),
       action: text("removeDevice"),
-      run: () => encryption?.devices.forget(id),
+      async run() {
+        if (await view?.removeDevice(id)) open(<Recovery step="removed" />);
+      },
     });
   return (
     <Sheet title={name} hint={isVerified ? undefined : text("approveHint")}>

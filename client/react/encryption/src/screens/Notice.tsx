@@ -10,15 +10,16 @@ import { useEncryption } from "../core";
 import { About } from "./About";
 import { Devices } from "./Devices";
 import { useLoaded } from "./forms";
+import { useKeys } from "./keys";
 import { Recovery } from "./Recovery";
 import { SafetyNumber } from "./SafetyNumber";
 import { useWords } from "./words";
 
-/** The delay before a notice appears. A missing key usually arrives by itself, and a quick set-up needs no notice. */
-const SETTLE_MS = 1_500;
+/** A quicker set-up needs no notice. */
+const SETTLE_MS = 300;
 
 /** Whether `isTrue` has held for `ms`. */
-function useLasting(isTrue: boolean, ms = SETTLE_MS) {
+function useLasting(isTrue: boolean, ms: number) {
   const [hasLasted, setLasted] = useState(false);
   useEffect(() => {
     const timer = setTimeout(() => setLasted(isTrue), isTrue ? ms : 0);
@@ -27,23 +28,14 @@ function useLasting(isTrue: boolean, ms = SETTLE_MS) {
   return isTrue && hasLasted;
 }
 
-/** Why this device cannot encrypt, whom it is setting up, and whether this chat's outbox waits for the other user. */
+/** Whom this device is setting up, and whether this chat's outbox waits for the other user. */
 function useSending(conversationId: string) {
-  const [encryption, state] = [useEncryption(), useClientValue((client) => client.state)];
-  const [refusal, setRefusal] = useState<unknown>(null);
+  const encryption = useEncryption();
   const [progress, setProgress] = useState({ done: 0, total: 0 });
   const [waitingId, setWaitingId] = useState<string>();
   useEffect(() => {
     if (!encryption) return;
-    const check = () =>
-      void encryption.published().then(
-        () => setRefusal(null),
-        (error) => setRefusal(error?.retryable === false ? error : null),
-      );
-    if (state === "online") check();
     const stops = [
-      encryption.on("removed", () => setRefusal({ code: "device_removed" })),
-      encryption.on("devices", check),
       encryption.on("progress", (done, total) => setProgress({ done, total })),
       encryption.on(
         "waiting",
@@ -51,7 +43,7 @@ function useSending(conversationId: string) {
       ),
     ];
     return () => stops.forEach((stop) => stop());
-  }, [encryption, state]);
+  }, [encryption]);
   const isWaiting = useClientValue((client) => {
     const conversation = client.conversation(conversationId);
     return (
@@ -59,18 +51,17 @@ function useSending(conversationId: string) {
       client.outgoing(conversation).some((it) => it.state === "pending" && it.data.temp_id === waitingId)
     );
   });
-  return { refusal, progress, isWaiting };
+  return { progress, isWaiting };
 }
 
-export function Notice({ chat, hasMissingKeys }: ComponentProps<EncryptionScreens["Notice"]>) {
+export function Notice({ chat }: ComponentProps<EncryptionScreens["Notice"]>) {
   const [{ text, explain }, { userId: me }, { open }] = [useWords(), useClient(), useOverlay()];
-  const { refusal, progress, isWaiting } = useSending(chat.id);
+  const [{ progress, isWaiting }, { refusal, offer, view }] = [useSending(chat.id), useKeys()];
   const members = useMembers(chat.id).items.map(({ userId }) => userId);
   const users = [...new Set([me, chat.peerId ?? me, ...members])];
   const { value: changed = [], run } = useLoaded(({ devices }) => devices.withNewDevices(users), users.join());
   const name = useSender(isWaiting ? (chat.peerId ?? me) : (changed[0] ?? me));
-  const [isDismissed, setDismissed] = useState(false);
-  const [isPreparing, lacksKeys] = [useLasting(progress.done < progress.total, 300), useLasting(hasMissingKeys)];
+  const isPreparing = useLasting(progress.done < progress.total, SETTLE_MS);
   const acknowledge = (users: string[]) => () => run(({ devices }) => devices.acknowledge(users));
   const review = { label: text("review"), onPress: () => open(<Devices />) };
 
@@ -88,9 +79,9 @@ export function Notice({ chat, hasMissingKeys }: ComponentProps<EncryptionScreen
       <Line icon="shield" text={text("newDevice", { name })} action={verify} onDismiss={acknowledge(changed)} />
     );
   }
-  if (lacksKeys && !isDismissed) {
-    const restore = { label: text("restore"), onPress: () => open(<Recovery isForRestoring />) };
-    return <Line icon="lock" text={text("missingKeys")} action={restore} onDismiss={() => setDismissed(true)} />;
+  if (offer) {
+    const action = { label: text(offer.button), onPress: () => open(<Recovery />) };
+    return <Line icon="lock" text={text(offer.hint)} action={action} onDismiss={() => view?.dismiss()} />;
   }
   return (
     <Pressable role="button" onPress={() => open(<About conversationId={chat.id} />)}>

@@ -1,86 +1,99 @@
 // Creates the key backup, or restores it on a new device.
 
-import { useState } from "react";
+import { useEffect, useState } from "react";
+import { View } from "react-native";
+import { recoveryPage, signOutAdvice, type RecoveryChoice, type RecoveryStep } from "tertulia-client/views";
 import { useNative } from "tertulia-react-native";
 import { Button, Field, Sheet, Text, useOverlay } from "tertulia-react-native/screens";
 
 import { Form, Groups, useLoaded } from "./forms";
+import { useKeys } from "./keys";
 import { useWords } from "./words";
 
-const HINTS = { none: "noBackup", used: "backupInUse", locked: "enterKey" } as const;
+/** Creates, restores or replaces the recovery key, whichever applies. Open it with `useOverlay().open`. */
+export const RecoverySheet = () => <Recovery />;
 
-/** With `isForRestoring`, it explains that there is nothing to restore. */
-export function Recovery({ isForRestoring }: { isForRestoring?: boolean }) {
-  const [{ text, kit }, { close, toast, attempt }, { copyText }] = [useWords(), useOverlay(), useNative()];
-  const state = useLoaded(async (it) =>
-    !(await it.hasBackup()) ? "none" : (await it.notInBackup()) === null ? "locked" : "used",
-  );
+export function Recovery({ step: first = "start" }: { step?: RecoveryStep }) {
+  const [{ text }, { close, open, toast }] = [useWords(), useOverlay()];
+  const { recovery, view } = useKeys();
+  const state = useLoaded(async () => view?.reload());
+  const [step, setStep] = useState(first);
   const [typed, setTyped] = useState("");
-  const [created, setCreated] = useState<string>();
-  const [isReplacing, setReplacing] = useState(false);
-  const { value: backup, isBusy, run } = state;
-  const create = () => run(async (it) => setCreated(await it.createBackup()));
-  const restore = () =>
-    run(async (it) => {
-      await it.restoreBackup(typed);
-      close();
-      toast(text("restored"));
-    });
-  const title = text("recoveryKey");
+  const page = state.value && recoveryPage(recovery, step);
+  const hasNothingToAsk = !view || (page === null && recovery !== "unknown");
+  useEffect(() => {
+    if (hasNothingToAsk) close();
+  }, [hasNothingToAsk, close]);
 
-  if (created)
-    return (
-      <Sheet title={title} hint={text("saveKey")}>
-        <Form state={{ ...state, value: created, error: undefined }}>
-          <Groups text={created} label={title} />
-          {copyText && (
-            <Button
-              kind="secondary"
-              label={kit.copy}
-              onPress={() => attempt(() => copyText(created).then(() => toast(kit.copied)))}
-            />
-          )}
-          <Button label={text("saved")} onPress={close} />
-        </Form>
-      </Sheet>
-    );
-  if (isReplacing)
-    return (
-      <Sheet title={title} hint={text("replaceHint")}>
-        <Form state={state}>
-          <Button kind="danger" label={text("replaceKey")} disabled={isBusy} onPress={create} />
-          <Button kind="secondary" label={kit.cancel} onPress={() => setReplacing(false)} />
-        </Form>
-      </Sheet>
-    );
-  // Another device may have added keys to a backup that this one uses too.
-  const canRestore = backup === "locked" || (backup === "used" && isForRestoring);
+  const choose = ({ action, next, toast: done }: RecoveryChoice) =>
+    state.run(async () => {
+      const key = action && (await view?.run(action, typed));
+      if (done) toast(text(done));
+      // The key is in use by now, so it is shown even if the user has closed this sheet.
+      if (key) open(<NewKey recoveryKey={key} />);
+      else if (next) setStep(next);
+      else close();
+    });
+
   return (
-    <Sheet title={title} hint={backup && text(canRestore ? "enterKey" : HINTS[backup])}>
+    <Sheet
+      title={text(step === "removed" ? "deviceRemoved" : "recoveryKey")}
+      hint={page?.hints.map((it) => text(it)).join(" ")}
+    >
       <Form state={state}>
-        {backup === "none" && isForRestoring && <Text>{text("nothingToRestore")}</Text>}
-        {canRestore && (
-          <>
-            <Field
-              label={title}
-              multiline
-              maxLength={200}
-              autoCapitalize="characters"
-              autoComplete="off"
-              autoCorrect={false}
-              spellCheck={false}
-              value={typed}
-              onChangeText={setTyped}
-            />
-            <Button label={text("restore")} disabled={isBusy || !typed.trim()} onPress={restore} />
-          </>
+        {page?.asksForKey && (
+          <Field
+            label={text("recoveryKey")}
+            multiline
+            numberOfLines={3}
+            maxLength={200}
+            autoCapitalize="characters"
+            autoComplete="off"
+            autoCorrect={false}
+            spellCheck={false}
+            value={typed}
+            onChangeText={setTyped}
+          />
         )}
-        {backup === "none" ? (
-          <Button label={text("createKey")} disabled={isBusy} onPress={create} />
-        ) : (
-          <Button kind="link" label={text("replaceKey")} onPress={() => setReplacing(true)} />
-        )}
+        {page?.choices.map((choice) => (
+          <Button
+            key={choice.text}
+            kind={choice.kind}
+            label={text(choice.text)}
+            disabled={state.isBusy || (choice.action === "restore" && !typed.trim())}
+            onPress={() => choose(choice)}
+          />
+        ))}
       </Form>
     </Sheet>
+  );
+}
+
+function NewKey({ recoveryKey }: { recoveryKey: string }) {
+  const [{ text, kit }, { close, toast, attempt }, { copyText }] = [useWords(), useOverlay(), useNative()];
+  const copy = copyText && (() => attempt(() => copyText(recoveryKey).then(() => toast(kit.copied))));
+  return (
+    <Sheet title={text("recoveryKey")} hint={text("saveKey")}>
+      <View style={{ gap: 12, paddingHorizontal: 16, paddingVertical: 8 }}>
+        <Groups text={recoveryKey} label={text("recoveryKey")} />
+        {copy && <Button kind="secondary" label={kit.copy} onPress={copy} />}
+        <Button label={text("saved")} onPress={close} />
+      </View>
+    </Sheet>
+  );
+}
+
+/** In the dialog that confirms a sign-out. */
+export function BeforeSignOut() {
+  const [{ text }, { open }, advice] = [useWords(), useOverlay(), signOutAdvice(useKeys().recovery)];
+  if (!advice) return null;
+  const { hint, button } = advice;
+  return (
+    <>
+      <Text>{text(hint)}</Text>
+      {button && (
+        <Button kind="secondary" label={text(button.text)} onPress={() => open(<Recovery step={button.step} />)} />
+      )}
+    </>
   );
 }

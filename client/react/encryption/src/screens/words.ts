@@ -1,5 +1,6 @@
 import english from "tertulia-client/texts/en.json";
 import spanish from "tertulia-client/texts/es.json";
+import { encryptionErrorOf } from "tertulia-client/views";
 import { errorText, useTexts } from "tertulia-react-native/screens";
 
 // The copy puts the keys into the declarations, so that apps need no `resolveJsonModule`.
@@ -19,11 +20,8 @@ export function wordsOf(kit: KitTexts): Words {
   const text: Words["text"] = (key, values = {}) =>
     texts[key].replace(/\{(\w+)\}/g, (placeholder, name) => String(values[name] ?? placeholder));
   const explain = (error: unknown) => {
-    const code = (error as { code?: string } | null)?.code;
-    if (code === "device_removed" || code === "keys_lost") return text("removed");
-    return code === "wrong_recovery_key" || code === "mismatch" || code === "limit_reached"
-      ? text(code)
-      : errorText(kit, error);
+    const key = encryptionErrorOf(error);
+    return key ? text(key) : errorText(kit, error);
   };
   return { text, explain, kit };
 }

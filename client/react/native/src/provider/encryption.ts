@@ -1,13 +1,18 @@
 // Where `tertulia-react-native-encryption` plugs in. This package has no cryptography, so that other apps do not carry it.
 
 import { createContext } from "react";
-import type { ClientOptions, Event, ReportReason } from "tertulia-client";
+import type { ClientOptions, Conversation, Event, ReportReason } from "tertulia-client";
 
 import type { Database } from "./modules";
 
 /** The encryption of one user on this device. */
 export type OpenEncryption = NonNullable<ClientOptions["encryption"]> & {
   report(event: Event, reason: ReportReason, options?: { comment?: string; temp_id?: string }): Promise<string>;
+  readonly alwaysEncrypts?: boolean;
+  readonly hasSuppliedSecret?: boolean;
+  decrypt?(event: Event): Promise<unknown>;
+  sendAgain?(event: Event): Promise<unknown>;
+  setEncrypted?(conversation: Conversation, isOn: boolean): Promise<unknown>;
   close(): void;
 };
 

@@ -335,6 +335,27 @@ test("a user's own kind of message has its data while it is unsent, and bad data
   logged.mockRestore();
 });
 
+test("an unsent message is edited, and then deleted", async () => {
+  server.write("omar", "ana", "Hello");
+  await show(<Messenger />);
+  await press(/^Omar/);
+  await labelled(/^Omar: Hello/);
+  await client.stop();
+  await client.send(client.direct("omar"), "A tpyo");
+  perform(await labelled(/^You: A tpyo, .*Waiting to be sent$/), "activate");
+  await press("Edit");
+  fireEvent.changeText(await labelled("Message"), "A typo");
+  await press("Save");
+  perform(await labelled(/^You: A typo, .*Waiting to be sent$/), "activate");
+  await press("Delete");
+  await screen.findByText(english.deleteTitle);
+  await press("Delete");
+  await waitFor(() => expect(screen.queryByLabelText(/^You: A t/)).toBeNull());
+  client.start();
+  await until("an empty outbox", () => client.unsent.length === 0);
+  expect(server.heardOf("dm:send")).toEqual([]);
+});
+
 test("a row's layout that arrives after the row has left the list is ignored", async () => {
   const list = (data) => <List data={data} renderItem={({ item }) => <Text>{item}</Text>} />;
   await show(list(["Omar", "Mei"]));

@@ -29,6 +29,9 @@ export interface ComposerState {
 }
 export interface ComposerExtras {
     link?: NewLink;
+    /** The app's own data. It is encrypted if the text is. */
+    payload?: Custom;
+    /** The server can always read it. */
     custom?: Custom;
 }
 export interface ComposerActions {
@@ -46,7 +49,7 @@ export interface ComposerActions {
     addFiles(files: ComposerFile[], prepare?: (file: ComposerFile) => Promise<NewFile>): void;
     removeFile(file: ComposerFile): void;
     mention(suggestion: Suggestion): void;
-    /** Sends the draft with a link card or the app's own data. An edit accepts only `custom`. */
+    /** Sends the draft with a link card or the app's own data. An edit takes no card. */
     send(extras: ComposerExtras | undefined): Promise<boolean>;
     /** Resolves with whether the message was queued. If not, the text and the files are restored, and `error` is set. */
     send(): Promise<boolean>;

@@ -5,6 +5,23 @@
  */
 export function placeholderOf(t: Words, message: Partial<MessageItem>): string;
 /**
+ * The line for a run of unreadable messages. With `offersRestore`, it has a button that opens the recovery dialog.
+ * @param {Words} t
+ * @param {import("../rows.js").UnreadableRun} run
+ * @param {import("../recovery.js").RecoveryState} recovery
+ */
+export function unreadableLine(t: Words, { count, isMine }: import("../rows.js").UnreadableRun, recovery: import("../recovery.js").RecoveryState): {
+    text: string;
+    offersRestore: boolean;
+};
+/**
+ * Who cannot read one of the user's messages; empty if all can.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {Partial<MessageItem>} message
+ */
+export function unreadableByText(client: Names, t: Words, { unreadableBy: ids, isDeleted }: Partial<MessageItem>): string;
+/**
  * @param {Words} t
  * @param {import("../content.js").ShownFile} file
  */
@@ -15,6 +32,13 @@ export function fileLabelOf(t: Words, file: import("../content.js").ShownFile): 
  * @param {Summarised} message
  */
 export function summaryOf(t: Words, message: Summarised): string;
+/**
+ * The summary of a message that has just arrived. For an encrypted one, wait for `encryption.decrypt(event)` first.
+ * @param {import("../../index.js").Client} client
+ * @param {Words} t
+ * @param {Event} event
+ */
+export function summaryOfEvent(client: import("../../index.js").Client, t: Words, event: Event): string;
 /**
  * The line below a poll's question, and what else the user must know about it.
  * @param {Words} t

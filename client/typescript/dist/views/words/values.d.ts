@@ -21,6 +21,9 @@ export namespace TEXT_VALUES {
     export { count as members };
     export { count as replies };
     export { count as inThread };
+    export { count as unreadable };
+    export { count as askToResend };
+    export { people as unreadableBy };
     export { time as delayed };
     export function position(number: number, count: number): {
         number: number;
@@ -65,6 +68,7 @@ export namespace TEXT_VALUES {
         whoIsMe: string;
     };
     export { actor as timerOff };
+    export { actor as encryptionOn };
     export { actor as merged };
     export function blockTitle(name: string): {
         name: string;
@@ -79,7 +83,7 @@ export namespace TEXT_VALUES {
 export type Person = string | null;
 export type Unit = "week" | "day" | "hour" | "minute" | "second";
 export type Sentences = { [Key in keyof typeof TEXT_VALUES]: (...values: Parameters<(typeof TEXT_VALUES)[Key]>) => string; };
-export type Label = "you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage" | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint" | "earlierMessage" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes";
+export type Label = "you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage" | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint" | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes";
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
  */

@@ -4,6 +4,7 @@ import { utf8Bytes } from "../../environment.js";
 import { linksOf, parse, typedMention } from "../../text/index.js";
 import { isDeleted } from "../deleted.js";
 import { messageOf } from "../quotes.js";
+import { whereIs } from "../unsent.js";
 import { select } from "../view.js";
 import { Draft, emptyInput, joined, targetIdOf } from "./draft.js";
 import { mentionsAfterEdit, mentionsOf, searchFurther, searchNames, suggestionsFor } from "./mentions.js";
@@ -89,7 +90,9 @@ export class ComposerModel {
       this.#setReply(message);
     },
     edit: (message) => {
-      this.#edit = { text: message.text ?? "", target: message, files: [], picked: message.event?.mentions ?? [] };
+      const { event, outgoing } = (this.#conversation && whereIs(this.#client, this.#conversation, message)) ?? {};
+      const picked = (event ?? outgoing?.data)?.mentions ?? [];
+      this.#edit = { text: message.text ?? "", target: message, files: [], picked };
       this.#cursor = Infinity;
       this.#show();
     },
@@ -124,9 +127,9 @@ export class ComposerModel {
       this.actions.setText(start + text.slice(this.#cursor).replace(/^ /, ""));
       this.actions.setCursor(start.length);
     },
-    // Read only these two fields, because a button's listener is passed an event as `extras`.
+    // Read only these fields, because a button's listener is passed an event as `extras`.
     send: (/** @type {ComposerExtras | undefined} */ extras = undefined) =>
-      this.#send({ link: extras?.link, custom: extras?.custom }),
+      this.#send({ link: extras?.link, payload: extras?.payload, custom: extras?.custom }),
     sendApart: (content) => this.#sendApart(content),
   };
 
@@ -232,10 +235,11 @@ export class ComposerModel {
     const found = targetId && messageOf(this.#client, conversation, targetId, () => this.view.refresh());
     if (found && found.event !== draft.target?.event) Object.assign(draft, { target: found, storedTarget: undefined });
     if (this.#goesAtMs(draft.target) <= Date.now()) draft.target = null;
-    if (this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#edit = null;
+    const isUnsent = this.#followEdited();
+    if (!isUnsent && this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#edit = null;
 
     const { text, target, files } = this.#input;
-    expireAt(this.#goesAtMs(target));
+    if (!isUnsent) expireAt(this.#goesAtMs(target));
     const editing = this.#edit && target;
     const typed = typedMention(text, this.#cursor);
     return {
@@ -244,9 +248,20 @@ export class ComposerModel {
       editing,
       files,
       suggestions: conversation && typed !== undefined ? suggestionsFor(this.#client, conversation, typed) : [],
-      canSend: Boolean(conversation?.isActive && (text.trim() || files.length || editing?.attachments.length)),
+      canSend: Boolean(
+        conversation?.isActive && (text.trim() || files.length || editing?.attachments.length || editing?.uploads),
+      ),
       error: this.#error,
     };
+  }
+
+  /** An edit goes on when its message is sent meanwhile. Returns whether that is still in the outbox. */
+  #followEdited() {
+    const [conversation, edit] = [this.#conversation, this.#edit];
+    if (!conversation || !edit?.target || edit.target.event) return false;
+    const { event, outgoing } = whereIs(this.#client, conversation, edit.target);
+    if (event) edit.target = messageOf(this.#client, conversation, event.id) ?? edit.target;
+    return outgoing !== undefined;
   }
 
   /** The time from which a message cannot be quoted or edited, because it is unsent, deleted, cleared or expired. */
@@ -259,7 +274,7 @@ export class ComposerModel {
     return isGone ? 0 : (event.disappears_at_ms ?? Infinity);
   }
 
-  async #send(/** @type {ComposerExtras} */ { link, custom }) {
+  async #send(/** @type {ComposerExtras} */ { link, payload, custom }) {
     const conversation = this.#conversation;
     const { canSend, editing: edited } = this.view.getSnapshot();
     if (!conversation || !(canSend || (link && !edited && conversation.isActive))) return false;
@@ -276,19 +291,18 @@ export class ComposerModel {
     else this.#draft.input = emptyInput();
     const write = async () => {
       const [client, options] = [this.#client, { picked: input.picked, markup: this.markup }];
-      const content = { content: text || undefined, ...(custom && { custom }) };
-      if (!edited?.event) {
+      const content = { content: text || undefined, ...(payload && { payload }), ...(custom && { custom }) };
+      if (!edited) {
         const place = { reply_to: targetIdOf(input), thread: this.#thread };
         const mentions = () => mentionsOf(client, conversation, text, options);
         const message = () => ({ ...content, ...mentions(), ...(link && { link }), ...place });
         await this.#inTurn(conversation, input, message, searchNames(client, conversation, text, options));
-      } else if (custom || text !== (edited.text ?? "")) {
+      } else if (payload || custom || text !== (edited.text ?? "")) {
         const mentions = mentionsAfterEdit(client, conversation, edited, text, options);
-        await client.edit(conversation, edited.event, {
-          ...withoutRemovedLink(edited, text, options),
-          ...content,
-          ...mentions,
-        });
+        const change = { ...withoutRemovedLink(edited, text, options), ...content, ...mentions };
+        const { event, outgoing } = whereIs(client, conversation, edited);
+        if (event) await client.edit(conversation, event, change);
+        else if (outgoing) await client.editUnsent(outgoing, change);
       }
     };
     return this.#attempt(conversation, write, () => {

@@ -37,7 +37,7 @@ export function pollMessage({ question, options, multiple = false }) {
   if (texts.length > countMax || title.length > questionLength || texts.some((it) => it.length > optionLength))
     throw failure("too_long", `a poll is limited to ${JSON.stringify(POLL_LIMITS)}`);
   const lines = [`📊 ${title}`, ...texts.map((text, index) => `${index + 1}. ${text}`)];
-  return { content: lines.join("\n"), custom: { type: TYPE, multiple } };
+  return { content: lines.join("\n"), payload: { type: TYPE, multiple } };
 }
 
 /**

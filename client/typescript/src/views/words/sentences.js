@@ -1,6 +1,8 @@
 // Messages, events and errors in one line each: for the list, a quote, a notification, a screen reader.
 
+import { setsTimer } from "../../model/disappear.js";
 import { APP_ID } from "../../model/ids.js";
+import { turnsEncryptionOn } from "../../model/timeline.js";
 import { plainText, truncate, withoutControls } from "../../text/index.js";
 import { fileKindOf, filesOf, isPhotoFile, typedPreview } from "../content.js";
 import { placeOf } from "../places.js";
@@ -26,6 +28,29 @@ export function placeholderOf(t, message) {
   if (message.decryptState === "failed") return t.cannotDecrypt;
   if (message.decryptState) return message.decryptState === "waiting" ? t.encrypted : "";
   return message.isEncrypted && !message.text ? (t.noKeys ?? t.encrypted) : "";
+}
+
+/**
+ * The line for a run of unreadable messages. With `offersRestore`, it has a button that opens the recovery dialog.
+ * @param {Words} t
+ * @param {import("../rows.js").UnreadableRun} run
+ * @param {import("../recovery.js").RecoveryState} recovery
+ */
+export function unreadableLine(t, { count, isMine }, recovery) {
+  const offersRestore = recovery === "locked";
+  if (recovery === "awaited") return { text: `${t.unreadable(count)} ${t.keysAwaited}`, offersRestore };
+  const asks = !offersRestore && !isMine && recovery !== "unknown";
+  return { text: asks ? `${t.unreadable(count)} ${t.askToResend(count)}` : t.unreadable(count), offersRestore };
+}
+
+/**
+ * Who cannot read one of the user's messages; empty if all can.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {Partial<MessageItem>} message
+ */
+export function unreadableByText(client, t, { unreadableBy: ids = [], isDeleted }) {
+  return ids.length > 0 && !isDeleted ? t.unreadableBy(namesOf(client, t, ids), ids.length) : "";
 }
 
 /**
@@ -58,6 +83,18 @@ export function summaryOf(t, message) {
     (file ? fileLabelOf(t, file) : t.message);
   const start = truncate(text, SUMMARY_CHARACTERS_MAX);
   return start === text ? text : `${start}…`;
+}
+
+/**
+ * The summary of a message that has just arrived. For an encrypted one, wait for `encryption.decrypt(event)` first.
+ * @param {import("../../index.js").Client} client
+ * @param {Words} t
+ * @param {Event} event
+ */
+export function summaryOfEvent(client, t, event) {
+  const conversation = client.conversation(event.conversation_id);
+  const message = conversation && client.excerpt(conversation, [event]).find((it) => it.type === "message");
+  return summaryOf(t, message ?? { event, isDeleted: true });
 }
 
 /**
@@ -139,9 +176,13 @@ export function eventText(client, t, event) {
       return [isOnly(sender) ? t.left(who) : t.removed(who, whom()), ...roles(heirs)].join(". ");
     case "role_changed":
       return roles(members).join(". ");
-    case "updated":
-      if (!settings?.disappear_after_s) return t.timerOff(who);
-      return t.timerOn(who, t.format.duration(settings.disappear_after_s), settings.disappear_from);
+    case "updated": {
+      const timer = settings?.disappear_after_s
+        ? t.timerOn(who, t.format.duration(settings.disappear_after_s), settings.disappear_from)
+        : t.timerOff(who);
+      if (!turnsEncryptionOn(event)) return timer;
+      return setsTimer(event) ? `${t.encryptionOn(who)}. ${timer}` : t.encryptionOn(who);
+    }
     default:
       return "";
   }

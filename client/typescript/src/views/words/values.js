@@ -31,6 +31,9 @@ export const TEXT_VALUES = {
   members: count,
   replies: count,
   inThread: count,
+  unreadable: count,
+  askToResend: count,
+  unreadableBy: people,
   delayed: time,
   position: (/** @type {number} */ number, /** @type {number} */ count) => ({ number, count }),
   reaction: (/** @type {string} */ emoji, /** @type {number} */ count) => ({ emoji, count }),
@@ -56,6 +59,7 @@ export const TEXT_VALUES = {
     from,
   }),
   timerOff: actor,
+  encryptionOn: actor,
   merged: actor,
   blockTitle: (/** @type {string} */ name) => ({ name }),
   until: (/** @type {string} */ time) => ({ time }),
@@ -65,7 +69,7 @@ export const TEXT_VALUES = {
 /**
  * @typedef {"you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage"
  *   | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint"
- *   | "earlierMessage" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes"} Label
+ *   | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes"} Label
  */
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.

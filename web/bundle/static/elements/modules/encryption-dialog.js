@@ -1,1 +1,1 @@
-import{openEncryptionDialog}from"./shared-encryption-dialog.js";import"./elements.js";import"./client.js";export{openEncryptionDialog};
+import{beforeSignOut,openDevicesDialog,openEncryptionDialog,openRecoveryDialog}from"./shared-encryption-dialog.js";import"./elements.js";import"./client.js";export{beforeSignOut,openDevicesDialog,openEncryptionDialog,openRecoveryDialog};

@@ -25,7 +25,7 @@ import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
 import { PinnedBar } from "./PinnedBar";
-import { ReadOnlyNotice } from "./ReadOnlyNotice";
+import { isRefused, ReadOnlyNotice, RefusedNotice } from "./ReadOnlyNotice";
 import { isEmpty, startsUnread, useAnnouncements } from "./rows";
 
 /** With more unread messages than this, a chat opens at its end. */
@@ -79,11 +79,13 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
   const list = useRef<MessageListHandle>(null);
   const [isAtEnd, setAtEnd] = useState<boolean | null>(null);
   const [start, setStart] = useState<Start>({ turn: 0 });
+  const { screens: encryption } = useEncryption();
   const messages = useMessages(chat.id, {
     active: focused,
     markRead: isAtEnd === true,
     threads: onThread ? "folded" : "inline",
     lines: "folded",
+    unreadable: encryption?.Unreadable ? "folded" : "each",
   });
   useVisibleChat(focused ? chat.id : null);
   useAnnouncements(focused ? chat.id : null);
@@ -122,11 +124,12 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
   }, [isSeeking, isLoadingOlder, items, loadOlder]);
 
   const toEnd = () => (start.seq ? jump({}) : list.current?.toEnd());
-  const { screens: encryption } = useEncryption();
   const shared = { chat, onThread, onReveal: reveal };
   return (
     <Screen surface="ground" header={<ChatHeader chat={chat} onBack={onBack} onDetails={onDetails} />}>
-      {encryption && chat.isEncrypted && <encryption.Notice chat={chat} hasMissingKeys={items.some(lacksKey)} />}
+      {encryption && chat.isEncrypted && !isRefused(chat) && (
+        <encryption.Notice chat={chat} hasMissingKeys={items.some(lacksKey)} />
+      )}
       <Optional data={chat.appData}>
         <ChatCard chat={chat} />
       </Optional>
@@ -150,6 +153,8 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
       )}
       {chat.readOnly ? (
         <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
+      ) : isRefused(chat) ? (
+        <RefusedNotice chat={chat} />
       ) : (
         <FocusContext value={focused}>
           <Composer chat={chat} onSend={toEnd} />

@@ -1,9 +1,10 @@
 import { useContext, useEffect, useMemo, useRef, useState, type ReactNode } from "react";
 import { Linking } from "react-native";
-import { mayReact, mayVote, toggleReaction, vote } from "tertulia-client/views";
+import { mayReact, maySendAgain, mayVote, toggleReaction, vote } from "tertulia-client/views";
 import { useClient, useComposerActions, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
 import { useBehavior } from "../behavior";
+import { useEncryption } from "../encryption";
 import { MessageActionsContext, type MessageActions } from "../message/context";
 import { mediaOf, PhotoViewer } from "../message/PhotoViewer";
 import { PartsContext } from "../parts";
@@ -11,6 +12,7 @@ import { useOverlay } from "../ui/overlay";
 import { useStable } from "../ui/stable";
 import { playingMessageKey, stopPlayback } from "../voice/playback";
 import { CurrentRows, MessageMenu } from "./MessageMenu";
+import { isRefused } from "./ReadOnlyNotice";
 
 interface Props {
   chat: ConversationInfo;
@@ -77,7 +79,9 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
   const { conversation, isGroup, readOnly } = chat;
   // The app's own composer may be able to encrypt.
   const hasOwnComposer = !!useContext(PartsContext)?.Composer;
-  const canWrite = !readOnly && (!chat.needsEncryption || hasOwnComposer);
+  const canWrite = !readOnly && !isRefused(chat) && (!chat.needsEncryption || hasOwnComposer);
+  const { device } = useEncryption();
+  const resender = maySendAgain(chat) && device?.sendAgain ? device : undefined;
   const hasThreads = !!onThread;
   const value = useMemo(() => {
     const toggle = (message: MessageRow, emoji: string) =>
@@ -92,6 +96,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
       openThread: hasThreads ? openThread : undefined,
       reply: canWrite ? composer.reply : undefined,
       toggleReaction: mayReact({ readOnly }) ? toggle : undefined,
+      sendAgain: resender && (({ event }) => overlay.attempt(() => event && resender.sendAgain?.(event))),
       mayVote: (message) => mayVote({ readOnly }, message),
       vote: (message, index) => void overlay.attempt(() => vote(client, conversation, message, index)),
     };
@@ -104,6 +109,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
     isGroup,
     readOnly,
     canWrite,
+    resender,
     hasThreads,
     reveal,
     openLink,

@@ -4,6 +4,7 @@ import type { Event } from "tertulia-client";
 import { eventOfRow } from "tertulia-client/views";
 import type { PagedMessages, Row } from "tertulia-react";
 
+import { useEncryption } from "../encryption";
 import { Line } from "../message/Line";
 import { Message } from "../message/Message";
 import { layout, themed } from "../style/theme";
@@ -21,7 +22,10 @@ const HIGHLIGHT_MS = 3_000;
 const FROM_BOTTOM = { startRenderingFromBottom: true };
 const VIEWABLE = { minimumViewTime: 250, itemVisiblePercentThreshold: 20 };
 const keyOf = (row: Row) => row.key;
-const typeOf = (row: Row) => (row.type === "message" && row.attachments.length > 0 ? "files" : row.type);
+const typeOf = (row: Row) => {
+  if (row.type !== "message") return row.type;
+  return row.unreadable ? "unreadable" : row.attachments.length > 0 ? "files" : row.type;
+};
 
 export interface MessageListHandle {
   toEnd: () => void;
@@ -44,7 +48,8 @@ const SETTLE_MS = 150;
 
 const RowView = memo(
   function RowView({ row, isMarked }: { row: Row; isMarked: boolean }) {
-    const styles = useStyles();
+    const [styles, Unreadable] = [useStyles(), useEncryption().screens?.Unreadable];
+    if (row.type === "message" && row.unreadable && Unreadable) return <Unreadable run={row.unreadable} />;
     return row.type === "message" ? (
       <View style={isMarked && styles.marked}>
         <Message message={row} />

@@ -3,6 +3,7 @@ import { View } from "react-native";
 import type { Event } from "tertulia-client";
 import {
   closePoll,
+  deleteMessage,
   mayForward,
   messageActions,
   namesOf,
@@ -75,6 +76,10 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     );
   };
   const copy = may.copy && copyText && entry("copy", "copy", () => copyText(text).then(() => toast(t.copied)));
+  const edit = may.edit && entry("edit", "pencil", () => onEdit(message));
+  const remove =
+    may.delete &&
+    danger("delete", "trash", t.deleteTitle, t.deleteHint, () => deleteMessage(client, conversation, message));
   const entriesOf = (event: Event) => [
     may.reply && entry("reply", "reply", () => reply?.(message)),
     may.reply && openThread && entry("replyInThread", "bubble", () => openThread(event.thread ?? event.id)),
@@ -82,13 +87,13 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     may.forward && entry("forward", "forward", () => open(<Forward event={event} message={message} />, key)),
     may.whoReacted && entry("whoReacted", "smile", () => showReactors(event)),
     may.pin && entry(isPinned ? "unpin" : "pin", "pin", () => togglePin(client, conversation, message)),
-    may.edit && entry("edit", "pencil", () => onEdit(message)),
+    edit,
     may.closePoll &&
       danger("closePoll", "lock", t.closePollTitle, t.closePollHint, () => closePoll(client, conversation, message)),
-    may.delete && danger("delete", "trash", t.deleteTitle, t.deleteHint, () => client.erase(conversation, event)),
+    remove,
     may.report && safety.report({ conversation_id: conversation.id, message_id: event.id }, message),
   ];
-  const entries = offered({ type: "message", conversation, message }, event ? entriesOf(event) : [copy]);
+  const entries = offered({ type: "message", conversation, message }, event ? entriesOf(event) : [copy, edit, remove]);
   const pick = (emoji: string) => {
     close();
     toggleReaction?.(message, emoji);

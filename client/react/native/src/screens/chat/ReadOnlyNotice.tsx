@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import { View } from "react-native";
 import { useClient, type ConversationInfo } from "tertulia-react";
 
+import { useEncryption } from "../encryption";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
@@ -37,6 +38,21 @@ export interface EncryptedNoticeProps {
 export const EncryptedNotice = part("EncryptedNotice", function EncryptedNotice() {
   return <Notice icon="lock" text={useTexts().cannotEncrypt} />;
 });
+
+/** Whether this device encrypts in a chat that does not allow it. */
+export const isRefused = (chat: ConversationInfo) => Boolean(chat.isEncryptionRefused && !chat.needsEncryption);
+
+/** Replaces the composer until the user agrees to write without encryption. */
+export function RefusedNotice({ chat }: { chat: ConversationInfo }) {
+  const [t, { attempt }, { device }] = [useTexts(), useOverlay(), useEncryption()];
+  const turnOff = () => attempt(() => device?.setEncrypted?.(chat.conversation, false));
+  return (
+    <View>
+      <Notice icon="lock" text={t.encryptionRefused} />
+      {device && !device.alwaysEncrypts && <Button kind="link" label={t.continuePlain} onPress={turnOff} />}
+    </View>
+  );
+}
 
 function Notice({ icon, text, children }: { icon: "block" | "lock"; text: string; children?: ReactNode }) {
   return (

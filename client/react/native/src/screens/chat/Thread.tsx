@@ -12,7 +12,7 @@ import { Composer } from "./Composer";
 import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
-import { ReadOnlyNotice } from "./ReadOnlyNotice";
+import { isRefused, ReadOnlyNotice, RefusedNotice } from "./ReadOnlyNotice";
 import { isEmpty, useAnnouncements } from "./rows";
 
 export interface ThreadProps {
@@ -56,6 +56,8 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
       </MessageActionsProvider>
       {chat.readOnly ? (
         <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
+      ) : isRefused(chat) ? (
+        <RefusedNotice chat={chat} />
       ) : (
         <FocusContext value={focused}>
           <Composer chat={chat} thread={messageId} onSend={() => list.current?.toEnd()} />

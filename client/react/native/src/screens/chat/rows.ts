@@ -1,10 +1,10 @@
 import { useMemo, useState } from "react";
 import { AccessibilityInfo } from "react-native";
-import { nameOf } from "tertulia-client/views";
+import { nameOf, summaryOfEvent } from "tertulia-client/views";
 import { useClient, useClientEvent, type PagedMessages, type Row } from "tertulia-react";
 
+import { useAfterDecrypting } from "../encryption";
 import { useTexts } from "../words/context";
-import { summaryOfEvent } from "../words/sentences";
 
 /** A list of up to this many rows is kept scrolled to its end, so its top row needs no anchoring. */
 const SCREENFUL = 15;
@@ -49,12 +49,14 @@ export function looksTheSame(one: Row, other: Row) {
 
 /** Announces incoming messages to screen readers. */
 export function useAnnouncements(conversationId: string | null, thread?: string) {
-  const [t, client] = [useTexts(), useClient()];
+  const [t, client, afterDecrypting] = [useTexts(), useClient(), useAfterDecrypting()];
   useClientEvent("message", (event) => {
     const { conversation_id: id, sender_id: sender } = event;
     if (id !== conversationId || event.thread !== thread || event.silent || sender === client.userId) return;
     if (client.blocks.has(sender)) return;
-    AccessibilityInfo.announceForAccessibility(`${nameOf(client, t, sender)}: ${summaryOfEvent(t, event)}`);
+    afterDecrypting(event, () =>
+      AccessibilityInfo.announceForAccessibility(`${nameOf(client, t, sender)}: ${summaryOfEvent(client, t, event)}`),
+    );
   });
 }
 

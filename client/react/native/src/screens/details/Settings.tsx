@@ -10,6 +10,7 @@ import { Entries, useDialogs } from "../ui/dialogs";
 import { ListItem } from "../ui/ListItem";
 import { Header, Screen } from "../ui/Screen";
 import { useTexts } from "../words/context";
+import { joined } from "../words/sentences";
 import { Portrait } from "./Portrait";
 
 export interface SettingsProps {
@@ -44,16 +45,24 @@ function Previews() {
 
 export function Settings({ onBack, onSignedOut }: SettingsProps) {
   const [t, client, { status, enable }, signOut] = [useTexts(), useClient(), usePush(), useSignOut()];
-  const { attempt, danger, entry, offered } = useDialogs();
+  const { ask, attempt, entry, offered } = useDialogs();
   const name = useClientValue(() => nameOf(client, t, client.userId));
   const shares = useClientValue(() => client.user.shares_presence !== false);
-  const warning = `${t.signOutHint} ${useEncryption().screens?.signOutHint(t) ?? ""}`.trim();
+  const { BeforeSignOut, signOutHint } = useEncryption().screens ?? {};
+  const askToSignOut = () =>
+    ask({
+      title: t.signOutTitle,
+      hint: joined([t.signOutHint, !BeforeSignOut && signOutHint?.(t)], " "),
+      action: t.signOut,
+      children: BeforeSignOut && <BeforeSignOut />,
+      run: () => signOut().then(onSignedOut),
+    });
   const entries = offered({ type: "settings" }, [
     ["undetermined", "denied", "failed"].includes(status) && {
       ...entry("notifications", "bell", enable),
       detail: status === "failed" ? t.notificationsFailed : undefined,
     },
-    onSignedOut && danger("signOut", "signOut", t.signOutTitle, warning, () => signOut().then(onSignedOut)),
+    onSignedOut && { ...entry("signOut", "signOut", askToSignOut), isDanger: true },
   ]);
   return (
     <Screen header={<Header title={t.settings} onBack={onBack} />}>

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { namesOf } from "tertulia-client/views";
+import { mayRequireEncryption, namesOf } from "tertulia-client/views";
 import { useClient, useClientValue } from "tertulia-react";
 
 import { NAME_MAX, checkedName } from "../details/names";
@@ -29,7 +29,7 @@ export function NewConversation({ onOpen, onBack }: NewConversationProps) {
       hint: namesOf(client, t, userIds),
       action: t.create,
       field: { label: t.groupName, maxLength: NAME_MAX },
-      option: client.features.createsEncrypted ? encryption?.groupOption(t) : undefined,
+      option: mayRequireEncryption(client) ? encryption?.groupOption(t) : undefined,
       async run(name, encrypted) {
         const { id } = await client.groups.create(checkedName(name), userIds, encrypted ? { encrypted } : undefined);
         setWantsGroup(false);

@@ -15,6 +15,7 @@ import { Bubble } from "./Bubble";
 import { useMessageActions, type MessageProps } from "./context";
 import { Reactions } from "./Reactions";
 import { SendFailure } from "./SendFailure";
+import { UnreadableBy } from "./UnreadableBy";
 
 const AVATAR = 32;
 
@@ -82,6 +83,7 @@ export const Message = part("Message", function Message({ message }) {
               </Text>
             </Touch>
           )}
+          {message.unreadableBy && <UnreadableBy key={message.key} message={message} />}
           {message.failures.map((it) => (
             <SendFailure key={it.data.temp_id} outgoing={it} />
           ))}

@@ -20,6 +20,8 @@ export interface MessageActions {
   reply?: (message: MessageRow) => void;
   toggleReaction?: (message: MessageRow, emoji: string) => void;
   openThread?: (messageId: string) => void;
+  /** Sends a message that has `unreadableBy` as a new one. Absent where the user cannot write. */
+  sendAgain?: (message: MessageRow) => Promise<void>;
   /** Whether the message is a poll in which the user can vote. */
   mayVote?: (message: MessageRow) => boolean;
   /** Chooses a poll's option by its index, or takes the vote back. */

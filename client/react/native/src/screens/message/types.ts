@@ -5,7 +5,7 @@ import type { ComponentType } from "react";
 import type { MessageProps } from "./context";
 
 export interface MessageBodyProps<Data> extends MessageProps {
-  /** The message's `app_data`, or with `fromUsers` its `custom`. */
+  /** The message's `app_data`, or with `fromUsers` its `payload` or `custom`. */
   data: Data;
 }
 
@@ -14,7 +14,7 @@ export interface MessageType<Data = Record<string, unknown>> {
   Body: ComponentType<MessageBodyProps<Data>>;
   /** One line for the list, quotes, banners and screen readers. */
   preview: (data: Data, message?: { text?: string }) => string;
-  /** Takes the data from `custom`, where any member can write anything. By default only the back end's `app_data` counts. */
+  /** Takes the data from `payload` or `custom`, where any member can write anything. By default only the back end's `app_data` counts. */
   fromUsers?: boolean;
 }
 

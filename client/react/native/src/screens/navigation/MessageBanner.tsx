@@ -2,10 +2,11 @@ import { useEffect, useState } from "react";
 import { AccessibilityInfo, Animated, View } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
 import { mentionsUser, type Event } from "tertulia-client";
-import { isolated, titleOf } from "tertulia-client/views";
-import { useClient, useClientEvent, useConversation, type ConversationInfo } from "tertulia-react";
+import { isolated, summaryOfEvent, titleOf } from "tertulia-client/views";
+import { useClient, useClientEvent, useClientValue, useConversation, type ConversationInfo } from "tertulia-react";
 
 import { useNative } from "../../provider/context";
+import { useAfterDecrypting } from "../encryption";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
 import { layout, themed, useDirected } from "../style/theme";
@@ -14,7 +15,7 @@ import { IconButton, Touch } from "../ui/buttons";
 import { useEntrance } from "../ui/motion";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { joined, summaryOfEvent, useSender } from "../words/sentences";
+import { joined, useSender } from "../words/sentences";
 
 const SHOWN_MS = 5_000;
 /** Only messages this recent get a banner. Older ones arrived while offline, and have had a push notification. */
@@ -33,7 +34,8 @@ export interface MessageBannerProps {
 const MessageBanner = part("MessageBanner", function MessageBanner({ chat, event, onPress, onClose }) {
   const [t, styles, sender] = [useTexts(), useStyles(), useSender(event.sender_id)];
   const title = titleOf(t, chat);
-  const text = joined([title !== sender && isolated(sender), summaryOfEvent(t, event)], ": ");
+  const summary = useClientValue((client) => summaryOfEvent(client, t, event));
+  const text = joined([title !== sender && isolated(sender), summary], ": ");
   useEffect(() => AccessibilityInfo.announceForAccessibility(`${title}, ${text}`), [title, text]);
   return (
     <Animated.View role="alert" style={[layout.row, styles.banner, useEntrance(0, -24)]}>
@@ -59,6 +61,7 @@ export function Banners({ onOpen }: { onOpen: OpenChat }) {
   const [event, setEvent] = useState<Event | null>(null);
   const chat = useConversation(event?.conversation_id ?? "");
   const place = useDirected({ position: "absolute", top: top + 4, left: 8, right: 8 });
+  const afterDecrypting = useAfterDecrypting();
   useClientEvent("message", (arrived, conversation) => {
     const isMuted = conversation.kept.muted_until_ms > Date.now() || conversation.kind === "large_group";
     const isNews =
@@ -66,8 +69,12 @@ export function Banners({ onOpen }: { onOpen: OpenChat }) {
     if (!isNews || client.isInBackground || client.shown === conversation || client.blocks.has(arrived.sender_id))
       return;
     if (isMuted && !mentionsUser(arrived, client.userId)) return;
-    if (!event) vibrate?.();
-    setEvent(arrived);
+    afterDecrypting(arrived, () => {
+      if (client.shown === conversation) return;
+      if (!event) vibrate?.();
+      // A later message may have been quicker to decrypt.
+      setEvent((shown) => (shown && shown.created_at_ms > arrived.created_at_ms ? shown : arrived));
+    });
   });
   useClientEvent("change", () => {
     if (!event) return;

@@ -1,7 +1,8 @@
 // Menus, confirmations and questions, each in a sheet.
 
-import { useState } from "react";
+import { useState, type ReactNode } from "react";
 import { View } from "react-native";
+import { useClient } from "tertulia-react";
 
 import { useBehavior, type MenuEntry, type MenuSubject } from "../behavior";
 import { useEncryption } from "../encryption";
@@ -36,11 +37,13 @@ interface Question {
   field?: { label: string; value?: string; maxLength: number; isOptional?: boolean; isNumber?: boolean };
   /** A checkbox below the field. */
   option?: { label: string; detail: string };
+  /** Above the buttons. */
+  children?: ReactNode;
   run: (text: string, isChecked: boolean) => unknown;
 }
 
 /** Stays open until its action has worked, so that nothing typed is lost. */
-function Ask({ title, hint, action, field, option, run }: Question) {
+function Ask({ title, hint, action, field, option, children, run }: Question) {
   const [t, overlay] = [useTexts(), useOverlay()];
   const [text, setText] = useState(field?.value ?? "");
   const [isChecked, setChecked] = useState(false);
@@ -78,6 +81,7 @@ function Ask({ title, hint, action, field, option, run }: Question) {
             <ListItem {...option} isChecked={isChecked} onPress={() => setChecked(!isChecked)} />
           </View>
         )}
+        {children}
         {!!error && (
           <Text role="alert" size="small" tone="bad">
             {errorText(t, error)}
@@ -92,7 +96,8 @@ function Ask({ title, hint, action, field, option, run }: Question) {
 
 /** The overlay, with `ask` for a confirmation or one field, and `choose` for a menu. */
 export function useDialogs() {
-  const [t, overlay, { menu }, { screens }] = [useTexts(), useOverlay(), useBehavior(), useEncryption()];
+  const [t, overlay, { menu }, { screens, device }] = [useTexts(), useOverlay(), useBehavior(), useEncryption()];
+  const client = useClient();
   const ask = (question: Question) => overlay.open(<Ask {...question} />, question.title);
   const entry = (id: Label, icon: IconName, run: () => unknown): MenuEntry => ({ id, label: t[id], icon, run });
   return {
@@ -108,7 +113,7 @@ export function useDialogs() {
     offered(subject: MenuSubject, candidates: (MenuEntry | false | "" | null | undefined)[]) {
       const entries = candidates.filter((it) => !!it);
       const firstDanger = entries.findIndex(({ isDanger }) => isDanger);
-      const added = screens?.entries(subject, { texts: t, overlay }) ?? [];
+      const added = screens?.entries(subject, { texts: t, overlay, client, device }) ?? [];
       entries.splice(firstDanger < 0 ? entries.length : firstDanger, 0, ...added);
       return menu?.(entries, subject) ?? entries;
     },

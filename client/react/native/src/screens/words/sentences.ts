@@ -1,7 +1,6 @@
 // What `tertulia-client/views` leaves to this kit's sentences.
 
-import type { Event } from "tertulia-client";
-import { errorText as textOfError, senderOf, summaryOf } from "tertulia-client/views";
+import { errorText as textOfError, senderOf } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
 import { useTexts, type Words } from "./context";
@@ -12,17 +11,6 @@ export const joined = (parts: unknown[], separator = ", ") => parts.filter(Boole
 export function useSender(id: string) {
   const t = useTexts();
   return useClientValue((client) => senderOf(client, t, id));
-}
-
-/** The summary of an event that has just arrived. */
-export function summaryOfEvent(t: Words, { content, attachments, media, custom, app_data, ciphertext }: Event) {
-  return summaryOf(t, {
-    text: content,
-    attachments: attachments?.map((file, index) => ({ ...file, ...media?.[index] })),
-    custom,
-    appData: app_data,
-    isEncrypted: !!ciphertext,
-  });
 }
 
 /** An error's own message is for developers, and never shown. */

@@ -1,0 +1,35 @@
+import { useState } from "react";
+import { StyleSheet, View } from "react-native";
+import { unreadableByText } from "tertulia-client/views";
+import { useClientValue } from "tertulia-react";
+
+import { Button } from "../ui/buttons";
+import { Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { useMessageActions, type MessageProps } from "./context";
+
+/** Below a message of the user's: who cannot read it. */
+export function UnreadableBy({ message }: MessageProps) {
+  const [t, { sendAgain }] = [useTexts(), useMessageActions()];
+  const text = useClientValue((client) => unreadableByText(client, t, message));
+  const [isBusy, setBusy] = useState(false);
+  const send = async () => {
+    setBusy(true);
+    await sendAgain?.(message);
+    setBusy(false);
+  };
+  if (!text) return null;
+  return (
+    <View style={styles.note}>
+      <Text size="small" tone="quiet" style={styles.text}>
+        {text}
+      </Text>
+      {sendAgain && <Button kind="link" label={t.sendAgain} disabled={isBusy} onPress={send} />}
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  note: { alignItems: "flex-end", maxWidth: "100%", paddingTop: 4 },
+  text: { paddingHorizontal: 8 },
+});

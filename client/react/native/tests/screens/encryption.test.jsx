@@ -1,0 +1,212 @@
+// The encryption's screens over a real client, with a stand-in for the encryption.
+
+import "./mocks";
+
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { act, configure, fireEvent, render, screen, waitFor } from "@testing-library/react-native";
+import { AccessibilityInfo } from "react-native";
+import { directConversationId, newUlid } from "tertulia-client";
+import { ClientProvider } from "tertulia-react";
+import { Button, Messenger, ScreensProvider, useOverlay } from "tertulia-react-native/screens";
+
+import { FakeEncryption, RECOVERY_KEY, refused, sealed } from "../../../../typescript/tests/support/encryption.mjs";
+import { Server, until } from "../../../../typescript/tests/support/server.mjs";
+import { encryption, RecoverySheet, useRecovery } from "../../../encryption/src";
+import { EncryptionContext } from "../../src/provider/encryption";
+
+// Without its engines and its storage.
+jest.mock("../../../encryption/src/core", () => ({
+  encryption: () => ({}),
+  useEncryption: () =>
+    require("react").useContext(require("../../src/provider/encryption").EncryptionContext)?.device ?? null,
+}));
+
+configure({ asyncUtilTimeout: 30_000 });
+
+let server, client, device;
+
+beforeEach(async () => {
+  // Updates come from a socket, outside of `act`.
+  globalThis.IS_REACT_ACT_ENVIRONMENT = false;
+  server = await new Server().listen();
+  const users = [{ user_id: "omar", name: "Omar" }];
+  server.intercept = (type) => (type === "profile:get" ? { reply: ["profile:list", { users }] } : undefined);
+});
+
+afterEach(async () => {
+  await client.stop();
+  server.stop();
+});
+
+const commit = (sender, fields) =>
+  server.commit(server.conversation(directConversationId("ana", "omar"), ["ana", "omar"]), sender, fields);
+const press = async (name) => fireEvent.press(await screen.findByRole("button", { name }));
+const settle = () => act(() => client.request("ping"));
+
+async function show(fields, element = <Messenger onSignIn={() => {}} />) {
+  device = new FakeEncryption(fields);
+  client = await server.client({ after() {} }, "ana", { encryption: device });
+  client.start();
+  await until("the list", () => client.isSynced);
+  render(
+    <ClientProvider client={client}>
+      <EncryptionContext value={{ device, screens: encryption().screens }}>{element}</EncryptionContext>
+    </ClientProvider>,
+  );
+}
+
+test("a banner and a screen reader get the decrypted text", async () => {
+  commit("omar", sealed("Hello"));
+  await show();
+  await screen.findByRole("button", { name: /^Omar.*Hello/ });
+  await press("Settings");
+  await settle();
+  const announce = AccessibilityInfo.announceForAccessibility;
+  commit("omar", sealed("At noon"));
+  await waitFor(() => expect(announce).toHaveBeenLastCalledWith("Omar, At noon"));
+  await press("Back");
+  await press(/^Omar/);
+  await screen.findByLabelText(/^Omar: At noon/);
+  commit("omar", sealed("Or later"));
+  await waitFor(() => expect(announce).toHaveBeenLastCalledWith("Omar: Or later"));
+  expect(JSON.stringify(announce.mock.calls)).not.toContain("Encrypted message");
+});
+
+test("Encrypt says that it is for everybody, and changes the chat's setting", async () => {
+  server.welcome = { level: 18, encryption: "allowed" };
+  commit("omar", { content: "Hello" });
+  await show({ isOn: false });
+  for (const name of [/^Omar/, /Details$/, "Encryption"]) await press(name);
+  await screen.findByText(/for everybody in the chat/);
+  await press("Encrypt");
+  await until("the update", () => server.heardOf("conversation:update").length > 0);
+  expect(server.heardOf("conversation:update")[0].data.change).toEqual({ settings: { encryption_on: true } });
+});
+
+test("a chat that refuses encryption has a notice in place of the composer, and does not offer Encrypt", async () => {
+  server.welcome = { level: 18, encryption: "never" };
+  commit("omar", { content: "Hello" });
+  await show();
+  await press(/^Omar/);
+  await screen.findByText("This chat does not allow encrypted messages.");
+  expect([screen.queryByLabelText("Message"), screen.queryByText(/^Only the people/)]).toEqual([null, null]);
+  await press("Continue without encryption");
+  await screen.findByLabelText("Message");
+  await press(/Details$/);
+  await screen.findByText("Report");
+  expect(screen.queryByText("Encryption")).toBeNull();
+});
+
+test("an app that always encrypts offers no way to continue without it", async () => {
+  server.welcome = { level: 18, encryption: "never" };
+  commit("omar", { content: "Hello" });
+  await show({ alwaysEncrypts: true });
+  await press(/^Omar/);
+  await screen.findByText("This chat does not allow encrypted messages.");
+  expect(screen.queryByText("Continue without encryption")).toBeNull();
+});
+
+const tablet = () => ({ id: newUlid(), name: "Tablet", state: "known", isVerified: false, seenAtMs: Date.now() });
+
+async function removeTablet() {
+  await press(/^Tablet/);
+  await press("Remove device");
+  await screen.findByText(/will not be able to read new messages/);
+  await press("Remove device");
+}
+
+test("an encrypted chat offers a recovery key until there is one", async () => {
+  commit("omar", sealed("Hello"));
+  await show();
+  for (const name of [/^Omar/, "Set up", "Create a recovery key"]) await press(name);
+  await screen.findByText(/CCCC\s+DDDD/);
+  await press("I have saved it");
+  await screen.findByText(/^Only the people/);
+});
+
+test("a sign-out offers a recovery key", async () => {
+  await show();
+  for (const name of ["Settings", "Sign out"]) await press(name);
+  await screen.findByText(/you can never read your encrypted messages again/);
+  await press("Create a recovery key");
+  await screen.findByText(/^With a recovery key/);
+});
+
+test("a new phone offers to restore, and has a way on without the key", async () => {
+  commit("omar", sealed("Hello"));
+  await show({ backup: RECOVERY_KEY });
+  for (const name of [/^Omar/, "Restore", "I lost my key"]) await press(name);
+  await screen.findByText(/^Nobody can recover it for you/);
+  await press("Create a new recovery key");
+  await screen.findByText(/CCCC\s+DDDD/);
+});
+
+test("with a supplied secret no screen mentions a key, and removing a device offers to replace the secret", async () => {
+  commit("omar", sealed("Hello"));
+  await show({ hasSuppliedSecret: true, otherDevices: [tablet()] });
+  const mentions = () => screen.queryAllByText(/recovery key/i);
+  for (const name of [/^Omar/, /^Only the people/]) await press(name);
+  await screen.findByText("Your devices");
+  expect(mentions()).toEqual([]);
+  for (const name of ["Close", "Back", "Settings"]) await press(name);
+  await screen.findByText("Your devices");
+  expect(mentions()).toEqual([]);
+  await press("Sign out");
+  await screen.findByText("Sign out?");
+  expect(mentions()).toEqual([]);
+  for (const name of ["Cancel", "Your devices"]) await press(name);
+  await removeTablet();
+  await press("Protect new messages");
+  await screen.findByText("Your new messages are protected");
+  expect(device.calls).toEqual(["replaceSuppliedSecret"]);
+});
+
+test("at the limit of devices a chat names the cause, and offers to remove one", async () => {
+  commit("omar", sealed("Hello"));
+  await show({ refusal: refused("limit_reached"), otherDevices: [tablet()] });
+  await press(/^Omar/);
+  await screen.findByText(/^You have too many devices/);
+  await press("Review");
+  await removeTablet();
+  await screen.findByText(/^Keep your messages/);
+});
+
+test("an app opens the sheet from its own prompt", async () => {
+  function Prompt() {
+    const [recovery, { open }] = [useRecovery(), useOverlay()];
+    return <Button label={`Recovery: ${recovery}`} onPress={() => open(<RecoverySheet />)} />;
+  }
+  await show(
+    { backup: RECOVERY_KEY },
+    <ScreensProvider>
+      <Prompt />
+    </ScreensProvider>,
+  );
+  await press("Recovery: locked");
+  fireEvent.changeText(await screen.findByPlaceholderText("Recovery key"), RECOVERY_KEY);
+  await press("Restore");
+  await screen.findByText("Recovery: used");
+});
+
+test("one line stands for unreadable messages, and leads to the recovery key", async () => {
+  for (const text of ["One", "Two", "Three"]) commit("omar", sealed(text, { isOld: true }));
+  await show({ backup: RECOVERY_KEY });
+  await press(/^Omar/);
+  await screen.findByText("3 messages cannot be read on this device.");
+  await press("Enter recovery key");
+  fireEvent.changeText(await screen.findByPlaceholderText("Recovery key"), RECOVERY_KEY);
+  await press("Restore");
+  await screen.findByLabelText(/^Omar: Two/);
+  expect(screen.queryByText(/cannot be read/)).toBeNull();
+});
+
+test("a sender sees who cannot read a message, and it is sent again only when they ask", async () => {
+  const { id } = commit("ana", sealed("Hello"));
+  await show({ unreadableBy: new Map([[id, ["omar"]]]) });
+  await press(/^Omar/);
+  await screen.findByText("Omar cannot read this message.");
+  expect(device.calls).toEqual([]);
+  await press("Send again");
+  await waitFor(() => expect(screen.queryByText(/cannot read this message/)).toBeNull());
+  expect(device.calls).toEqual(["sendAgain"]);
+});

@@ -1,0 +1,26 @@
+/** @import { Client, Conversation } from "../index.js" */
+/**
+ * Whether this device encrypts here, and the server refuses that. No message can be sent until encryption is turned on for all
+ * members, or the user agrees to turn it off on this device.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function isEncryptionRefused(client: Client, conversation: Conversation): boolean;
+/**
+ * Whether to offer "Encrypt", in an app that has encryption.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function mayEncrypt(client: Client, conversation: Conversation): boolean;
+/**
+ * Turns encryption on: at once on this device, and for the other members by an update, which leaves a line.
+ * @param {Client} client
+ * @param {{ setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown> }} encryption
+ * @param {Conversation} conversation
+ */
+export function turnOnEncryption(client: Client, encryption: {
+    setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown>;
+}, conversation: Conversation): Promise<void>;
+export function mayRequireEncryption({ features }: Client): boolean;
+import type { Client } from "../index.js";
+import type { Conversation } from "../index.js";

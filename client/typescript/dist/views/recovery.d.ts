@@ -1,0 +1,64 @@
+/**
+ * What the recovery dialog shows; `null` if it has nothing to ask.
+ * @param {RecoveryState} recovery
+ * @param {RecoveryStep} [step]
+ * @returns {RecoveryPage | null}
+ */
+export function recoveryPage(recovery: RecoveryState, step?: RecoveryStep): RecoveryPage | null;
+/**
+ * @template Hint, Text
+ * @typedef {{ hint: Hint, button?: { text: Text, step: RecoveryStep } }} RecoveryAdvice its button opens the recovery dialog
+ */
+/**
+ * What a user must know before signing out.
+ * @param {RecoveryState} recovery
+ * @returns {RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null}
+ */
+export function signOutAdvice(recovery: RecoveryState): RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null;
+/**
+ * The text for an error of the encryption; `undefined` for those that `errorText` explains.
+ * @param {unknown} error
+ */
+export function encryptionErrorOf(error: unknown): "limit_reached" | "removed" | "wrong_recovery_key" | "backupExists" | "mismatch" | undefined;
+/**
+ * its button opens the recovery dialog
+ */
+export type RecoveryAdvice<Hint, Text> = {
+    hint: Hint;
+    button?: {
+        text: Text;
+        step: RecoveryStep;
+    };
+};
+/**
+ * `supplied`: the app supplies the secret. `awaited`: it does, but this device does not use the backup yet. `none`: the user has no
+ * backup. `locked`: they have one, and this device lacks its key. `used`: this device backs up. `unknown`: the server has not been
+ * asked yet.
+ */
+export type RecoveryState = "unknown" | "supplied" | "awaited" | "none" | "locked" | "used";
+/**
+ * `lost`: the user has lost the key. `removed`: they have removed a device. `earlier`: they enter a key that was replaced.
+ */
+export type RecoveryStep = "start" | "lost" | "replace" | "earlier" | "removed";
+export type RecoveryAction = "create" | "replace" | "restore" | "replaceSecret";
+/**
+ * A button. It runs its `action`, and then goes to the step `next`, or else closes the dialog.
+ */
+export type RecoveryChoice = {
+    text: "createKey" | "replaceKey" | "restore" | "lostKey" | "earlierKey" | "replaceSecret" | "notNow" | "back";
+    kind: "primary" | "danger" | "secondary" | "link";
+    action?: RecoveryAction | undefined;
+    next?: RecoveryStep | undefined;
+    /**
+     * after the action
+     */
+    toast?: "restored" | "secretReplaced" | undefined;
+};
+export type RecoveryPage = {
+    hints: ("noBackup" | "backupInUse" | "enterKey" | "replaceHint" | "lostKeyHint" | "lostDevice" | "lostDeviceKey" | "restoreFirst")[];
+    choices: RecoveryChoice[];
+    /**
+     * it has a field for the key
+     */
+    asksForKey?: boolean | undefined;
+};

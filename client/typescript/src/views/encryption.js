@@ -1,0 +1,56 @@
+// Who can turn encryption on, and when the user must be asked to turn it off.
+
+/** @import { Client, Conversation } from "../index.js" */
+
+/**
+ * Whether this device encrypts here, and the server refuses that. No message can be sent until encryption is turned on for all
+ * members, or the user agrees to turn it off on this device.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function isEncryptionRefused(client, conversation) {
+  if (conversation.acceptsCiphertext || conversation.hasStaleSettings || !client.isEncrypted(conversation))
+    return false;
+  return !client
+    .outgoing(conversation)
+    .some(
+      ({ state, data }) => state !== "failed" && typeof data.change === "object" && data.change.settings?.encryption_on,
+    );
+}
+
+/** Whether a new group offers "Require encryption", in an app that has encryption. */
+export const mayRequireEncryption = (/** @type {Client} */ { features }) =>
+  features.createsEncrypted && features.encryption !== "never" && features.encryption !== "required";
+
+/**
+ * Whether to offer "Encrypt", in an app that has encryption.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function mayEncrypt(client, conversation) {
+  const { encryptionPolicy, isActive, isGroup, kind, settings } = conversation;
+  // Encryption is for up to 500 members.
+  if (!isActive || kind === "large_group" || encryptionPolicy === "never" || conversation.hasStaleSettings)
+    return false;
+  if (client.isEncrypted(conversation) && !isEncryptionRefused(client, conversation)) return false;
+  // Anybody who has turned it off on this device can join the others again.
+  return (
+    settings.encryption_on === true || (!settings.locked && (!isGroup || conversation.mayAs(settings.who_changes)))
+  );
+}
+
+/**
+ * Turns encryption on: at once on this device, and for the other members by an update, which leaves a line.
+ * @param {Client} client
+ * @param {{ setEncrypted(conversation: Conversation, isOn: boolean): Promise<unknown> }} encryption
+ * @param {Conversation} conversation
+ */
+export async function turnOnEncryption(client, encryption, conversation) {
+  const { exists, isGroup, settings } = conversation;
+  // A direct conversation that has not begun has no settings. Its first message tells the other user.
+  const updates = client.features.hasEncryptionPolicy && (exists || isGroup) && !settings.encryption_on;
+  await Promise.all([
+    encryption.setEncrypted(conversation, true),
+    updates && client.update(conversation, { settings: { encryption_on: true } }),
+  ]);
+}

@@ -1,0 +1,176 @@
+// This device's keys: whether the server takes them, and whether they are backed up.
+
+import { asError, failure } from "../errors.js";
+import { timeOfUlid } from "../model/ids.js";
+import { withoutControls } from "../text/index.js";
+import { select } from "./view.js";
+
+/** @import { Client } from "../index.js" */
+/** @import { RecoveryAction, RecoveryState } from "./recovery.js" */
+/** @typedef {{ id: string, name: string | null, state: "known" | "gone" | "refused", isVerified: boolean, seenAtMs: number }} ListedDevice */
+/**
+ * Another device of the user. `setUpAtMs` is what the device claims, and is there only if that was well before it was first seen.
+ * @typedef {ListedDevice & { name: string, setUpAtMs?: number }} OtherDevice
+ */
+/**
+ * The calls of `tertulia-web-encryption` that the view needs.
+ * @typedef {{
+ *   hasSuppliedSecret: boolean,
+ *   hasBackup(): Promise<boolean>,
+ *   notInBackup(): Promise<number | null>,
+ *   createBackup(): Promise<string>,
+ *   restoreBackup(recoveryKey: string): Promise<unknown>,
+ *   replaceSuppliedSecret(): Promise<boolean>,
+ *   published(): Promise<unknown>,
+ *   on(name: "backup" | "backupInUse" | "devices" | "removed", listener: () => void): () => void,
+ *   devices: { of(userId: string): Promise<ListedDevice[]>, forget(id: string): Promise<unknown> },
+ * }} KeysEncryption
+ */
+/**
+ * @typedef {object} Keys
+ * @property {RecoveryState} recovery
+ * @property {{ code: string } | null} refusal why this device cannot encrypt, such as `limit_reached`
+ * @property {{ hint: "offerKey" | "offerRestore", button: "setUp" | "restore" } | null} offer for above an encrypted chat. Its
+ *   button opens the recovery dialog
+ */
+/** @typedef {ReturnType<typeof newKeysView>} KeysView */
+
+const DAY_MS = 86_400_000;
+/** @type {Partial<Record<RecoveryState, Keys["offer"]>>} */
+const OFFERS = { none: { hint: "offerKey", button: "setUp" }, locked: { hint: "offerRestore", button: "restore" } };
+
+/** @type {WeakMap<KeysEncryption, KeysView>} */
+const views = new WeakMap();
+
+/**
+ * All screens share one, so that each sees what another has done.
+ * @param {Client} client
+ * @param {KeysEncryption} encryption
+ */
+export function keysView(client, encryption) {
+  const view = views.get(encryption) ?? newKeysView(client, encryption);
+  views.set(encryption, view);
+  return view;
+}
+
+/**
+ * @param {Client} client
+ * @param {KeysEncryption} encryption
+ */
+function newKeysView(client, encryption) {
+  /** @type {Keys} */
+  const keys = { recovery: encryption.hasSuppliedSecret ? "supplied" : "unknown", refusal: null, offer: null };
+  /** @type {(() => void)[]} */
+  let endings = [];
+  let loads = 0;
+  const dismissed = new Set();
+
+  const view = select(
+    client,
+    () => /** @type {Keys} */ ({ ...keys, offer: keys.refusal || dismissed.has(keys.offer?.hint) ? null : keys.offer }),
+    (isWatched) => {
+      if (isWatched && endings.length === 0) watch();
+      if (!isWatched) for (const end of endings.splice(0)) end();
+    },
+  );
+
+  function set(/** @type {Partial<Keys>} */ change) {
+    Object.assign(keys, change);
+    view.refresh();
+  }
+
+  function watch() {
+    // What fails is tried again on the next connection.
+    const load = () => void Promise.all([reload().catch(() => {}), checkDevice()]);
+    endings = [
+      client.on("connection", (state) => state === "online" && load()),
+      encryption.on("backup", load),
+      encryption.on("backupInUse", load),
+      encryption.on("devices", checkDevice),
+      encryption.on("removed", () => set({ refusal: { code: "device_removed" } })),
+    ];
+    load();
+  }
+
+  async function checkDevice() {
+    if (client.state !== "online" || keys.refusal?.code === "device_removed") return;
+    try {
+      await encryption.published();
+      if (keys.refusal?.code !== "device_removed") set({ refusal: null });
+    } catch (error) {
+      const { code = "failed", retryable } = asError(error);
+      if (retryable === false) set({ refusal: { code } });
+    }
+  }
+
+  /** @returns {Promise<RecoveryState>} */
+  async function fetchRecovery() {
+    const isUsed = (await encryption.notInBackup()) !== null;
+    if (encryption.hasSuppliedSecret) return isUsed ? "supplied" : "awaited";
+    if (isUsed) return "used";
+    return (await encryption.hasBackup()) ? "locked" : "none";
+  }
+
+  /** Resolves with the current state of recovery. Rejects if that needs the server, and it cannot be asked. */
+  async function reload() {
+    const turn = ++loads;
+    const recovery = await fetchRecovery();
+    const offer = OFFERS[recovery] ?? null;
+    if (offer && (await client.isDismissed(offer.hint))) dismissed.add(offer.hint);
+    if (turn === loads) set({ recovery, offer });
+    return recovery;
+  }
+
+  /** The offer does not return on this device. */
+  function dismiss() {
+    if (!keys.offer) return;
+    dismissed.add(keys.offer.hint);
+    void client.dismiss(keys.offer.hint);
+    view.refresh();
+  }
+
+  /**
+   * Runs the action of a `RecoveryChoice`. Resolves with the new recovery key if it has made one.
+   * @param {RecoveryAction} action
+   * @param {string} [typedKey]
+   * @returns {Promise<string | undefined>}
+   */
+  async function run(action, typedKey = "") {
+    try {
+      if (action === "create" && (await encryption.hasBackup()))
+        throw failure("backup_exists", "another device has created a backup");
+      if (action === "create" || action === "replace") return await encryption.createBackup();
+      if (action === "restore") await encryption.restoreBackup(typedKey);
+      else if (!(await encryption.replaceSuppliedSecret()))
+        throw failure("failed", "`recoverySecret` returned the same secret, although `replace` was set");
+      return undefined;
+    } finally {
+      await reload().catch(() => {});
+    }
+  }
+
+  /**
+   * The oldest first.
+   * @returns {Promise<OtherDevice[]>}
+   */
+  async function otherDevices() {
+    const listed = (await encryption.devices.of(client.userId)).filter((it) => it.state !== "gone");
+    return listed
+      .sort((a, b) => (a.id < b.id ? -1 : 1))
+      .map((device) => {
+        const setUpAtMs = timeOfUlid(device.id);
+        const isOlder = setUpAtMs < device.seenAtMs - DAY_MS;
+        return { ...device, name: withoutControls(device.name ?? ""), ...(isOlder && { setUpAtMs }) };
+      });
+  }
+
+  /** Resolves with whether to open the recovery dialog at the step `removed`. */
+  async function removeDevice(/** @type {string} */ id) {
+    await encryption.devices.forget(id);
+    // There may be room for this device now.
+    await checkDevice();
+    return (await reload().catch(() => keys.recovery)) !== "none";
+  }
+
+  return { ...view, reload, dismiss, run, otherDevices, removeDevice };
+}

@@ -1,0 +1,118 @@
+// What the screens say and offer about the recovery key. Pure. A text is named by its key in the section `encryption`.
+
+/**
+ * `supplied`: the app supplies the secret. `awaited`: it does, but this device does not use the backup yet. `none`: the user has no
+ * backup. `locked`: they have one, and this device lacks its key. `used`: this device backs up. `unknown`: the server has not been
+ * asked yet.
+ * @typedef {"unknown" | "supplied" | "awaited" | "none" | "locked" | "used"} RecoveryState
+ */
+/**
+ * `lost`: the user has lost the key. `removed`: they have removed a device. `earlier`: they enter a key that was replaced.
+ * @typedef {"start" | "lost" | "replace" | "earlier" | "removed"} RecoveryStep
+ */
+/** @typedef {"create" | "replace" | "restore" | "replaceSecret"} RecoveryAction */
+/**
+ * @typedef {object} RecoveryChoice A button. It runs its `action`, and then goes to the step `next`, or else closes the dialog.
+ * @property {"createKey" | "replaceKey" | "restore" | "lostKey" | "earlierKey" | "replaceSecret" | "notNow" | "back"} text
+ * @property {"primary" | "danger" | "secondary" | "link"} kind
+ * @property {RecoveryAction} [action]
+ * @property {RecoveryStep} [next]
+ * @property {"restored" | "secretReplaced"} [toast] after the action
+ */
+/**
+ * @typedef {object} RecoveryPage
+ * @property {("noBackup" | "backupInUse" | "enterKey" | "replaceHint" | "lostKeyHint" | "lostDevice" | "lostDeviceKey" | "restoreFirst")[]} hints
+ * @property {RecoveryChoice[]} choices
+ * @property {boolean} [asksForKey] it has a field for the key
+ */
+
+/** @type {Record<"create" | "replace" | "restore" | "lost" | "back" | "notNow", RecoveryChoice>} */
+const CHOICES = {
+  create: { text: "createKey", kind: "primary", action: "create" },
+  replace: { text: "replaceKey", kind: "danger", action: "replace" },
+  restore: { text: "restore", kind: "primary", action: "restore", toast: "restored" },
+  lost: { text: "lostKey", kind: "link", next: "lost" },
+  back: { text: "back", kind: "secondary", next: "start" },
+  notNow: { text: "notNow", kind: "secondary" },
+};
+
+/**
+ * What the recovery dialog shows; `null` if it has nothing to ask.
+ * @param {RecoveryState} recovery
+ * @param {RecoveryStep} [step]
+ * @returns {RecoveryPage | null}
+ */
+export function recoveryPage(recovery, step = "start") {
+  const { create, replace, restore, lost, back, notNow } = CHOICES;
+  if (step === "removed") return afterRemoval(recovery);
+  if (recovery === "none") return { hints: ["noBackup"], choices: [create, notNow] };
+  if (recovery === "locked" && step === "lost") return { hints: ["lostKeyHint"], choices: [replace, back] };
+  if (recovery === "locked") return { hints: ["enterKey"], asksForKey: true, choices: [restore, lost] };
+  if (recovery !== "used") return null;
+  if (step === "earlier") return { hints: ["enterKey"], asksForKey: true, choices: [restore, back] };
+  if (step !== "start") return { hints: ["replaceHint"], choices: [replace, back] };
+  return {
+    hints: ["backupInUse"],
+    choices: [
+      { text: "replaceKey", kind: "link", next: "replace" },
+      { text: "earlierKey", kind: "link", next: "earlier" },
+    ],
+  };
+}
+
+/**
+ * A removed device may have had the secret.
+ * @param {RecoveryState} recovery
+ * @returns {RecoveryPage | null}
+ */
+function afterRemoval(recovery) {
+  const { replace, restore, lost, notNow } = CHOICES;
+  switch (recovery) {
+    case "supplied":
+    case "awaited":
+      return {
+        hints: ["lostDevice"],
+        choices: [{ text: "replaceSecret", kind: "primary", action: "replaceSecret", toast: "secretReplaced" }, notNow],
+      };
+    case "used":
+      return { hints: ["lostDevice", "lostDeviceKey"], choices: [{ ...replace, kind: "primary" }, notNow] };
+    // A replacement without the old key would drop the keys that wait for the recovery device.
+    case "locked":
+      return {
+        hints: ["lostDevice", "lostDeviceKey", "restoreFirst"],
+        asksForKey: true,
+        choices: [{ ...restore, next: "removed" }, lost, notNow],
+      };
+    default:
+      return null;
+  }
+}
+
+/**
+ * @template Hint, Text
+ * @typedef {{ hint: Hint, button?: { text: Text, step: RecoveryStep } }} RecoveryAdvice its button opens the recovery dialog
+ */
+
+/**
+ * What a user must know before signing out.
+ * @param {RecoveryState} recovery
+ * @returns {RecoveryAdvice<"signOutHint" | "signOutLocked" | "signOutKey" | "signOutAwaited", "createKey" | "enterRecoveryKey" | "lostKey"> | null}
+ */
+export function signOutAdvice(recovery) {
+  if (recovery === "none") return { hint: "signOutHint", button: { text: "createKey", step: "start" } };
+  if (recovery === "locked") return { hint: "signOutLocked", button: { text: "enterRecoveryKey", step: "start" } };
+  if (recovery === "used") return { hint: "signOutKey", button: { text: "lostKey", step: "lost" } };
+  if (recovery === "awaited") return { hint: "signOutAwaited" };
+  return recovery === "unknown" ? { hint: "signOutHint" } : null;
+}
+
+/**
+ * The text for an error of the encryption; `undefined` for those that `errorText` explains.
+ * @param {unknown} error
+ */
+export function encryptionErrorOf(error) {
+  const { code } = /** @type {{ code?: string }} */ (error ?? {});
+  if (code === "device_removed" || code === "keys_lost") return /** @type {const} */ ("removed");
+  if (code === "backup_exists") return /** @type {const} */ ("backupExists");
+  return /** @type {const} */ (["wrong_recovery_key", "mismatch", "limit_reached"]).find((it) => it === code);
+}

@@ -1,0 +1,100 @@
+// The policy for encryption: what is offered, what is shown, and what a client without encryption may send.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { conversationView, lineText, turnOnEncryption } from "../src/views/index.js";
+import { DIRECT, stage } from "./support/app.mjs";
+import { ANA, CONVERSATION as GROUP, ME, row } from "./support/events.mjs";
+import { until } from "./support/server.mjs";
+
+const SEALED = { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "a" };
+
+/** A stand-in for an encryption, with one switch for all conversations. */
+function fakeEncryption() {
+  const it = {
+    isOn: false,
+    setEncrypted: async (_conversation, isOn) => void (it.isOn = isOn),
+    attach: () => ({
+      writing: (_c, _type, data) => data,
+      sending: async (_item, data) => data,
+      mayStream: () => !it.isOn,
+      touched() {},
+      reveal() {},
+    }),
+  };
+  return it;
+}
+
+async function group(t, policy) {
+  const { connect, open, setRows } = await stage(t, { level: 18, encryption: policy });
+  setRows(row({ conversation_id: GROUP, kind: "group", name: "Team" }));
+  const encryption = fakeEncryption();
+  const client = await connect(await open({ encryption }));
+  await until("the row", () => client.conversation(GROUP));
+  await client.stop();
+  const conversation = client.conversation(GROUP);
+  const offers = (role, settings) => {
+    Object.assign(conversation, { role, settings: { ...conversation.settings, ...settings } });
+    const { mayEncrypt, isEncryptionRefused } = conversationView(client, GROUP).getSnapshot();
+    return { mayEncrypt, isEncryptionRefused };
+  };
+  return { client, conversation, encryption, offers };
+}
+
+test("Encrypt is offered to those who may change the settings, where the policy allows it", async (t) => {
+  const { offers } = await group(t, "allowed");
+  assert.equal(offers("member").mayEncrypt, false);
+  assert.equal(offers("admin").mayEncrypt, true);
+  assert.equal(offers("member", { who_changes: "member" }).mayEncrypt, true);
+  assert.equal(offers("owner", { locked: true }).mayEncrypt, false);
+  assert.equal(offers("owner", { locked: false, encryption: "never" }).mayEncrypt, false);
+});
+
+test("turning it on updates the settings, and a later `never` needs the user's consent", async (t) => {
+  const { client, conversation, encryption, offers } = await group(t, "allowed");
+  await turnOnEncryption(client, encryption, conversation);
+  const [update] = client.outgoing(conversation);
+  assert.deepEqual(update.data.change, { settings: { encryption_on: true } });
+  assert.deepEqual(offers("admin"), { mayEncrypt: false, isEncryptionRefused: false });
+  client.discard(update);
+  assert.deepEqual(offers("admin", { encryption: "never" }), { mayEncrypt: false, isEncryptionRefused: true });
+  await encryption.setEncrypted(conversation, false);
+  assert.equal(offers("admin").isEncryptionRefused, false);
+});
+
+async function direct(t, policy, ...events) {
+  const { connect, open, server } = await stage(t, { level: 18, encryption: policy });
+  const log = server.conversation(DIRECT, [ME, ANA]);
+  for (const [sender, fields] of events) server.commit(log, sender, fields);
+  const client = await connect(await open());
+  const conversation = client.direct(ANA);
+  client.show(conversation);
+  await until("the events", () => conversation.log.lastSeq === events.length);
+  await client.request("ping");
+  return { client, conversation };
+}
+
+test("a line says who turned it on", async (t) => {
+  const update = { kind: "updated", changed: ["encryption_on"], settings: { seq: 2, encryption_on: true } };
+  const { client, conversation } = await direct(t, undefined, [ANA, { content: "one" }], [ME, update]);
+  const words = { encryptionOn: (who) => `on by ${who}`, timerOff: () => "" };
+  assert.equal(lineText(client, words, client.timeline(conversation).at(-1)), "on by null");
+  assert.equal(client.needsEncryption(conversation), true);
+});
+
+test("`never` undoes another member's ciphertext, and not the user's own", async (t) => {
+  const needs = async (policy, sender) => {
+    const { client, conversation } = await direct(t, policy, [sender, SEALED]);
+    return client.needsEncryption(conversation);
+  };
+  assert.deepEqual(
+    [await needs(undefined, ANA), await needs("never", ANA), await needs("never", ME)],
+    [true, false, true],
+  );
+});
+
+test("a client without encryption sends nothing in a cluster that requires it", async (t) => {
+  const { client, conversation } = await direct(t, "required", [ANA, { content: "one" }]);
+  await assert.rejects(client.send(conversation, "secret"), { code: "encrypted" });
+});

@@ -1,0 +1,118 @@
+// What the screens offer about the recovery key and the user's devices.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { newUlid } from "../src/index.js";
+import english from "../src/texts/en.json" with { type: "json" };
+import { encryptionErrorOf, keysView, recoveryPage, signOutAdvice } from "../src/views/index.js";
+import { stage } from "./support/app.mjs";
+import { FakeEncryption, RECOVERY_KEY, refused } from "./support/encryption.mjs";
+import { until } from "./support/server.mjs";
+
+const STATES = ["unknown", "supplied", "awaited", "none", "locked", "used"];
+const STEPS = ["start", "lost", "replace", "earlier", "removed"];
+const actionsOf = (...where) => recoveryPage(...where)?.choices.flatMap((it) => it.action ?? []);
+
+async function device(t, fields, it = undefined) {
+  it ??= await stage(t);
+  const encryption = new FakeEncryption(fields);
+  const client = await it.connect(await it.open({ encryption }));
+  const keys = keysView(client, encryption);
+  t.after(keys.subscribe(() => {}));
+  await until("the state", () => keys.getSnapshot().recovery !== "unknown");
+  return { it, client, encryption, keys };
+}
+
+test("every page and every advice has its texts", () => {
+  const pages = STATES.flatMap((state) => STEPS.flatMap((step) => recoveryPage(state, step) ?? []));
+  const names = [
+    ...pages.flatMap(({ hints, choices }) => [...hints, ...choices.flatMap((it) => [it.text, it.toast])]),
+    ...STATES.map(signOutAdvice).flatMap((it) => [it?.hint, it?.button?.text]),
+  ];
+  assert.deepEqual(
+    names.filter((it) => it && !english.encryption[it]),
+    [],
+  );
+});
+
+test("with a supplied secret nothing is asked, except after a device was removed", async (t) => {
+  const { keys, encryption } = await device(t, { hasSuppliedSecret: true });
+  assert.deepEqual([keys.getSnapshot().offer, signOutAdvice("supplied")], [null, null]);
+  assert.deepEqual(
+    STEPS.map((step) => actionsOf("supplied", step)),
+    [undefined, undefined, undefined, undefined, ["replaceSecret"]],
+  );
+  assert.equal(await keys.removeDevice("lost"), true);
+  await keys.run("replaceSecret");
+  assert.deepEqual(encryption.calls, ["replaceSuppliedSecret"]);
+  encryption.replaceSuppliedSecret = async () => false;
+  await assert.rejects(keys.run("replaceSecret"), /the same secret/);
+});
+
+test("until a supplied secret has worked, a sign-out warns", async (t) => {
+  const { keys, encryption } = await device(t, { hasSuppliedSecret: true });
+  assert.deepEqual(signOutAdvice(await keys.reload()), { hint: "signOutAwaited" });
+  encryption.key = encryption.backup = "supplied";
+  encryption.emit("backupInUse");
+  await until("the backup", () => keys.getSnapshot().recovery === "supplied");
+});
+
+test("a first device offers a key, says nothing of other devices, and remembers a dismissal", async (t) => {
+  const { it, client, keys } = await device(t);
+  assert.deepEqual(keys.getSnapshot().offer, { hint: "offerKey", button: "setUp" });
+  const hints = STEPS.flatMap((step) => recoveryPage("none", step)?.hints ?? []);
+  assert.doesNotMatch(hints.map((name) => english.encryption[name]).join(), /other devices/);
+  assert.equal(await keys.removeDevice("other"), false);
+  keys.dismiss();
+  assert.equal(keys.getSnapshot().offer, null);
+  await client.stop();
+
+  const { keys: later } = await device(t, {}, it);
+  assert.deepEqual([later.getSnapshot().offer, signOutAdvice("none").button.text], [null, "createKey"]);
+  assert.equal(await later.run("create"), "CCCC-DDDD");
+  assert.equal(later.getSnapshot().recovery, "used");
+});
+
+test("a first key does not replace the one that another device has made meanwhile", async (t) => {
+  const { keys, encryption } = await device(t);
+  encryption.backup = RECOVERY_KEY;
+  assert.equal(await keys.run("create").catch(encryptionErrorOf), "backupExists");
+  assert.deepEqual([encryption.calls, keys.getSnapshot().offer.hint], [[], "offerRestore"]);
+});
+
+test("a new device restores, and offers that again when another device replaces the key", async (t) => {
+  const { keys, encryption } = await device(t, { backup: RECOVERY_KEY });
+  assert.equal(await keys.run("restore", "wrong").catch(encryptionErrorOf), "wrong_recovery_key");
+  await keys.run("restore", RECOVERY_KEY);
+  assert.deepEqual(keys.getSnapshot(), { recovery: "used", refusal: null, offer: null });
+  encryption.backup = "another";
+  encryption.emit("backup");
+  await until("the offer", () => keys.getSnapshot().offer?.hint === "offerRestore");
+});
+
+test("a device without the key replaces it only after the user has said that it is lost", () => {
+  assert.deepEqual(
+    STEPS.map((step) => actionsOf("locked", step)),
+    [["restore"], ["replace"], ["restore"], ["restore"], ["restore"]],
+  );
+  assert.deepEqual(actionsOf("used", "removed"), ["replace"]);
+});
+
+test("at the limit of devices the cause is named, until one is removed", async (t) => {
+  const listed = (name, atMs, state = "known") => ({ id: newUlid(atMs), name, state, seenAtMs: Date.now() });
+  const otherDevices = [listed("new", Date.now()), listed("gone", 2, "gone"), listed("o\u202eld", 1_000)];
+  const { keys } = await device(t, { refusal: refused("limit_reached"), otherDevices });
+  await until("the refusal", () => encryptionErrorOf(keys.getSnapshot().refusal) === "limit_reached");
+  assert.equal(keys.getSnapshot().offer, null);
+  const devices = await keys.otherDevices();
+  assert.deepEqual(
+    devices.map((it) => [it.name, it.setUpAtMs]),
+    [
+      ["old", 1_000],
+      ["new", undefined],
+    ],
+  );
+  await keys.removeDevice(devices[0].id);
+  assert.equal(keys.getSnapshot().refusal, null);
+});

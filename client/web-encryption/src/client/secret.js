@@ -1,0 +1,136 @@
+// Sets up, restores and replaces the backup with a secret that the app supplies, so that the user is asked nothing.
+//
+// A backup is replaced only by whoever can open it. A previous secret is used to read, and never to write.
+
+import { SECRET_BYTES, entryKeyOf, readHeader } from "../crypto/recovery.js";
+import { codeOf, refused } from "../errors.js";
+import { backupOf } from "../rules/inbound.js";
+
+/** @typedef {import("../crypto/bytes.js").Bytes} Bytes */
+/**
+ * Returns the user's secret: 32 random bytes, the same on each device. After a replacement it returns a list, the newest first.
+ * With `replace`, it makes a new secret and stores it before it returns.
+ * @typedef {(request: { replace: boolean }) => Uint8Array | Uint8Array[] | Promise<Uint8Array | Uint8Array[]>} RecoverySecret
+ */
+
+/** Long enough for a user to confirm a passkey. */
+const TIMEOUT_MS = 60_000;
+const AGAIN_FIRST_MS = 5_000;
+const AGAIN_MOST_MS = 10 * 60_000;
+
+export class SuppliedSecret {
+  #parts;
+  #supply;
+  /** The app is being asked, or was asked a moment ago. */
+  #isBusy = false;
+  #isStopped = false;
+  #attempts = 0;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  /** Of the newest question to the app. @type {ReturnType<typeof setTimeout> | undefined} */
+  #timeout;
+  /** Resolves once the attempt in progress has ended. @type {Promise<unknown>} */
+  attempt = Promise.resolve();
+
+  /**
+   * @param {import("./parts.js").SharedParts & { backups: import("./backups.js").Backups,
+   *   recovery: import("./recovery.js").Recovery, done: () => void }} parts
+   * @param {RecoverySecret} supply
+   */
+  constructor(parts, supply) {
+    this.#parts = parts;
+    this.#supply = supply;
+  }
+
+  /** Asks the app for the secret if this device has no backup in use. It does not wait: the app may be asking its user. */
+  async ensure() {
+    if (this.#isBusy || (await this.#parts.vault.transact(backupOf))) return;
+    this.#isBusy = true;
+    this.attempt = this.#apply({ replace: false, trustsOwnKey: false })
+      .catch((error) => this.#isStopped || this.#parts.notices.failed(error))
+      .then(() => this.#pause());
+  }
+
+  /** Also after a success, so that a server which keeps losing the backup causes no stream of questions. */
+  #pause() {
+    if (this.#isStopped) return;
+    const resume = () => {
+      this.#isBusy = false;
+      this.#parts.done();
+    };
+    this.#timer = setTimeout(resume, Math.min(AGAIN_MOST_MS, AGAIN_FIRST_MS * 2 ** this.#attempts++));
+  }
+
+  stop() {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+    clearTimeout(this.#timeout);
+  }
+
+  /** Resolves with whether the app has given a new secret. */
+  async replace() {
+    // A replacement that was interrupted is finished first. Without a connection this fails before the app makes another secret.
+    const wasPending = await this.#apply({ replace: false, trustsOwnKey: true });
+    return (await this.#apply({ replace: true, trustsOwnKey: true })) || wasPending;
+  }
+
+  /**
+   * Resolves with whether it has started a new backup.
+   * @param {{ replace: boolean, trustsOwnKey: boolean }} request with `trustsOwnKey`, the key of the backup in use is enough to replace it
+   */
+  async #apply(request) {
+    const secrets = [await this.#ask(request.replace)].flat();
+    if (secrets.length === 0 || !secrets.every((it) => it instanceof Uint8Array && it.length === SECRET_BYTES))
+      throw new TypeError(`recoverySecret must return ${SECRET_BYTES} random bytes as a Uint8Array, or a list of such`);
+    const use = () =>
+      this.#use(
+        secrets.map((it) => Uint8Array.from(it)),
+        request,
+      );
+    // Another device was first.
+    const isNew = await use().catch((error) => (codeOf(error) === "conflict" ? use() : Promise.reject(error)));
+    this.#parts.done();
+    return isNew;
+  }
+
+  async #ask(/** @type {boolean} */ replace) {
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let timer;
+    /** @type {Promise<never>} */
+    const late = new Promise((_, reject) => {
+      const fail = () => reject(new Error(`recoverySecret has not answered within ${TIMEOUT_MS / 1000} s`));
+      timer = this.#timeout = setTimeout(fail, TIMEOUT_MS);
+    });
+    try {
+      return await Promise.race([this.#supply({ replace }), late]);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /**
+   * @param {Bytes[]} secrets
+   * @param {{ trustsOwnKey: boolean }} request
+   */
+  async #use([current, ...previous], { trustsOwnKey }) {
+    const { backups, recovery, server } = this.#parts;
+    const inUse = await backups.inUse();
+    const body = inUse?.body ?? (await server.backup());
+    if (body === null) return recovery.replace(current, { body, entryKey: null }).then(() => true);
+    const header = readHeader(body);
+    if (!header) throw refused("too_new", "the backup cannot be read");
+    const keyOf = async (/** @type {Bytes} */ secret) =>
+      entryKeyOf(header, secret).then((it) => (it?.backup === header.salt ? it : null));
+    let entryKey = await keyOf(current);
+    if (entryKey && backups.broken !== header.salt) {
+      if (!inUse) await recovery.restore(current);
+      return false;
+    }
+    for (const secret of previous) entryKey ??= await keyOf(secret);
+    entryKey ??= trustsOwnKey ? (inUse?.entryKey ?? null) : null;
+    if (!entryKey) throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
+    await recovery.replace(current, { body, entryKey });
+    if (!inUse) await recovery.restore(current);
+    return true;
+  }
+}

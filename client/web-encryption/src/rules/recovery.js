@@ -1,0 +1,73 @@
+// The user's recovery device, whose keys follow from the backup's key (ADR 61).
+//
+// Approvals and removals name it by its identity key. Nobody can sign with that, so no chain of approvals leads on from it.
+
+import { recoveryDeviceId, recoveryKeys } from "../crypto/recovery.js";
+import { entryKeyInUse, offerAll } from "./backup.js";
+import { backupOf } from "./inbound.js";
+import { contactOf } from "./records.js";
+import { approvedBy, isRemoved, signStatement } from "./statements.js";
+
+/** @typedef {import("./records.js").Transaction} Transaction */
+/** A backup as the server has it, with its key. @typedef {{ body: string, entryKey: import("../crypto/recovery.js").EntryKey }} OpenBackup */
+
+/**
+ * @param {Transaction} tx
+ * @param {OpenBackup} backup
+ */
+export async function recoveryAccount(tx, { body, entryKey }) {
+  const account = await tx.vodozemac.call("accountFrom", await recoveryKeys(entryKey));
+  return { ...account, address: { user: tx.me.user, device: await recoveryDeviceId(body) } };
+}
+
+/**
+ * @param {Transaction} tx
+ * @param {import("../crypto/recovery.js").EntryKey} entryKey
+ */
+const identityKeyOf = async (tx, entryKey) =>
+  (await tx.vodozemac.call("accountFrom", await recoveryKeys(entryKey))).identityKey;
+
+/** The identity key of the recovery device of the backup in use, if there is one. */
+async function ownRecoveryKey(/** @type {Transaction} */ tx) {
+  const backup = await backupOf(tx);
+  const entryKey = backup && !backup.identityKey && (await entryKeyInUse(tx));
+  if (entryKey) backup.identityKey = await identityKeyOf(tx, entryKey);
+  return backup?.identityKey;
+}
+
+/** Whether a device has signed the removal of that recovery device. The backup's secret is no longer to be used then. */
+export async function isRecoveryRemoved(/** @type {Transaction} */ tx) {
+  const key = await ownRecoveryKey(tx);
+  return key !== undefined && isRemoved(await contactOf(tx, tx.me.user), key);
+}
+
+/** Whether the server lists another recovery device of this user than that one: it lies, or the backup was replaced. */
+export async function listsOtherRecovery(/** @type {Transaction} */ tx) {
+  const { recovery } = await contactOf(tx, tx.me.user);
+  return recovery !== undefined && recovery.identityKey !== ((await ownRecoveryKey(tx)) ?? recovery.identityKey);
+}
+
+/**
+ * Approves the recovery device, once.
+ * @param {Transaction} tx
+ * @param {{ identityKey: string }} account
+ */
+export async function approveRecovery(tx, { identityKey }) {
+  const own = await contactOf(tx, tx.me.user);
+  if (approvedBy(own, tx.identity.signingKey).includes(identityKey)) return;
+  await signStatement(tx, identityKey);
+  await offerAll(tx);
+  own.isStale = true;
+}
+
+/**
+ * Signs the removal of the recovery device of a backup that was replaced, so that it holds even if the server lists it on.
+ * @param {Transaction} tx
+ * @param {import("../crypto/recovery.js").EntryKey | null} entryKey without it, the one that the server has listed is removed
+ */
+export async function removeRecovery(tx, entryKey) {
+  const { devices, recovery } = await contactOf(tx, tx.me.user);
+  const key = entryKey ? await identityKeyOf(tx, entryKey) : recovery?.identityKey;
+  // The server could list a device's signing key as one.
+  if (key && ![tx.identity, ...devices].some((it) => it.signingKey === key)) await signStatement(tx, key, []);
+}

@@ -1,0 +1,286 @@
+// Recovery devices, and a secret that the app supplies.
+
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+
+import { Stage, clock, eventually, verify } from "./support/stage.mjs";
+
+const open = (t) => Stage.open(t, { level: 18 });
+const reads = (app, event, text) =>
+  eventually(`${app.user} to read ${text}`, async () => (await app.read(event)) === text);
+const usesBackup = (app) => eventually("the backup", async () => (await app.encryption.notInBackup()) === 0);
+const lettersTo = (stage, { id }) => stage.letters.filter((it) => it.device_id === id).length;
+const failure = (app) => eventually("an error", () => app.told.find(([name]) => name === "error")?.[1]);
+
+test("a letter to the recovery device is erased only once the backup has its session", async (t) => {
+  const stage = await open(t);
+  const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
+  const key = await broken.encryption.createBackup();
+  await broken.close();
+  const message = await ana.say(broken, "to a broken phone");
+  await ana.close();
+
+  stage.refuse = (route) => route === "POST keys/backup/entries";
+  const second = await stage.app("bea");
+  assert.equal(await second.encryption.restoreBackup(key), 1);
+  await failure(second);
+  await second.close();
+  assert.equal(stage.recoveryOf("bea").queue.length, 1);
+
+  stage.refuse = () => false;
+  await (await stage.app("bea")).encryption.restoreBackup(key);
+  await eventually("the acknowledgement", () => stage.recoveryOf("bea").queue.length === 0);
+  const last = await stage.app("bea");
+  await last.encryption.restoreBackup(key);
+  assert.equal(await last.read(message), "to a broken phone");
+});
+
+test("a verified contact's recovery device needs an approval, and what it restores is not verified", async (t) => {
+  const stage = await open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  await verify(ana, bea);
+  await verify(bea, ana);
+  const number = await ana.devices.safetyNumber("bea");
+  const isWithheld = (stage.isWithheld = (letter) => letter.device_id === ana.id || letter.device_id === bea.id);
+  await bea.encryption.createBackup();
+  await eventually("the approval", () => stage.letters.filter(isWithheld).length > 0);
+  await ana.say(bea, "not yet");
+  assert.equal(lettersTo(stage, stage.recoveryOf("bea")), 0);
+
+  for (const letter of stage.letters.filter((it) => it.device_id === ana.id)) stage.deliver(letter);
+  const approved = await eventually("a key for it", async () => {
+    const event = await ana.say(bea, "approved");
+    return lettersTo(stage, stage.recoveryOf("bea")) > 0 && event;
+  });
+  assert.deepEqual(
+    [await ana.devices.safetyNumber("bea"), await ana.devices.verification("bea")],
+    [number, "verified"],
+  );
+  assert.deepEqual(await ana.devices.withNewDevices(["bea"]), []);
+  await reads(bea, approved, "approved");
+  assert.equal((await bea.encryption.authorship(approved)).isVerified, false);
+  for (const letter of stage.letters.filter((it) => it.device_id === bea.id)) stage.deliver(letter);
+  await eventually("the key from its owner", async () => (await bea.encryption.authorship(approved)).isVerified);
+});
+
+test("a recovery device that nobody has approved is a new device of an unverified contact", async (t) => {
+  const [stage, pass] = [await open(t), clock(t)];
+  const [ana, bea, planted] = [await stage.app("ana"), await stage.app("bea"), await stage.app("bea")];
+  stage.devices.get(planted.id).isListed = false;
+  await ana.say(bea, "first");
+  pass(1_000);
+  await planted.encryption.createBackup();
+  await ana.say(bea, "second");
+  assert.deepEqual(await ana.devices.withNewDevices(["bea"]), ["bea"]);
+});
+
+test("a session that a sender of 0.4.0 gave only to another device is found in the backup", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, laptop] = [await stage.app("ana"), await stage.app("bea")];
+  const key = await laptop.encryption.createBackup();
+  await laptop.close();
+  const message = await ana.say(laptop, "while it was closed");
+  await ana.close();
+  const phone = await stage.app("bea");
+  await phone.encryption.restoreBackup(key);
+  // It opens no conversation.
+  await stage.app("bea", { profile: laptop.profile });
+  await eventually("the entry", () => stage.backups.get("bea").entries.size === 1);
+  await reads(phone, message, "while it was closed");
+});
+
+test("with a supplied secret two first devices make one backup, and a new phone reads everything", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  const { promise: isKnown, resolve } = withResolvers();
+  const recoverySecret = () => isKnown.then(() => secret);
+  const first = [await stage.app("bea", { recoverySecret }), await stage.app("bea", { recoverySecret })];
+  resolve();
+  await Promise.all(first.map(usesBackup));
+  assert.deepEqual(JSON.parse(stage.backups.get("bea").body).replaced, []);
+  assert.ok(first.every((app) => !app.wasTold("backup", "replaced")));
+  await eventually("the recovery device", () => stage.recoveryOf("bea"));
+  await Promise.all(first.map((app) => app.close()));
+
+  const ana = await stage.app("ana");
+  const message = await ana.say(first[0], "to a lost phone");
+  await ana.close();
+  await reads(await stage.app("bea", { recoverySecret }), message, "to a lost phone");
+});
+
+test("a function that fails, or returns anything but the secret, changes nothing", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  await usesBackup(await stage.app("bea", { recoverySecret: () => secret }));
+  const { body } = stage.backups.get("bea");
+  const wrong = [
+    [() => Promise.reject(new Error("the back end is down")), /back end is down/],
+    [() => randomBytes(32), /another backup/],
+    [() => "a password of 32 characters.....", /32 random bytes/],
+    [() => [], /32 random bytes/],
+  ];
+  for (const [recoverySecret, reason] of wrong) {
+    const app = await stage.app("bea", { recoverySecret });
+    assert.match((await failure(app)).message, reason);
+    await assert.rejects(app.encryption.replaceSuppliedSecret(), reason);
+    assert.deepEqual([stage.backups.get("bea").body, await app.encryption.notInBackup()], [body, null]);
+  }
+});
+
+test("a function that never answers is reported, and asked again", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  const { setTimeout: later } = globalThis;
+  t.mock.method(globalThis, "setTimeout", (run, ms, ...rest) =>
+    later(run, [60_000, 5_000].includes(ms) ? 200 : ms, ...rest),
+  );
+  const answers = [new Promise(() => {})];
+  const app = await stage.app("bea", { recoverySecret: () => answers.pop() ?? secret });
+  assert.match((await failure(app)).message, /has not answered/);
+  await usesBackup(app);
+});
+
+test("a backup counts as complete only with its recovery device", async (t) => {
+  const stage = await open(t);
+  const app = await stage.app("bea");
+  const seen = [];
+  stage.refuse = (route) => {
+    // After the header is stored, and before the recovery device is.
+    if (route === "GET keys/backup" && stage.backups.has("bea"))
+      seen.push(app.encryption.notInBackup().then(() => Boolean(stage.recoveryOf("bea"))));
+    return false;
+  };
+  await app.encryption.createBackup();
+  assert.equal(await seen[0], true);
+});
+
+test("after a lost secret, a new backup takes the app's new one", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  await usesBackup(await stage.app("bea", { recoverySecret: () => randomBytes(32) }));
+  const app = await stage.app("bea", { recoverySecret: () => secret });
+  await failure(app);
+  await app.encryption.createBackup();
+  await app.encryption.replaceSuppliedSecret();
+  await usesBackup(await stage.app("bea", { recoverySecret: () => secret }));
+});
+
+test("a new device takes its user's last keys before it removes the old one", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  const [ana, old] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => secret })];
+  await usesBackup(old);
+  stage.refuse = (route) => route === "POST keys/backup/entries";
+  const message = await old.say(ana, "last words");
+  await old.close();
+  stage.refuse = () => false;
+  const { promise: isKnown, resolve } = withResolvers();
+  const phone = await stage.app("bea", { recoverySecret: () => isKnown.then(() => secret) });
+  setTimeout(resolve, 300);
+  await phone.devices.forget(old.id);
+  await reads(phone, message, "last words");
+});
+
+for (const timer of [undefined, { after_s: 600, from: "reading" }]) {
+  test(`a message that waits for the backup is not read, ${timer ? "with" : "without"} a timer`, async (t) => {
+    const stage = await open(t);
+    const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
+    const key = await broken.encryption.createBackup();
+    await broken.close();
+    const locked = await ana.say(broken, "to a broken phone");
+    Object.assign(stage.direct(ana, broken).events.at(-1), timer && { timer });
+    const phone = await stage.app("bea");
+    const chat = phone.with(ana);
+    phone.client.show(chat);
+    /** As a screen does, which marks again after each change. */
+    async function unreadAfter(event) {
+      await eventually("the message", () => chat.log.find(event.id));
+      for (let turn = 0; turn < 5; turn++) {
+        phone.client.markRead();
+        // These end after what the mark has asked of the storage and of the server.
+        await Promise.all([phone.read(locked), phone.read(event), phone.encryption.notInBackup()]);
+        await phone.encryption.hasBackup();
+      }
+      return chat.unread;
+    }
+    assert.equal(await unreadAfter(locked), 1);
+    const later = await ana.say(phone, "to the new one");
+    assert.equal(await unreadAfter(later), timer ? 2 : 0);
+    await phone.encryption.restoreBackup(key);
+    assert.equal(await unreadAfter(later), 0);
+  });
+}
+
+test("without a backup, one call marks a message as read that will never be readable", async (t) => {
+  const stage = await open(t);
+  const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
+  await broken.close();
+  const lost = await ana.say(broken, "to a broken phone");
+  const phone = await stage.app("bea");
+  const chat = phone.with(ana);
+  phone.client.show(chat);
+  await eventually("the message", () => chat.log.find(lost.id) && chat.unread === 1);
+  phone.client.markRead();
+  await eventually("the mark", () => chat.unread === 0);
+});
+
+test("a new secret keeps the messages, and the old one gets nothing more", async (t) => {
+  const [stage, secrets] = [await open(t), [randomBytes(32)]];
+  const recoverySecret = ofTheGuide(async (_, { method }) => {
+    if (method === "POST") secrets.unshift(randomBytes(32));
+    return Response.json(secrets.map((it) => it.toString("base64")));
+  });
+  const [ana, phone] = [await stage.app("ana"), await stage.app("bea", { recoverySecret })];
+  const old = await eventually("the recovery device", () => stage.recoveryOf("bea"));
+  const before = await ana.say(phone, "before");
+  assert.equal(await phone.encryption.replaceSuppliedSecret(), true);
+  // The server lists the old one in place of the new one.
+  Object.assign(stage.recoveryOf("bea"), { isListed: false });
+  old.isListed = true;
+  await reads(ana, await phone.say(ana, "with the removal"), "with the removal");
+  const given = lettersTo(stage, old);
+  await ana.say(phone, "after");
+  assert.equal(lettersTo(stage, old), given);
+  await reads(await stage.app("bea", { recoverySecret: () => secrets[0] }), before, "before");
+});
+
+test("a new device finishes a replacement that was interrupted, and never writes under the previous secret", async (t) => {
+  const [stage, previous] = [await open(t), randomBytes(32)];
+  const [ana, lost] = [await stage.app("ana"), await stage.app("bea", { recoverySecret: () => previous })];
+  await eventually("the recovery device", () => stage.recoveryOf("bea"));
+  await lost.close();
+  const message = await ana.say(lost, "in the old queue");
+  const secrets = [randomBytes(32), previous];
+
+  stage.refuse = (route) => route === "PUT keys/backup";
+  const refused = await stage.app("bea", { recoverySecret: () => secrets });
+  await failure(refused);
+  assert.deepEqual([await refused.encryption.notInBackup(), stage.backups.get("bea").entries.size], [null, 0]);
+  await refused.close();
+
+  stage.refuse = () => false;
+  await usesBackup(await stage.app("bea", { recoverySecret: () => secrets }));
+  await reads(await stage.app("bea", { recoverySecret: () => secrets[0] }), message, "in the old queue");
+});
+
+test("a backup whose recovery device has somebody else's keys is given up, or with a supplied secret replaced", async (t) => {
+  const [stage, secret] = [await open(t), randomBytes(32)];
+  const first = await stage.app("bea", { recoverySecret: () => secret });
+  const taken = await eventually("the recovery device", () => stage.recoveryOf("bea"));
+  await first.close();
+  taken.keys.identity_key = "of a thief";
+  const typed = await stage.app("bea", { profile: first.profile.copy() });
+  await eventually("the notice", () => typed.wasTold("backup", "replaced"));
+  await typed.close();
+  await stage.app("bea", { profile: first.profile, recoverySecret: () => secret });
+  await eventually("a new one", () => ![undefined, taken].includes(stage.recoveryOf("bea")));
+});
+
+/** The function that docs/build/encryption.md shows, with this back end. */
+function ofTheGuide(fetch) {
+  const guide = readFileSync(new URL("../../../docs/build/encryption.md", import.meta.url), "utf8");
+  const [, code] = /```js\n(const recoverySecret[^`]+)```/.exec(guide);
+  return new Function("fetch", `${code}; return recoverySecret;`)(fetch);
+}
+
+function withResolvers() {
+  let resolve;
+  return { promise: new Promise((it) => (resolve = it)), resolve };
+}

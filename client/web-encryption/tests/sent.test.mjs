@@ -1,0 +1,129 @@
+// What "sent" promises, and who is shown to the sender if it does not hold.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { Stage, clock, eventually, verify } from "./support/stage.mjs";
+
+const isShown = (app, event, users) =>
+  eventually(`${users} to be shown`, () => app.encryption.unreadableBy(event).join() === users.join());
+
+test("a message waits until the server has taken or refused its keys", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  const results = (status) => (route, answer) =>
+    route === "POST keys/messages" ? { results: answer.results.map(({ id }) => ({ id, status })) } : undefined;
+  const lies = [
+    (route, answer) => (route === "POST keys/claim" ? { keys: [], unavailable: answer.keys } : undefined),
+    results("unavailable"),
+  ];
+  stage.lie = lies[0];
+  const sent = ana.say(bea, "held up");
+  for (const [place, reason] of [
+    "the keys of some devices are not available",
+    "the server has not taken the message's keys yet",
+  ].entries()) {
+    stage.lie = lies[place];
+    await eventually(reason, () => ana.wasTold("waiting", reason));
+    assert.deepEqual(stage.direct(ana, bea).events, []);
+  }
+  stage.lie = results("limit_reached");
+  await sent;
+});
+
+test("a new device gets the key of the next message at once", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  await ana.say(bea, "first");
+  const phone = await stage.app("bea");
+  pass(1);
+  const second = await ana.say(bea, "second");
+  await ana.close();
+  assert.equal(await phone.read(second), "second");
+});
+
+test("the key of a device that has signed out is accepted, and that of a removed one is not", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  await verify(bea, ana);
+  await bea.close();
+  pass(1_000);
+  const [browser, stolen] = [await stage.app("ana"), await stage.app("ana")];
+  const farewell = await browser.say(bea, "and gone");
+  await browser.client.signOutAndWipe();
+  await ana.devices.forget(stolen.id);
+  await ana.say(bea, "with the removal");
+  stage.lie = (route) => (route === "PUT keys/devices/*" ? { one_time_keys: 50 } : undefined);
+  const forged = await stolen.say(bea, "of the thief");
+
+  const back = await stage.app("bea", { profile: bea.profile });
+  assert.deepEqual([await back.read(farewell), await back.read(forged)], ["and gone", "key_missing"]);
+  assert.equal((await back.encryption.authorship(farewell)).isVerified, false);
+  assert.deepEqual(
+    [await back.devices.verification("ana"), await back.devices.withNewDevices(["ana"])],
+    ["changed", ["ana"]],
+  );
+});
+
+test("a member without a device is shown, until the message is sent again", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, group] = [await stage.app("ana"), stage.group("ana", "bea")];
+  const first = await ana.say(group, { content: "too early", mentions: ["bea"] });
+  await isShown(ana, first, ["bea"]);
+  assert.deepEqual(ana.client.timeline(ana.client.conversation(group)).at(-1).unreadableBy, ["bea"]);
+  const bea = await stage.app("bea");
+  pass(1);
+  const again = await ana.outcome(await ana.encryption.sendAgain(first));
+  assert.deepEqual(
+    [await bea.read(first), await bea.read(again), again.mentions],
+    ["key_missing", "too early", ["bea"]],
+  );
+  await Promise.all([isShown(ana, first, []), isShown(ana, again, [])]);
+});
+
+test("a new device without the key is shown also if the sending device is gone, until it restores", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, tablet, old] = [await stage.app("ana"), await stage.app("ana"), await stage.app("bea")];
+  const key = await old.encryption.createBackup();
+  const message = await ana.say(old, "for the old phone");
+  await eventually("the entry", () => stage.backups.get("bea").entries.size === 1);
+  await ana.close();
+  pass(1_000);
+  const phone = await stage.app("bea");
+  assert.equal(await phone.read(message), "key_missing");
+  await isShown(tablet, message, ["bea"]);
+  await phone.encryption.restoreBackup(key);
+  await isShown(tablet, message, []);
+});
+
+test("a newcomer's request shows nothing", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, bea, caro] = [await stage.app("ana"), await stage.app("bea"), await stage.app("caro")];
+  const group = stage.group("ana", "bea");
+  const before = await ana.say(group, "before Caro");
+  stage.change(group, "joined", "caro");
+  await caro.read(before);
+  const notes = async () => JSON.stringify([...ana.profile.records].find(([key]) => key === "unreadable") ?? "");
+  await eventually("the request", async () => (await notes()).includes("caro"));
+  await bea.read(await ana.say(group, "with Caro"));
+  assert.deepEqual(ana.encryption.unreadableBy(before), []);
+});
+
+test("a blocked sender gets no request, and after the block its messages are readable", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, omar] = [await stage.app("ana"), await stage.app("omar")];
+  const group = stage.group("ana", "omar");
+  ana.client.blocks.apply({ user_id: "omar", blocked: true });
+  stage.isWithheld = (letter) => letter.sender_id === "omar";
+  await ana.read(await omar.say(group, "during the block"));
+  await eventually("the request to be held", () =>
+    String(ana.profile.records.get("missing")).includes('"isHeld":true'),
+  );
+  pass(3 * 86_400_000);
+  assert.ok(stage.letters.every((it) => it.sender_id === "omar"));
+  stage.isWithheld = () => false;
+  ana.client.blocks.apply({ user_id: "omar", blocked: false });
+  const after = await omar.say(group, "after it");
+  await eventually("Ana to read it", async () => (await ana.read(after)) === "after it");
+  assert.deepEqual(omar.encryption.unreadableBy(after), []);
+});

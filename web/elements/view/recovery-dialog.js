@@ -1,0 +1,116 @@
+// Creates, restores or replaces the recovery key, whichever applies.
+
+import { recoveryPage, signOutAdvice } from "../tertulia-client/views/index.js";
+import { attempt, toast } from "../ui/announce.js";
+import { openDialog } from "../ui/dialog.js";
+import { button, fill, h, redraw, setText } from "../ui/dom.js";
+import { errorLine, field } from "../ui/fields.js";
+import { choosing } from "../ui/menu.js";
+import { encryptionRefusalText } from "../words/refusals.js";
+import { t } from "../words/texts.js";
+
+/** @typedef {import("../tertulia-client/views/index.js").RecoveryChoice} Choice */
+/** @typedef {import("../tertulia-client/views/index.js").RecoveryStep} Step */
+
+const CLASSES = { primary: "primary", danger: "primary danger", secondary: "secondary", link: "link" };
+
+/**
+ * @param {KeysView} keys
+ * @param {Step} [step]
+ */
+export function openRecoveryDialog(keys, step = "start") {
+  const [body, error] = [h("div", { class: "form", tabindex: -1 }, h("p", {}, t.loading)), errorLine()];
+  const typed = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: "false", dir: "ltr" });
+  const title = step === "removed" ? t.encryption.deviceRemoved : t.encryption.recoveryKey;
+  const open = () => openDialog({ title, testid: "recovery-dialog" }, body, error);
+  let dialog = open();
+  let isBusy = false;
+
+  /** The button that had the focus is gone. */
+  const show = (/** @type {import("../ui/dom.js").Child[]} */ ...content) =>
+    (fill(body, ...content).querySelector("input") ?? body).focus();
+
+  async function load() {
+    setText(error, "");
+    try {
+      showPage(await keys.reload());
+    } catch (refusal) {
+      setText(error, encryptionRefusalText(refusal));
+      show(button({ class: "secondary", onclick: load }, t.retry));
+    }
+  }
+
+  function showPage(recovery = keys.getSnapshot().recovery) {
+    const page = recoveryPage(recovery, step);
+    if (!page) return dialog.close();
+    const restore = page.choices.find((it) => it.action === "restore");
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      if (restore) choose(restore);
+    };
+    const buttons = page.choices.map((it) =>
+      button(
+        { class: CLASSES[it.kind], ...(it === restore ? { type: "submit" } : { onclick: () => choose(it) }) },
+        t.encryption[it.text],
+      ),
+    );
+    show(
+      h("p", {}, page.hints.map((it) => t.encryption[it]).join(" ")),
+      h("form", { class: "form", onsubmit }, page.asksForKey && field(t.encryption.recoveryKey, typed), ...buttons),
+    );
+  }
+
+  function showKey(/** @type {string} */ key) {
+    const copy = () => attempt(navigator.clipboard.writeText(key).then(() => toast(t.copied)));
+    show(
+      h("p", {}, t.encryption.saveKey),
+      h("p", { dir: "ltr" }, h("strong", { testid: "recovery-key" }, key)),
+      navigator.clipboard && button({ class: "secondary", onclick: copy }, t.copy),
+      button({ class: "primary", onclick: () => dialog.close() }, t.encryption.saved),
+    );
+    // The key is in use by now, so the user must see it.
+    if (!dialog.open) dialog = open();
+  }
+
+  async function choose(/** @type {Choice} */ { action, next, toast: done }) {
+    if (isBusy) return;
+    isBusy = true;
+    setText(error, "");
+    try {
+      const key = action && (await keys.run(action, typed.value));
+      if (key) return showKey(key);
+      step = next ?? step;
+      if (next) showPage();
+      else dialog.close();
+      if (done) toast(t.encryption[done]);
+    } catch (refusal) {
+      setText(error, encryptionRefusalText(refusal));
+      // The state may have changed.
+      showPage();
+    } finally {
+      isBusy = false;
+    }
+  }
+
+  load();
+}
+
+/**
+ * What a user must know before signing out, for the dialog that confirms it.
+ * @param {KeysView} keys
+ */
+export function beforeSignOut(keys) {
+  const element = h("div", { class: "form" });
+  const render = () => {
+    const { recovery } = keys.getSnapshot();
+    const { hint, button: offer } = signOutAdvice(recovery) ?? {};
+    const onclick = choosing(() => openRecoveryDialog(keys, offer?.step));
+    redraw(element, recovery, () => [
+      hint && h("p", {}, t.encryption[hint]),
+      offer && button({ class: "secondary", onclick }, t.encryption[offer.text]),
+    ]);
+  };
+  render();
+  keys.reload().then(render, () => {});
+  return element;
+}
