@@ -1,8 +1,10 @@
 //! End-to-end encryption.
 
 pub mod keys;
+pub mod lives;
 pub mod messages;
 pub mod phones;
+pub mod recovery;
 pub mod terminal;
 pub mod trust;
 pub mod web;
