@@ -165,7 +165,7 @@ fn change(
     written: &mut Written,
 ) -> anyhow::Result<Vec<Line>> {
     let GroupBody { name, members, settings, changed, succession, first_seq, .. } = decode_group(it.body)?;
-    let Event { conversation, id, sender, at, on_behalf, .. } = it.clone();
+    let Event { conversation, id, sender, at, on_behalf, keeps_unread, .. } = it.clone();
     let new_name = written.rename(name.clone());
     let first_settings = match kind {
         EventKind::Created => written.set(&settings.value(), &changed, &start.settings_now)?,
@@ -191,6 +191,7 @@ fn change(
             id,
             sender: Some(sender),
             on_behalf,
+            keeps_unread,
         }),
         (EventKind::Joined, _) => {
             let history = if first_seq.is_some() { HistoryAccess::All } else { HistoryAccess::Joined };
@@ -227,6 +228,7 @@ fn change(
                 unpin,
                 opens,
                 on_behalf,
+                keeps_unread,
             })
         }
     };
@@ -235,9 +237,18 @@ fn change(
 
 /// A second line of an event, with settings.
 fn settings_of(event: &Event<'_>, settings: SettingsChange) -> Line {
-    let Event { conversation, at, sender, on_behalf, event_id, .. } = event.clone();
+    let Event { conversation, at, sender, on_behalf, keeps_unread, event_id, .. } = event.clone();
     let (id, sender, settings) = (Some(Id(format!("{event_id}:settings"))), Some(sender), Some(settings));
-    Line::Update(UpdateLine { conversation, at, id, sender, settings, on_behalf, ..UpdateLine::default() })
+    Line::Update(UpdateLine {
+        conversation,
+        at,
+        id,
+        sender,
+        settings,
+        on_behalf,
+        keeps_unread,
+        ..UpdateLine::default()
+    })
 }
 
 /// A message's row has its newest content, and none after its deletion.
@@ -312,5 +323,6 @@ fn member(change: MemberChange, event: Event<'_>, members: &[GroupMember], names
         users: Some(names.users(members.iter().map(|member| member.user))),
         role: members.first().filter(|_| change == MemberChange::Role).map(|member| member.role.into()),
         on_behalf: event.on_behalf,
+        keeps_unread: event.keeps_unread,
     })
 }

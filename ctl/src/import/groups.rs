@@ -120,7 +120,7 @@ impl Translator {
 
 fn check_name(name: &str) -> Result<(), String> {
     let (conversation_id, temp_id) = (ConversationId::from_u128(0), ANY_TEMP_ID.to_owned());
-    RenameConversation { conversation_id, temp_id, name: name.to_owned() }.validate().map_err(reason)
+    RenameConversation::new(conversation_id, temp_id, name.to_owned()).validate().map_err(reason)
 }
 
 /// Splits users into batches that each fit in one event.

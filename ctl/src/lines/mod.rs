@@ -67,10 +67,14 @@ line_structs! {
     }
     ConversationLine { id: Id, kind: ConversationKind, members: Vec<Id>,; name: String, creator: Id, at: Time, key: String, }
     MemberLine {
-        conversation: Id, at: Time,; id: Id, sender: Id, change: MemberChange, user: Id, users: Vec<Id>, role: RoleName, on_behalf: bool,
+        conversation: Id, at: Time,;
+        id: Id, sender: Id, change: MemberChange, user: Id, users: Vec<Id>, role: RoleName, on_behalf: bool, keeps_unread: bool,
     }
-    RenameLine { conversation: Id, at: Time, name: String,; id: Id, sender: Id, on_behalf: bool, }
-    UpdateLine { conversation: Id, at: Time,; id: Id, sender: Id, name: String, settings: SettingsChange, pin: Id, unpin: Id, opens: bool, on_behalf: bool, }
+    RenameLine { conversation: Id, at: Time, name: String,; id: Id, sender: Id, on_behalf: bool, keeps_unread: bool, }
+    UpdateLine {
+        conversation: Id, at: Time,;
+        id: Id, sender: Id, name: String, settings: SettingsChange, pin: Id, unpin: Id, opens: bool, on_behalf: bool, keeps_unread: bool,
+    }
     /// A message, which has an `id`, or an edit, which has a `message`.
     MessageLine {
         conversation: Id, at: Time, sender: Id,;
@@ -174,7 +178,10 @@ impl Line {
     /// Whether its sender had not seen all earlier messages.
     pub fn keeps_unread(&self) -> bool {
         match self {
-            Self::Message(MessageLine { keeps_unread, .. })
+            Self::Member(MemberLine { keeps_unread, .. })
+            | Self::Rename(RenameLine { keeps_unread, .. })
+            | Self::Update(UpdateLine { keeps_unread, .. })
+            | Self::Message(MessageLine { keeps_unread, .. })
             | Self::Edit(MessageLine { keeps_unread, .. })
             | Self::Delete(DeleteLine { keeps_unread, .. })
             | Self::Reaction(ReactionLine { keeps_unread, .. }) => *keeps_unread == Some(true),

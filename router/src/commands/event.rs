@@ -2,7 +2,7 @@
 //! event is allowed), and a user's own state such as drafts (where the last write wins). All are idempotent.
 
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId, derived_group_id};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id};
 use tertulia_wire::{
     Custom, MessageBody, Open,
     client::{
@@ -147,17 +147,8 @@ fn message_event(append: Append, body: MessageBody, appended: &Appended) -> Even
 }
 
 pub(super) fn send(caller: &Caller, receipts: Option<&Receipts>, command: SendMessage) -> Result<Planned, ErrorReply> {
-    let seen_seq = command.seen_seq;
     let (append, body) = message(caller, receipts, command)?;
-    Ok(write(append, Some(body), seen_seq))
-}
-
-/// Plans a command that can say how far its sender has seen.
-fn write(mut append: Append, body: Option<MessageBody>, seen_seq: Option<Seq>) -> Planned {
-    if seen_seq.is_some() {
-        append.terms.change(|terms| terms.seen_seq = seen_seq);
-    }
-    Planned::Ordered(Ordered::Event { append, body })
+    Ok(Planned::Ordered(Ordered::Event { append, body: Some(body) }))
 }
 
 pub(super) fn message(
@@ -186,7 +177,7 @@ pub(super) fn message(
 }
 
 pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {
-    let EditMessage { conversation_id, message_id: message, seen_seq, .. } = command;
+    let EditMessage { conversation_id, message_id: message, .. } = command;
     allow_app_data(caller, command.app_data.as_ref())?;
     let ValidSend { body, temp_id, .. } = match (caller.authority, receipts) {
         // The app may edit any sender's message, so check each file against its uploader's receipt.
@@ -195,7 +186,7 @@ pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMe
     };
     let action = Action::Edit { message, body: encode_message(&body) };
     let append = Append { terms: terms(&body, None), ..append(caller, conversation_id, temp_id, action) };
-    Ok(write(append, None, seen_seq))
+    Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
 fn allow_app_data(caller: &Caller, app_data: Option<&Custom>) -> Result<(), ErrorReply> {
@@ -234,13 +225,13 @@ fn terms(body: &MessageBody, thread: Option<EventId>) -> Open<Terms> {
 pub(super) fn delete(caller: &Caller, command: DeleteMessage) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let action = Action::Delete { message: command.message_id };
-    Ok(write(append(caller, command.conversation_id, command.temp_id, action), None, command.seen_seq))
+    Ok(event(caller, command.conversation_id, command.temp_id, action))
 }
 
 pub(super) fn react(caller: &Caller, command: ReactToMessage) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let action = Action::React { message: command.message_id, emoji: command.emoji, change: command.change };
-    Ok(write(append(caller, command.conversation_id, command.temp_id, action), None, command.seen_seq))
+    Ok(event(caller, command.conversation_id, command.temp_id, action))
 }
 
 pub(super) fn create(caller: &Caller, command: CreateConversation) -> Result<Planned, ErrorReply> {

@@ -75,7 +75,16 @@ pub enum Work {
 /// Validates a command and plans its work. Pure. `hello` and `ping` are handled by the session instead.
 ///
 /// With `receipts`, a message may attach only files that the caller uploaded. Without, attachments are not checked.
-pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> Result<Planned, ErrorReply> {
+pub fn plan(caller: &Caller, receipts: Option<&Receipts>, mut command: Command) -> Result<Planned, ErrorReply> {
+    let seen_seq = command.seen_seq_mut().and_then(Option::take);
+    let mut planned = plan_by_type(caller, receipts, command)?;
+    if let (Some(_), Planned::Ordered(Ordered::Event { append, .. })) = (seen_seq, &mut planned) {
+        append.terms.change(|terms| terms.seen_seq = seen_seq);
+    }
+    Ok(planned)
+}
+
+fn plan_by_type(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> Result<Planned, ErrorReply> {
     match command {
         Command::Send(it) => event::send(caller, receipts, it),
         Command::Edit(it) => event::edit(caller, receipts, it),

@@ -68,7 +68,7 @@ fn send() -> SendMessage {
 }
 
 fn members_change(user_ids: Vec<UserId>) -> MembersChange {
-    MembersChange { conversation_id: GROUP, temp_id: "t".into(), user_ids }
+    MembersChange::new(GROUP, "t".into(), user_ids)
 }
 
 #[test]
@@ -99,11 +99,11 @@ fn commands_that_make_an_event_become_its_action() {
         settings: None,
     };
     assert_eq!(action(Command::Create(create)), Action::Create { name: name.clone(), users: vec![OTHER] });
-    let rename = RenameConversation { conversation_id, temp_id: temp_id.clone(), name: name.clone() };
+    let rename = RenameConversation::new(conversation_id, temp_id.clone(), name.clone());
     assert_eq!(action(Command::Rename(rename)), Action::Rename { name });
     assert_eq!(action(Command::AddMembers(members_change(vec![OTHER]))), Action::Add { users: vec![OTHER] });
     assert_eq!(action(Command::RemoveMembers(members_change(vec![OTHER]))), Action::Remove { users: vec![OTHER] });
-    let role = RoleChange { conversation_id, temp_id: temp_id.clone(), user_id: OTHER, role: RoleName::Admin };
+    let role = RoleChange::new(conversation_id, temp_id.clone(), OTHER, RoleName::Admin);
     assert_eq!(action(Command::SetRole(role)), Action::SetRole { user: OTHER, role: Role::Admin });
     assert_eq!(action(Command::Leave(LeaveConversation { conversation_id, temp_id })), Action::Leave);
 }

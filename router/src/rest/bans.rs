@@ -15,7 +15,7 @@ fn list(path: &ConversationPath, MembersParams { after, limit }: MembersParams) 
 }
 
 fn lift(MemberPath { conversation_id, user_id }: MemberPath, temp_id: String) -> Command {
-    Command::Unban(MembersChange { conversation_id, temp_id, user_ids: vec![user_id] })
+    Command::Unban(MembersChange::new(conversation_id, temp_id, vec![user_id]))
 }
 
 /// List bans
@@ -53,9 +53,9 @@ pub async fn ban_users(
 pub async fn lift_ban(
     user: AsUser,
     Path(path): Path<MemberPath>,
-    Query(OnceParams { temp_id }): Query<OnceParams>,
+    Query(OnceParams { temp_id, seen_seq }): Query<OnceParams>,
 ) -> Result<Json<Ack>, Problem> {
-    user.command(lift(path, temp_id)).await.map(Json)
+    user.command(lift(path, temp_id).with_seen_seq(seen_seq)).await.map(Json)
 }
 
 /// List bans

@@ -90,6 +90,8 @@ pub struct NewName {
     temp_id: String,
     #[schema(schema_with = schemas::name)]
     name: String,
+    /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
+    seen_seq: Option<Seq>,
 }
 
 /// An update of a conversation's name, settings, pins or invitations.
@@ -99,6 +101,8 @@ pub struct ConversationUpdate {
     #[schema(schema_with = schemas::temp_id)]
     temp_id: String,
     change: ConversationChange,
+    /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
+    seen_seq: Option<Seq>,
 }
 
 /// Users to add or remove. Those who are already members, or already not, are skipped.
@@ -109,6 +113,8 @@ pub struct MemberIds {
     temp_id: String,
     #[schema(schema_with = schemas::group_users)]
     user_ids: Vec<UserId>,
+    /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
+    seen_seq: Option<Seq>,
 }
 
 /// The new role of a member.
@@ -118,6 +124,8 @@ pub struct NewRole {
     #[schema(schema_with = schemas::temp_id)]
     temp_id: String,
     role: RoleName,
+    /// The last event that the user has seen. Later messages stay unread. Ignored for the back end.
+    seen_seq: Option<Seq>,
 }
 
 /// Identifies a change, so that it is safe to retry.
@@ -155,7 +163,12 @@ impl NewMessage {
 
 impl ConversationUpdate {
     pub fn of(self, conversation_id: ConversationId) -> Command {
-        Command::Update(UpdateConversation { conversation_id, temp_id: self.temp_id, change: self.change })
+        Command::Update(UpdateConversation {
+            conversation_id,
+            temp_id: self.temp_id,
+            change: self.change,
+            seen_seq: self.seen_seq,
+        })
     }
 }
 
@@ -175,7 +188,12 @@ impl NewConversation {
 
 impl NewName {
     pub fn of(self, conversation_id: ConversationId) -> Command {
-        Command::Rename(RenameConversation { conversation_id, temp_id: self.temp_id, name: self.name })
+        Command::Rename(RenameConversation {
+            conversation_id,
+            temp_id: self.temp_id,
+            name: self.name,
+            seen_seq: self.seen_seq,
+        })
     }
 }
 
@@ -189,13 +207,19 @@ impl MemberIds {
     }
 
     pub fn change(self, conversation_id: ConversationId) -> MembersChange {
-        MembersChange { conversation_id, temp_id: self.temp_id, user_ids: self.user_ids }
+        MembersChange { conversation_id, temp_id: self.temp_id, user_ids: self.user_ids, seen_seq: self.seen_seq }
     }
 }
 
 impl NewRole {
     pub fn of(self, conversation_id: ConversationId, user_id: UserId) -> Command {
-        Command::SetRole(RoleChange { conversation_id, temp_id: self.temp_id, user_id, role: self.role })
+        Command::SetRole(RoleChange {
+            conversation_id,
+            temp_id: self.temp_id,
+            user_id,
+            role: self.role,
+            seen_seq: self.seen_seq,
+        })
     }
 }
 

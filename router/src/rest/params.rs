@@ -149,12 +149,6 @@ pub struct UsersParams {
 #[serde(deny_unknown_fields)]
 pub struct OnceParams {
     pub temp_id: String,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct DeletionParams {
-    pub temp_id: String,
     pub seen_seq: Option<Seq>,
 }
 
@@ -243,8 +237,7 @@ described! {
     BackupParams:
         optional("after", schemas::backup_entry_id()).description(Some("The last id of the previous page.")),
         optional("limit", schemas::backup_limit());
-    OnceParams: once();
-    DeletionParams:
+    OnceParams:
         once(),
         optional("seen_seq", schemas::seq())
             .description(Some("The last event that the user has seen. Later messages stay unread."));

@@ -45,7 +45,7 @@ pub async fn create_with(session: &mut Session, peer: UserId, name: &str, others
     let mut last = acked(session, Command::Create(create)).await?;
     for (user_ids, number) in others.chunks(GROUP_CHANGE_USERS_MAX).zip(0..) {
         let temp_id = format!("{name}+{number}");
-        let add = MembersChange { conversation_id: last.conversation_id, temp_id, user_ids: user_ids.to_vec() };
+        let add = MembersChange::new(last.conversation_id, temp_id, user_ids.to_vec());
         last = acked(session, Command::AddMembers(add)).await?;
     }
     Ok(Group { id: last.conversation_id, last_seq: last.seq })

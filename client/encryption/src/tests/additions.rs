@@ -25,7 +25,7 @@ fn joined(temp_id: &str, users: &[UserId]) -> Event {
 }
 
 fn adds_caro(phone: &mut Phone) {
-    let add = MembersChange { conversation_id: GROUP, temp_id: String::new(), user_ids: vec![CARO] };
+    let add = MembersChange::new(GROUP, String::new(), vec![CARO]);
     phone
         .encryption
         .observe_command(phone.store.connection(), (GROUP, "t"), &Command::AddMembers(add), START_MS)

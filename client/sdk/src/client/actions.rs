@@ -223,7 +223,7 @@ impl Client {
     /// # Errors
     /// As for [`send`](Self::send).
     pub fn rename_group(&self, conversation_id: ConversationId, name: &str) -> Result<(), ClientError> {
-        let rename = RenameConversation { conversation_id, temp_id: String::new(), name: name.to_owned() };
+        let rename = RenameConversation::new(conversation_id, String::new(), name.to_owned());
         self.enqueue(conversation_id, Command::Rename(rename)).map(|_| ())
     }
 
@@ -232,7 +232,7 @@ impl Client {
     /// # Errors
     /// As for [`send`](Self::send).
     pub fn add_members(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
-        let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
+        let change = MembersChange::new(conversation_id, String::new(), user_ids);
         self.enqueue(conversation_id, Command::AddMembers(change)).map(|_| ())
     }
 
@@ -241,7 +241,7 @@ impl Client {
     /// # Errors
     /// As for [`send`](Self::send).
     pub fn remove_members(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
-        let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
+        let change = MembersChange::new(conversation_id, String::new(), user_ids);
         self.enqueue(conversation_id, Command::RemoveMembers(change)).map(|_| ())
     }
 
@@ -251,7 +251,7 @@ impl Client {
     /// As for [`send`](Self::send).
     #[cfg(feature = "v0_4")]
     pub fn ban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
-        let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
+        let change = MembersChange::new(conversation_id, String::new(), user_ids);
         self.enqueue(conversation_id, Command::Ban(change)).map(|_| ())
     }
 
@@ -261,7 +261,7 @@ impl Client {
     /// As for [`send`](Self::send).
     #[cfg(feature = "v0_4")]
     pub fn unban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
-        let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
+        let change = MembersChange::new(conversation_id, String::new(), user_ids);
         self.enqueue(conversation_id, Command::Unban(change)).map(|_| ())
     }
 
@@ -275,7 +275,7 @@ impl Client {
         user_id: UserId,
         role: RoleName,
     ) -> Result<(), ClientError> {
-        let change = RoleChange { conversation_id, temp_id: String::new(), user_id, role };
+        let change = RoleChange::new(conversation_id, String::new(), user_id, role);
         self.enqueue(conversation_id, Command::SetRole(change)).map(|_| ())
     }
 
@@ -320,7 +320,7 @@ impl Client {
         conversation_id: ConversationId,
         change: ConversationChange,
     ) -> Result<(), ClientError> {
-        let update = UpdateConversation { conversation_id, temp_id: String::new(), change };
+        let update = UpdateConversation::new(conversation_id, String::new(), change);
         self.enqueue(conversation_id, Command::Update(update)).map(|_| ())
     }
 

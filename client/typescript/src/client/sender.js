@@ -8,9 +8,9 @@ import { Timers } from "./timers.js";
 
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
-/** From this cluster level on, these commands say how far the user has seen. */
+/** From this cluster level on, a command says how far the user has seen, unless it begins or ends their membership. */
 const SEEN_LEVEL = 18;
-const SEEN_COMMANDS = ["dm:send", "dm:edit", "dm:delete", "dm:react"];
+const WITHOUT_SEEN = ["conversation:create", "conversation:join", "conversation:leave"];
 
 /**
  * @typedef {object} SenderParts
@@ -100,7 +100,7 @@ export class Sender {
     if (outbox.items.includes(item)) await check?.(item, data);
     if (!outbox.items.includes(item)) return null;
     const level = this.#parts.level?.() ?? 0;
-    const seen = level >= SEEN_LEVEL && SEEN_COMMANDS.includes(type) && { seen_seq: this.#parts.readSeq?.(id) ?? 0 };
+    const seen = level >= SEEN_LEVEL && !WITHOUT_SEEN.includes(type) && { seen_seq: this.#parts.readSeq?.(id) ?? 0 };
     try {
       return await connection.request(type, { ...forWire(data, level), ...seen });
     } catch (error) {

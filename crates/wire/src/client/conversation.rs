@@ -57,6 +57,22 @@ pub struct RenameConversation {
     pub temp_id: String,
     /// 1 to 128 bytes.
     pub name: String,
+    /// As in `dm:send`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
+}
+
+impl RenameConversation {
+    pub const fn new(conversation_id: ConversationId, temp_id: String, name: String) -> Self {
+        Self {
+            conversation_id,
+            temp_id,
+            name,
+            #[cfg(feature = "v0_5")]
+            seen_seq: None,
+        }
+    }
 }
 
 /// `conversation:add`, `conversation:remove`, `conversation:ban` and `conversation:unban`: change a group's members or
@@ -69,6 +85,22 @@ pub struct MembersChange {
     pub temp_id: String,
     /// 1 to 1,000 users. Those for whom nothing would change are skipped.
     pub user_ids: Vec<UserId>,
+    /// As in `dm:send`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
+}
+
+impl MembersChange {
+    pub const fn new(conversation_id: ConversationId, temp_id: String, user_ids: Vec<UserId>) -> Self {
+        Self {
+            conversation_id,
+            temp_id,
+            user_ids,
+            #[cfg(feature = "v0_5")]
+            seen_seq: None,
+        }
+    }
 }
 
 /// `conversation:role`: sets a member's role. Only an owner may.
@@ -80,6 +112,23 @@ pub struct RoleChange {
     pub temp_id: String,
     pub user_id: UserId,
     pub role: RoleName,
+    /// As in `dm:send`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
+}
+
+impl RoleChange {
+    pub const fn new(conversation_id: ConversationId, temp_id: String, user_id: UserId, role: RoleName) -> Self {
+        Self {
+            conversation_id,
+            temp_id,
+            user_id,
+            role,
+            #[cfg(feature = "v0_5")]
+            seen_seq: None,
+        }
+    }
 }
 
 /// `conversation:leave`: leaves a group. If the last owner leaves, the longest-standing admin becomes the owner, or
@@ -201,9 +250,23 @@ pub struct UpdateConversation {
     pub conversation_id: ConversationId,
     pub temp_id: String,
     pub change: ConversationChange,
+    /// As in `dm:send`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen_seq: Option<Seq>,
 }
 
 impl UpdateConversation {
+    pub const fn new(conversation_id: ConversationId, temp_id: String, change: ConversationChange) -> Self {
+        Self {
+            conversation_id,
+            temp_id,
+            change,
+            #[cfg(feature = "v0_5")]
+            seen_seq: None,
+        }
+    }
+
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
         self.change.validate()

@@ -184,14 +184,26 @@ impl Command {
     #[cfg_attr(not(feature = "v0_5"), expect(unused_mut, unused_variables))]
     pub fn with_seen_seq(mut self, seq: Option<Seq>) -> Self {
         #[cfg(feature = "v0_5")]
-        match &mut self {
-            Self::Send(it) => it.seen_seq = seq,
-            Self::Edit(it) => it.seen_seq = seq,
-            Self::Delete(it) => it.seen_seq = seq,
-            Self::React(it) => it.seen_seq = seq,
-            _ => {}
+        if let Some(field) = self.seen_seq_mut() {
+            *field = seq;
         }
         self
+    }
+
+    /// The field `seen_seq`. A command has it if it appends an event, and its sender is a member before and after.
+    #[cfg(feature = "v0_5")]
+    pub const fn seen_seq_mut(&mut self) -> Option<&mut Option<Seq>> {
+        Some(match self {
+            Self::Send(it) => &mut it.seen_seq,
+            Self::Edit(it) => &mut it.seen_seq,
+            Self::Delete(it) => &mut it.seen_seq,
+            Self::React(it) => &mut it.seen_seq,
+            Self::Rename(it) => &mut it.seen_seq,
+            Self::Update(it) => &mut it.seen_seq,
+            Self::SetRole(it) => &mut it.seen_seq,
+            Self::AddMembers(it) | Self::RemoveMembers(it) | Self::Ban(it) | Self::Unban(it) => &mut it.seen_seq,
+            _ => return None,
+        })
     }
 }
 

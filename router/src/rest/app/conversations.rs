@@ -118,7 +118,7 @@ pub async fn remove_member_as_app(
     Query(ActingOnceParams { as_user, temp_id }): Query<ActingOnceParams>,
 ) -> Result<Json<Ack>, Problem> {
     let MemberPath { conversation_id, user_id } = path;
-    let change = MembersChange { conversation_id, temp_id, user_ids: vec![user_id] };
+    let change = MembersChange::new(conversation_id, temp_id, vec![user_id]);
     app.command(as_user, Command::RemoveMembers(change)).await.map(Json)
 }
 

@@ -61,11 +61,11 @@ pub async fn remove_members(
 pub async fn remove_member(
     user: AsUser,
     Path(path): Path<MemberPath>,
-    Query(OnceParams { temp_id }): Query<OnceParams>,
+    Query(OnceParams { temp_id, seen_seq }): Query<OnceParams>,
 ) -> Result<Json<Ack>, Problem> {
     let MemberPath { conversation_id, user_id } = path;
-    let change = MembersChange { conversation_id, temp_id, user_ids: vec![user_id] };
-    user.command(Command::RemoveMembers(change)).await.map(Json)
+    let change = MembersChange::new(conversation_id, temp_id, vec![user_id]);
+    user.command(Command::RemoveMembers(change).with_seen_seq(seen_seq)).await.map(Json)
 }
 
 /// Set a member's role

@@ -8,7 +8,7 @@ use crate::rest::{
     bodies::{NewMessage, NewReaction, Watermark},
     caller::AsUser,
     extract::{Body, Path, Query},
-    params::{ConversationPath, DeletionParams, HistoryParams, MessagePath, UserPath},
+    params::{ConversationPath, HistoryParams, MessagePath, OnceParams, UserPath},
 };
 
 /// Read the history
@@ -76,11 +76,11 @@ pub async fn edit_message(
 /// Permanently removes the content for everyone. The message keeps its `seq`. You can delete your own messages; admins
 /// can delete anyone's.
 #[utoipa::path(delete, path = "/v1/conversations/{conversation_id}/messages/{message_id}", tag = "Messages",
-    params(MessagePath, DeletionParams), responses((status = 200, description = "The event", body = Ack)))]
+    params(MessagePath, OnceParams), responses((status = 200, description = "The event", body = Ack)))]
 pub async fn delete_message(
     user: AsUser,
     Path(path): Path<MessagePath>,
-    Query(DeletionParams { temp_id, seen_seq }): Query<DeletionParams>,
+    Query(OnceParams { temp_id, seen_seq }): Query<OnceParams>,
 ) -> Result<Json<Ack>, Problem> {
     user.command(deletion(path, temp_id).with_seen_seq(seen_seq)).await.map(Json)
 }

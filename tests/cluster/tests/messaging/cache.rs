@@ -116,7 +116,7 @@ fn react(event: &Event, temp_id: &str, change: ReactionChange) -> Command {
 }
 
 fn members(conversation_id: ConversationId, temp_id: &str, user: UserId) -> MembersChange {
-    MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: vec![user] }
+    MembersChange::new(conversation_id, temp_id.into(), vec![user])
 }
 
 /// What all nodes together count.

@@ -32,7 +32,7 @@ fn absent(number: usize) -> UserId {
 }
 
 fn change(conversation_id: ConversationId, temp_id: &str, users: &[UserId]) -> MembersChange {
-    MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: users.to_vec() }
+    MembersChange::new(conversation_id, temp_id.into(), users.to_vec())
 }
 
 /// The stored rows of a conversation: each user's `rev`, and whether the row says that the group is large.

@@ -120,13 +120,13 @@ impl Others {
         match rng.random_range(0..20) {
             0 => {
                 let name = format!("renamed {number}");
-                let rename = RenameConversation { conversation_id: self.group, temp_id, name };
+                let rename = RenameConversation::new(self.group, temp_id, name);
                 self.actors[0].make(Command::Rename(rename)).await;
             }
             1 | 2 => {
                 let place = rng.random_range(0..self.coming.len());
                 let (user, is_there) = &mut self.coming[place];
-                let change = MembersChange { conversation_id: self.group, temp_id, user_ids: vec![*user] };
+                let change = MembersChange::new(self.group, temp_id, vec![*user]);
                 let command = if *is_there { Command::RemoveMembers(change) } else { Command::AddMembers(change) };
                 *is_there = !*is_there;
                 self.actors[0].make(command).await;

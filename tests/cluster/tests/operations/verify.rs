@@ -90,8 +90,7 @@ impl Scene {
         ana.send(users[0], "n", "a note to myself").await;
 
         let group = ana.create("g", "the four", &[users[1], users[2]]).await.conversation_id;
-        let change =
-            |temp_id: &str| MembersChange { conversation_id: group, temp_id: temp_id.into(), user_ids: vec![users[3]] };
+        let change = |temp_id: &str| MembersChange::new(group, temp_id.into(), vec![users[3]]);
         ana.make(Command::AddMembers(change("a1"))).await;
         let said = dan.send_in(group, "x", "hello").await;
         caro.read(group, said.seq).await;

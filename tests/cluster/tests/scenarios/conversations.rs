@@ -16,15 +16,15 @@ use super::{
 use crate::fixtures::commands::{about, now_ms, once, schedule, set};
 
 pub fn add(conversation_id: ConversationId, temp_id: &str, users: &[UserId]) -> Command {
-    Command::AddMembers(MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: users.to_vec() })
+    Command::AddMembers(MembersChange::new(conversation_id, temp_id.into(), users.to_vec()))
 }
 
 pub fn remove(conversation_id: ConversationId, temp_id: &str, users: &[UserId]) -> Command {
-    Command::RemoveMembers(MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: users.to_vec() })
+    Command::RemoveMembers(MembersChange::new(conversation_id, temp_id.into(), users.to_vec()))
 }
 
 pub fn rename(conversation_id: ConversationId, temp_id: &str, name: &str) -> Command {
-    Command::Rename(RenameConversation { conversation_id, temp_id: temp_id.into(), name: name.into() })
+    Command::Rename(RenameConversation::new(conversation_id, temp_id.into(), name.into()))
 }
 
 fn leave(conversation_id: ConversationId, temp_id: &str) -> Command {
@@ -32,7 +32,7 @@ fn leave(conversation_id: ConversationId, temp_id: &str) -> Command {
 }
 
 fn set_role(conversation_id: ConversationId, temp_id: &str, user_id: UserId, role: RoleName) -> Command {
-    Command::SetRole(RoleChange { conversation_id, temp_id: temp_id.into(), user_id, role })
+    Command::SetRole(RoleChange::new(conversation_id, temp_id.into(), user_id, role))
 }
 
 pub async fn info(actor: &mut Actor, conversation_id: ConversationId) -> ConversationInfo {

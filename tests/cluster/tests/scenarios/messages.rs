@@ -9,8 +9,8 @@ use tertulia_test_support::{
 use tertulia_wire::{
     ReactionChange,
     client::{
-        ClientEventKind, Command, DeleteMessage, EditMessage, ErrorCode, Event, FileAttachment, ReactToMessage,
-        Reactions, SendMessage,
+        ClientEventKind, Command, ConversationChange, DeleteMessage, EditMessage, ErrorCode, Event, FileAttachment,
+        ReactToMessage, Reactions, SendMessage, UpdateConversation,
     },
 };
 
@@ -203,7 +203,9 @@ pub async fn a_write_marks_nothing_as_read_beyond_what_was_seen(stage: &Stage<'_
 
     let answer = Command::Send(message_in(chat, "answer", "on my way"));
     let reaction = react(&seen, "reaction", "👍", ReactionChange::Add);
-    for command in [answer.clone(), reaction, edit(&own, "edit", "where?"), delete(&own, "deletion")] {
+    let change = ConversationChange { pin: Some(seen.id), ..ConversationChange::default() };
+    let pin = Command::Update(UpdateConversation::new(chat, "pin".into(), change));
+    for command in [answer.clone(), reaction, pin, edit(&own, "edit", "where?"), delete(&own, "deletion")] {
         let event = bea.make(command.with_seen_seq(Some(seen.seq))).await;
         assert!(event.keeps_unread, "{event:?}");
         let row = async || bea.row(chat).await.map(|it| (it.last_seq, it.read_seq, it.unread));

@@ -228,7 +228,14 @@ impl Model {
     /// The conversation of a write that can say how far its sender has seen.
     pub fn chat_written(&self, action: &Action) -> Option<Chat> {
         match action {
-            Action::Send(chat, _) => Some(*chat),
+            Action::Send(chat, _)
+            | Action::Rename(chat)
+            | Action::Update(chat, _)
+            | Action::SetRole(chat, ..)
+            | Action::Add(chat, _)
+            | Action::Remove(chat, _)
+            | Action::Ban(chat, _)
+            | Action::Unban(chat, _) => Some(*chat),
             Action::Edit(no, _) | Action::Delete(no) | Action::React(no) | Action::Unreact(no, _) => {
                 self.messages.get(no).map(|it| it.chat)
             }

@@ -134,10 +134,10 @@ impl Talk {
             }),
             What::Rename => {
                 let name = format!("group {}, as of {number}", record.conversation);
-                Command::Rename(RenameConversation { conversation_id, temp_id, name })
+                Command::Rename(RenameConversation::new(conversation_id, temp_id, name))
             }
-            What::Add => Command::AddMembers(MembersChange { conversation_id, temp_id, user_ids: guest() }),
-            What::Remove => Command::RemoveMembers(MembersChange { conversation_id, temp_id, user_ids: guest() }),
+            What::Add => Command::AddMembers(MembersChange::new(conversation_id, temp_id, guest())),
+            What::Remove => Command::RemoveMembers(MembersChange::new(conversation_id, temp_id, guest())),
             What::Edit => {
                 let content = self.world.text(self.me, number);
                 Command::Edit(EditMessage::plain(conversation_id, message_id, temp_id, content))
