@@ -46,15 +46,28 @@ class Converter:
 
     def lines(self) -> Iterator[Json]:
         yield {"type": "format", "version": 1}
-        for slack_id, user in self.users.items():
-            profile = self.profile(slack_id)
-            line = self.introduce(slack_id, profile.get("display_name") or profile.get("real_name") or user.get("name"))
-            yield {**line, "avatar_url": profile.get("image_192"), "disabled": user.get("deleted") or None}
+        yield from self.accounts()
         for conversation, convert in [(it, self.group) for it in self.groups] + [
             (it, self.direct) for it in self.directs
         ]:
             self.report.place = f"conversation {conversation['id']}"
             yield from convert(conversation)
+
+    def accounts(self) -> list[Json]:
+        """Accounts with the same e-mail address become one user, with the profile of an active one."""
+        lines: dict[str, Json] = {}
+        for slack_id, user in self.users.items():
+            profile = self.profile(slack_id)
+            line = self.introduce(slack_id, profile.get("display_name") or profile.get("real_name") or user.get("name"))
+            line.update(avatar_url=profile.get("image_192"), disabled=user.get("deleted") or None)
+            is_bot = user.get("is_bot") or profile.get("bot_id") or slack_id == "USLACKBOT"
+            if self.by_email and line["id"] == slack_id and not is_bot:
+                self.report.count("users without an e-mail address, who keep Slack's id")
+            if line["id"] in lines:
+                self.report.count("accounts with the e-mail address of another, joined with it")
+            if line["id"] not in lines or lines[line["id"]]["disabled"]:
+                lines[line["id"]] = line
+        return list(lines.values())
 
     def profile(self, slack_id: str) -> Json:
         return self.users.get(slack_id, {}).get("profile") or {}
@@ -69,7 +82,7 @@ class Converter:
 
     def group(self, group: Json) -> Iterator[Json]:
         """Today's members are there from the start, because Slack shows a member all of a channel's history."""
-        members = [self.user(member) for member in group["members"]]
+        members = list(dict.fromkeys(map(self.user, group["members"])))
         creator = self.user(group.get("creator") or APP)
         name = ", ".join(self.names.get(it, it) for it in group["members"]) if group["name"].startswith("mpdm-") else ""
         line = {"type": "conversation", "id": group["id"], "kind": "group", "at": group["created"]}

@@ -21,6 +21,8 @@ Json = dict[str, Any]
 USERS = ("org_users.json", "users.json")
 GROUPS = ("channels.json", "groups.json", "mpims.json")
 DIRECTS = ("dms.json",)
+# FC:FILE_ID:TITLE. Windows replaces the colons when it unpacks. A channel's name has no capital letters.
+CANVAS_FOLDER = re.compile(r"FC[\W_]F[0-9A-Z]+[\W_]")
 # Slack's archives have UTF-8 names without the flag that says so. Programs then unpack them in a local code page.
 CODE_PAGES = ("cp437", "cp850", "cp852", "cp866", "cp1252", "latin-1", "mac-roman", "cp932", "gbk")
 
@@ -97,7 +99,9 @@ class Export:
 
     def report_unread(self) -> None:
         for folder, files in sorted(self.unread.items()):
-            if any(re.match(r"\d{4}-\d\d-\d\d.*\.json", name) for name in files):
+            if files and CANVAS_FOLDER.match(folder.name):
+                self.report.count("canvases whose comments are left out")
+            elif any(re.match(r"\d{4}-\d\d-\d\d.*\.json", name) for name in files):
                 self.report.loss(f"{folder}: messages left out: rename the folder to its conversation's name or id")
             elif files:
                 more = f" and {len(files) - 10} more" if len(files) > 10 else ""

@@ -77,8 +77,11 @@ class Markup:
             return emoji(match["emoji"]) or match[0]
         if match["link"]:
             label, url = self.link(match["link"])
-            if not url or label in (url, url.removeprefix("mailto:")) or url.startswith("tel:"):
+            if not url or label in (url, url.removeprefix("mailto:")):
                 return label
+            if url.startswith("tel:"):
+                number = url.removeprefix("tel:")
+                return label if re.sub(r"\D", "", number) in re.sub(r"\D", "", label) else f"{label} ({number})"
             is_plain = not re.search(r"[\[\]\n]", label) and not re.search(r"[()]", url)
             return f"[{label}]({url})" if is_plain else f"{label} ({url})"
         code = match["block"] or match[0]

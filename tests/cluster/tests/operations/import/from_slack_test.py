@@ -83,10 +83,27 @@ class Converting(unittest.TestCase):
             ":dog::cat: :flag-es: :man-shrugging::skin-tone-3: :ours: 1:100:5": "🐶🐱 🇪🇸 🤷🏼‍♂️ :ours: 1:100:5",
             "`*a* :dog:` ```b &lt; <http://c.example|c.example>```d": "`*a* :dog:` \n```\nb < c.example\n```\nd",
             "*see <https://a.example/~b~|this>* <@U1>": "**see [this](https://a.example/~b~)** @*ana*",
+            "<tel:+34600000000|call us> <tel:600000000|600 00 00 00>": "call us (+34600000000) 600 00 00 00",
             "&gt; quoted\nmine": "> quoted\n\nmine",
             "&gt;&gt;&gt; a\nb \ud83d": "> a\n> b ?",
         }
         self.shows([({"text": text}, shown) for text, shown in cases.items()])
+
+    def test_missing_and_shared_addresses(self):
+        old, new = ({"id": it, "name": it, "profile": {"email": "bea@example.org"}} for it in ("U3", "U4"))
+        old["deleted"] = True
+        for accounts in [old, new], [new, old]:
+            files = {**general(), "users.json": USERS + accounts, "channels.json": [channel("general", ["U3", "U4"])]}
+            self.convert(files, "--user-ids", "email")
+            self.assertEqual(self.fields("name", "user"), ["*ana*", "helper", "U4"])
+            self.assertEqual(self.fields("disabled", "user"), [None] * 3)
+            self.assertEqual(self.fields("members", "conversation"), [["bea@example.org"]])
+            self.assertIn("users without an e-mail address, who keep Slack's id: 1", self.said)
+
+    def test_comments_on_canvases_are_no_damage(self):
+        comments = {f"{it}/2024-01-02.json": day({"text": "ok"}) for it in ("FC:F01:Plan", "FC_F02_Plan")}
+        self.convert({**general(), **comments})
+        self.assertIn("canvases whose comments are left out: 2", self.said)
 
     def test_cards_and_blocks(self):
         section = {"type": "section", "text": {"type": "mrkdwn", "text": "*Up*"}, "fields": [{"text": "eu"}]}
