@@ -274,7 +274,7 @@ BEGIN
             EXECUTE format('UPDATE key_message SET body = %2$L '
                            'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND place = ANY ($3)', x.slot, '')
                 USING x.user_id, x.device_id, key_places_between(acked, newest);
-            EXECUTE format('UPDATE key_device SET acknowledged = $3 '
+            EXECUTE format('UPDATE key_device SET acknowledged = $3, used_at_ms = extract(epoch FROM now()) * 1000 '
                            'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
                 USING x.user_id, x.device_id, newest;
         END IF;

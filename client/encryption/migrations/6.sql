@@ -2,6 +2,8 @@
 ALTER TABLE encryption_devices ADD COLUMN is_recovery INTEGER NOT NULL DEFAULT 0;
 -- It is known only from its own messages.
 ALTER TABLE encryption_devices ADD COLUMN was_never_listed INTEGER NOT NULL DEFAULT 0;
+-- The identity key of the recovery device of the last backup, while none is in use.
+ALTER TABLE encryption_account ADD COLUMN former_recovery_key TEXT;
 
 -- The conversation whose new messages wait until the server has taken or refused this one.
 ALTER TABLE encryption_queue ADD COLUMN holds_up BLOB;

@@ -4,7 +4,7 @@
 //! from it.
 
 use aws_lc_rs::digest::{SHA256, digest};
-use rusqlite::Connection;
+use rusqlite::{Connection, Transaction};
 use serde_json::json;
 use tertulia_shard_map::KeyDeviceId;
 use vodozemac::olm::Account;
@@ -47,6 +47,37 @@ impl Encryption {
         Ok(self.backup_key(connection)?.map(|key| account_of(&key).curve25519_key().to_base64()))
     }
 
+    /// The same, or else that of the backup that was in use last.
+    pub(crate) fn last_recovery_key(&self, connection: &Connection) -> Result<Option<String>, EncryptionError> {
+        let former = "SELECT (SELECT former_recovery_key FROM encryption_account)";
+        Ok(self.own_recovery_key(connection)?.or(connection.query_row(former, [], |row| row.get(0))?))
+    }
+
+    /// Returns whether the backup with this key may be used. If so, signs the removal of the last backup's recovery
+    /// device, whatever the server says of that: this device's approval of it would otherwise still count.
+    pub(crate) fn switch_recovery(
+        &self,
+        transaction: &Transaction<'_>,
+        next: &EntryKey,
+    ) -> Result<bool, EncryptionError> {
+        let next = account_of(next).curve25519_key().to_base64();
+        if is_removed(transaction, self.user(), &next)? {
+            return Ok(false);
+        }
+        if let Some(last) = self.last_recovery_key(transaction)?.filter(|last| *last != next) {
+            self.sign_recovery_removal(transaction, last)?;
+        }
+        Ok(true)
+    }
+
+    fn sign_recovery_removal(&self, transaction: &Transaction<'_>, key: String) -> Result<(), EncryptionError> {
+        if is_removed(transaction, self.user(), &key)? {
+            return Ok(());
+        }
+        Statement::signed(&self.account(transaction)?, self.user(), key, Some(Vec::new()))
+            .keep_own(transaction, self.user())
+    }
+
     /// Whether a device has signed the removal of the recovery device of the backup in use. The backup's secret is no
     /// longer to be used then.
     ///
@@ -84,8 +115,8 @@ impl Encryption {
         Ok(upload)
     }
 
-    /// Signs the removal of the recovery device of a backup that was replaced, so that it holds even if the server
-    /// lists it on. That is the one of the backup in use, or else the one that the server has listed.
+    /// Signs the removal of the recovery device that the server listed before this device replaced the backup, which
+    /// it may never have used.
     ///
     /// # Errors
     /// If the database fails.
@@ -96,8 +127,8 @@ impl Encryption {
         // The server could list a device's signing key as one.
         let is_of_device =
             |key: &String| *key == account.ed25519_key().to_base64() || devices.iter().any(|it| it.signing_key == *key);
-        if let Some(key) = self.own_recovery_key(&transaction)?.or(listed).filter(|key| !is_of_device(key)) {
-            Statement::signed(&account, self.user(), key, Some(Vec::new())).keep_own(&transaction, self.user())?;
+        if let Some(key) = listed.filter(|key| !is_of_device(key)) {
+            self.sign_recovery_removal(&transaction, key)?;
         }
         Ok(transaction.commit()?)
     }

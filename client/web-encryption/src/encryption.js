@@ -307,6 +307,11 @@ export class PortableEncryption {
     return this.#options.recoverySecret !== undefined;
   }
 
+  /** Whether the user's backup was made with a recovery key, as before the app began to supply a secret. */
+  async hasRecoveryKey() {
+    return this.#parts.recovery.hasRecoveryKey();
+  }
+
   /** Asks `recoverySecret` for a new secret, as after a device was lost. Resolves with `false` if it gave the same one. */
   async replaceSuppliedSecret() {
     if (!this.#parts.secret) throw new TypeError("the option recoverySecret is not set");

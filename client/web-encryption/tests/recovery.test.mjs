@@ -91,6 +91,23 @@ test("a session that a sender of 0.4.0 gave only to another device is found in t
   await reads(phone, message, "while it was closed");
 });
 
+test("only the user's own restored session turns encryption on in a group", async (t) => {
+  const stage = await open(t);
+  const groups = [stage.group("ana", "bea"), stage.group("ana", "bea")];
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  const key = await bea.encryption.createBackup();
+  await Promise.all([ana.say(groups[0], "hidden"), bea.say(groups[1], "hidden")]);
+  await eventually("the entries", () => stage.backups.get("bea").entries.size === 2);
+  for (const id of groups) delete stage.server.conversations.get(id).events.at(-1).ciphertext;
+  const { client, encryption } = await stage.app("bea", { alwaysEncrypt: false });
+  await encryption.restoreBackup(key);
+  await eventually("the groups", () => groups.every((id) => client.conversation(id)));
+  assert.deepEqual(
+    groups.map((id) => encryption.isEncrypted(client.conversation(id))),
+    [false, true],
+  );
+});
+
 test("with a supplied secret two first devices make one backup, and a new phone reads everything", async (t) => {
   const [stage, secret] = [await open(t), randomBytes(32)];
   const { promise: isKnown, resolve } = withResolvers();

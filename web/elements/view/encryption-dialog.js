@@ -3,7 +3,7 @@
 import { provider } from "../model/provider.js";
 import { encryptionFlag } from "../model/session.js";
 import { browserStorage } from "../model/storage.js";
-import { isolated, keysView } from "../tertulia-client/views/index.js";
+import { isolated, isSecretSupplied, keysView } from "../tertulia-client/views/index.js";
 import { openDialog } from "../ui/dialog.js";
 import { button, h, setText } from "../ui/dom.js";
 import { entryButton } from "../ui/menu.js";
@@ -34,7 +34,7 @@ function entries(/** @type {KeysView} */ keys) {
   const { devices, recoveryKey } = t.encryption;
   return [
     entryButton({ id: "devices", label: devices, icon: "sliders", run: () => openDevicesDialog(keys) }),
-    !["supplied", "awaited"].includes(keys.getSnapshot().recovery) &&
+    !isSecretSupplied(keys.getSnapshot().recovery) &&
       entryButton({ id: "recoveryKey", label: recoveryKey, icon: "lock", run: () => openRecoveryDialog(keys) }),
   ];
 }

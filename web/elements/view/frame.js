@@ -4,7 +4,7 @@ import { People } from "../model/people.js";
 import { placeKey } from "../model/place.js";
 import { provider } from "../model/provider.js";
 import { infoOf } from "../model/rights.js";
-import { keysView } from "../tertulia-client/views/index.js";
+import { isSecretSupplied, keysView } from "../tertulia-client/views/index.js";
 import { watchActivity } from "../ui/activity.js";
 import { liveRegions } from "../ui/announce.js";
 import { hasDialog } from "../ui/dialog.js";
@@ -80,7 +80,7 @@ export class Frame {
 
   openRecovery() {
     const { keys } = this;
-    if (!keys || provider.session?.encryption?.hasSuppliedSecret) return;
+    if (!keys || isSecretSupplied(keys.getSnapshot().recovery)) return;
     useLayer(this.element);
     opening(keys, "openRecoveryDialog")();
   }

@@ -49,13 +49,17 @@ fn about(user: UserId, backup: &str, entry: &str) -> Vec<u8> {
 }
 
 impl Encryption {
-    /// Backs up sessions to this backup from now on, starting with those that it has. A backup opened with an older recovery key is not written to.
+    /// Backs up sessions to this backup from now on, starting with those that it has. A backup is not written to
+    /// if it was opened with an older recovery key, or its recovery device was removed.
     ///
     /// # Errors
     /// If the database fails.
     pub fn use_backup(&self, connection: &mut Connection, backup: &NewBackup) -> Result<(), EncryptionError> {
-        let Some(EntryKey { backup, key }) = backup.current() else { return Ok(()) };
+        let Some(next @ EntryKey { backup, key }) = backup.current() else { return Ok(()) };
         let transaction = begin(connection)?;
+        if !self.switch_recovery(&transaction, next)? {
+            return Ok(());
+        }
         let key = self.key.for_secrets().seal(key, backup.as_bytes());
         let put = "UPDATE encryption_account SET backup_id = ?1, backup_key = ?2";
         transaction.execute(put, (backup, key))?;
@@ -69,7 +73,8 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn forget_backup(&self, connection: &Connection) -> Result<(), EncryptionError> {
-        connection.execute("UPDATE encryption_account SET backup_id = NULL, backup_key = NULL", [])?;
+        let forget = "UPDATE encryption_account SET backup_id = NULL, backup_key = NULL, former_recovery_key = ?1";
+        connection.execute(forget, [self.last_recovery_key(connection)?])?;
         Ok(())
     }
 
@@ -231,8 +236,11 @@ impl Encryption {
             let session_id = session.session_id();
             if self.keep_inbound(&transaction, origin, session, Source::Restored)? {
                 restored += 1;
-                // The new device must encrypt in this conversation too, whatever the server shows it first.
-                remember_encrypted(&transaction, origin.conversation)?;
+                // The new device must encrypt in this conversation too, whatever the server shows it first. But
+                // anybody can send a session that names a group.
+                if owner.user == self.user() || origin.conversation.is_direct() {
+                    remember_encrypted(&transaction, origin.conversation)?;
+                }
             }
             // A restored session goes into the next backup too, even if it has not decrypted anything here.
             let again = "UPDATE encryption_inbound SET is_backed_up = iif(is_backed_up = 3, 0, is_backed_up), is_unused = 0 \

@@ -115,6 +115,40 @@ fn that_of_a_replaced_secret_gets_nothing_although_the_server_lists_it() {
 }
 
 #[test]
+fn a_server_that_hides_the_old_backup_does_not_keep_its_recovery_device_approved() {
+    let mut server = Server::default();
+    let (mut ana, mut bea, backup) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), new_backup());
+    compare(&mut server, &mut ana, &mut bea);
+    let old = set_up(&mut bea, &mut server, &backup);
+    bea.encryption.forget_backup(bea.store.connection()).unwrap();
+    set_up(&mut bea, &mut Server::default(), &new_backup());
+    settle(&mut server, &mut [&mut ana, &mut bea]);
+    ana.look(&mut server, &BOTH);
+    ana.send(&mut server, direct(), &BOTH, "not for the old secret", 1);
+    assert!(server.waiting(old.address).is_empty());
+
+    let in_use = bea.encryption.backup_id(bea.store.connection()).unwrap();
+    bea.encryption.use_backup(bea.store.connection(), &backup).unwrap();
+    assert_eq!(bea.encryption.backup_id(bea.store.connection()).unwrap(), in_use);
+}
+
+#[test]
+fn only_the_users_own_restored_session_turns_encryption_on_in_a_group() {
+    let mut server = Server::default();
+    let (mut ana, mut bea, backup) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA), new_backup());
+    set_up(&mut bea, &mut server, &backup);
+    for is_own in [false, true] {
+        let sender = if is_own { &mut bea } else { &mut ana };
+        sender.send(&mut server, GROUP, &BOTH, "never stored", 1);
+        bea.fetch(&mut server);
+        assert_eq!(back_up(&mut bea, &mut server), 1);
+        let mut new = Phone::new(&mut server, BEA);
+        new.encryption.restore(new.store.connection(), &backup, &server.entries()).unwrap();
+        assert_eq!(new.store.reads().encrypts(GROUP).unwrap(), is_own);
+    }
+}
+
+#[test]
 fn a_device_with_the_secret_gives_nothing_to_another_recovery_device_of_its_user() {
     let mut server = Server::default();
     let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));

@@ -59,6 +59,8 @@ struct Progress {
 pub struct Recovery {
     progress: Progress,
     is_busy: bool,
+    /// Whether the work that is due at the start of a connection is done.
+    pub has_caught_up: bool,
     /// Whether the backup in use has changed during the request in flight, whose result then means nothing.
     is_outdated: bool,
     /// The header of the backup whose recovery device the server has refused.
@@ -127,6 +129,9 @@ impl Encrypter {
         }
         if self.is_published && !self.is_backing_off() && self.start_recovery_request(server.clone(), store)? {
             return Ok(());
+        }
+        if self.is_published && !self.is_backing_off() && !self.recovery.has_caught_up {
+            (self.recovery.has_caught_up, self.is_due) = (true, true);
         }
         take(&mut self.recovery.answers).into_iter().for_each(|answer| answer());
         // What was just collected must be in the old backup first.

@@ -214,10 +214,11 @@ impl Encrypter {
         }
     }
 
-    /// Whether this device is being published, or is fetching its messages for the first time on this connection. Those
-    /// of a device that the user is about to remove would be refused afterwards.
+    /// Whether this device is being published, or is fetching its messages or the recovery device's for the first time
+    /// on this connection. Those of a device that the user is about to remove would be refused afterwards.
     fn is_starting(&self) -> bool {
-        self.is_publishing() || (self.server().is_some() && !self.has_fetched && !self.is_backing_off())
+        let has_fetched = self.has_fetched && self.recovery.has_caught_up;
+        self.is_publishing() || (self.server().is_some() && !has_fetched && !self.is_backing_off())
     }
 
     /// Handles the requests that arrived while this device was starting, or fails them if there is no connection.

@@ -40,6 +40,8 @@ export class Conversation {
     /** `message_no` of the newest message. */
     newestNo: number;
     readSeq: number;
+    /** Whether `unread` may include the user's own messages, because another device has moved the mark outside the window. */
+    isCountStale: boolean;
     /** The farthest watermarks of the others. */
     others: {
         deliveredSeq: number;

@@ -55,4 +55,4 @@ export { pinnedBarView, pinsView, togglePin } from "./pins.js";
 export { mapsLinkOf, placeMessage } from "./places.js";
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
-export { encryptionErrorOf, recoveryPage, signOutAdvice } from "./recovery.js";
+export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";

@@ -39,6 +39,7 @@ export type OtherDevice = ListedDevice & {
 export type KeysEncryption = {
     hasSuppliedSecret: boolean;
     hasBackup(): Promise<boolean>;
+    hasRecoveryKey(): Promise<boolean>;
     notInBackup(): Promise<number | null>;
     createBackup(): Promise<string>;
     restoreBackup(recoveryKey: string): Promise<unknown>;

@@ -19,7 +19,7 @@ export { mapsLinkOf, placeMessage } from "./places.js";
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
 export { messageOf } from "./quotes.js";
-export { encryptionErrorOf, recoveryPage, signOutAdvice } from "./recovery.js";
+export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
 export { localDayOf } from "./rows.js";
 export { share } from "./share.js";
 export { showing } from "./showing.js";

@@ -17,6 +17,7 @@ import { select } from "./view.js";
  * @typedef {{
  *   hasSuppliedSecret: boolean,
  *   hasBackup(): Promise<boolean>,
+ *   hasRecoveryKey(): Promise<boolean>,
  *   notInBackup(): Promise<number | null>,
  *   createBackup(): Promise<string>,
  *   restoreBackup(recoveryKey: string): Promise<unknown>,
@@ -106,7 +107,8 @@ function newKeysView(client, encryption) {
   /** @returns {Promise<RecoveryState>} */
   async function fetchRecovery() {
     const isUsed = (await encryption.notInBackup()) !== null;
-    if (encryption.hasSuppliedSecret) return isUsed ? "supplied" : "awaited";
+    const isSupplied = encryption.hasSuppliedSecret && !(await encryption.hasRecoveryKey().catch(() => false));
+    if (isSupplied) return isUsed ? "supplied" : "awaited";
     if (isUsed) return "used";
     return (await encryption.hasBackup()) ? "locked" : "none";
   }

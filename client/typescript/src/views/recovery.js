@@ -36,6 +36,10 @@ const CHOICES = {
   notNow: { text: "notNow", kind: "secondary" },
 };
 
+/** Whether the app supplies the secret, so that the user has no recovery key. */
+export const isSecretSupplied = (/** @type {RecoveryState} */ recovery) =>
+  recovery === "supplied" || recovery === "awaited";
+
 /**
  * What the recovery dialog shows; `null` if it has nothing to ask.
  * @param {RecoveryState} recovery

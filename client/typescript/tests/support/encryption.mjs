@@ -42,6 +42,10 @@ export class FakeEncryption {
     Object.assign(this, fields);
   }
 
+  async hasRecoveryKey() {
+    return this.backup === RECOVERY_KEY;
+  }
+
   attach(_client, host) {
     this.#host = host;
     return {

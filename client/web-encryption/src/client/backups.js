@@ -1,12 +1,14 @@
 // Replaces, restores and fills the key backup. Each step holds the lock `network`, so the backup in use does not change
 // under an upload, and no session arrives during one.
 
+import { isSameUser } from "../crypto/bytes.js";
 import { newBackup, readHeader, withOlderKeys } from "../crypto/recovery.js";
 import { codeOf } from "../errors.js";
-import { entryKeyInUse, restore, settle, toBeBackedUp, useBackup } from "../rules/backup.js";
+import { entryKeyInUse, restore, settle, toBeBackedUp } from "../rules/backup.js";
 import { missingOf } from "../rules/inbound.js";
 import { due } from "../rules/missing.js";
-import { isRecoveryRemoved, removeRecovery } from "../rules/recovery.js";
+import { isDirect } from "../rules/recipients.js";
+import { isRecoveryRemoved, leaveBackup, removeRecovery, switchBackup } from "../rules/recovery.js";
 
 /** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
 /** @typedef {import("../crypto/recovery.js").Header} Header */
@@ -26,7 +28,7 @@ export class Backups {
   #isSought = false;
   #isFull = false;
   /**
-   * The id of a backup whose recovery device was removed, or has somebody else's keys. Only a new backup mends that.
+   * The id of a backup whose recovery device has somebody else's keys. Only a new backup mends that.
    * @type {string | null}
    */
   broken = null;
@@ -45,14 +47,14 @@ export class Backups {
    * @param {import("../crypto/bytes.js").Bytes} secret
    * @param {{ body: string | null, entryKey: EntryKey | null }} replaced with its key, if that is known
    */
-  replace(secret, { body, entryKey: known }) {
+  replace(secret, { body, entryKey: known }, { isSupplied = false } = {}) {
     const { server, vault } = this.#parts;
     return vault.store.exclusive("network", async () => {
       const { header, entryKey } = await newBackup(secret, readHeader(body ?? ""), known);
-      await server.beginBackup(JSON.stringify(header), body);
+      await server.beginBackup(JSON.stringify({ ...header, supplied: isSupplied || undefined }), body);
       await vault.transact(async (tx) => {
-        await useBackup(tx, entryKey);
-        if (body !== null && server.hasRecovery) await removeRecovery(tx, known);
+        await switchBackup(tx, entryKey, { isSupplied });
+        if (known || (body !== null && server.hasRecovery)) await removeRecovery(tx, known);
       });
     });
   }
@@ -70,13 +72,14 @@ export class Backups {
       const { entries, hasMore } = await server.entries(after);
       const restored = await this.#import(keys, entries);
       for (const id of restored.stored) stored.add(id);
-      count += restored.conversations.length;
+      count += restored.origins.length;
       after = entries.at(-1)?.id;
       if (!hasMore || after === undefined) break;
     }
     // A backup that was opened with an older recovery key is not written to.
     if (entryKey.backup !== header.salt) return count;
-    await vault.store.exclusive("network", () => vault.transact((tx) => useBackup(tx, entryKey, stored)));
+    const details = { stored, isSupplied: header.supplied };
+    await vault.store.exclusive("network", () => vault.transact((tx) => switchBackup(tx, entryKey, details)));
     return count;
   }
 
@@ -103,8 +106,12 @@ export class Backups {
   async #import(keys, entries) {
     const { notices, switches, vault } = this.#parts;
     const restored = await vault.store.exclusive("network", () => vault.transact((tx) => restore(tx, keys, entries)));
-    // A new device writes there as the others do, whatever the server shows it first.
-    await Promise.all([...new Set(restored.conversations)].map((id) => switches.set(id, { isOn: true, plainSeq: 0 })));
+    // A new device writes there as the others do, whatever the server shows it first. But anybody can send a session that names a group.
+    const trusted = restored.origins.filter(
+      (it) => isSameUser(it.owner.user, vault.me.user) || isDirect(it.conversation),
+    );
+    const conversations = new Set(trusted.map((it) => it.conversation));
+    await Promise.all([...conversations].map((id) => switches.set(id, { isOn: true, plainSeq: 0 })));
     notices.announce({ hasKeys: true });
     return restored;
   }
@@ -150,18 +157,16 @@ export class Backups {
     this.#isChecked = true;
     if (!entryKey) return null;
     if (header?.salt !== entryKey.backup) return this.abandon();
-    return (await this.#parts.vault.transact(isRecoveryRemoved))
-      ? this.abandon(header.salt)
-      : { body, header, entryKey };
+    return (await this.#parts.vault.transact(isRecoveryRemoved)) ? this.abandon() : { body, header, entryKey };
   }
 
   /**
    * Stops using the backup.
-   * @param {string | null} [broken] its id, if the server still has it
+   * @param {string | null} [broken] its id, if its recovery device has somebody else's keys
    */
   async abandon(broken = null) {
     this.broken = broken;
-    await this.#parts.vault.transact((tx) => useBackup(tx, null));
+    await this.#parts.vault.transact(leaveBackup);
     this.#parts.notices.announce({ backup: "replaced" });
     return null;
   }

@@ -60,6 +60,14 @@ export class Recovery {
     return (this.#isLocked = checking);
   }
 
+  /** Whether the user's backup was made with a recovery key. Asks the server, unless this device uses the backup. */
+  async hasRecoveryKey() {
+    const inUse = await this.#parts.vault.transact(backupOf);
+    if (inUse) return !inUse.isSupplied;
+    const header = readHeader((await this.#parts.server.backup()) ?? "");
+    return header !== null && !header.supplied;
+  }
+
   /** Letters may wait for the recovery device. */
   expect() {
     this.#isDue = true;
@@ -74,8 +82,9 @@ export class Recovery {
   /**
    * @param {Bytes} secret
    * @param {{ body: string | null, entryKey: EntryKey | null }} replaced with its key, if that is known
+   * @param {{ isSupplied?: boolean }} [source] of the secret
    */
-  async replace(secret, { body, entryKey }) {
+  async replace(secret, { body, entryKey }, source) {
     const { exchange, server, vault } = this.#parts;
     if (body !== null && entryKey && server.hasRecovery) {
       // The old recovery device's queue goes with the old header.
@@ -87,7 +96,7 @@ export class Recovery {
       // To know which recovery device to remove.
       await exchange.look([vault.me.user]);
     }
-    const starting = this.#backups.replace(secret, { body, entryKey }).then(() => this.#begin());
+    const starting = this.#backups.replace(secret, { body, entryKey }, source).then(() => this.#begin());
     this.started = starting.catch(() => {});
     await starting;
   }
@@ -134,8 +143,9 @@ export class Recovery {
       published.upTo = upTo;
       return count;
     } catch (error) {
-      // The next turn finds out whether the backup was replaced.
       this.#published = null;
+      // It has gone with its backup, which another device has replaced.
+      if (codeOf(error) === "not_found" && (await this.#backups.inUse())?.entryKey.backup !== backup.id) return 0;
       throw error;
     }
   }

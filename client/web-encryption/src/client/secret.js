@@ -2,9 +2,10 @@
 //
 // A backup is replaced only by whoever can open it. A previous secret is used to read, and never to write.
 
-import { SECRET_BYTES, entryKeyOf, readHeader } from "../crypto/recovery.js";
+import { SECRET_BYTES, entryKeyOf, readHeader, uncheckedEntryKey } from "../crypto/recovery.js";
 import { codeOf, refused } from "../errors.js";
 import { backupOf } from "../rules/inbound.js";
+import { formerBackupOf, isRetired } from "../rules/recovery.js";
 
 /** @typedef {import("../crypto/bytes.js").Bytes} Bytes */
 /**
@@ -46,7 +47,7 @@ export class SuppliedSecret {
   async ensure() {
     if (this.#isBusy || (await this.#parts.vault.transact(backupOf))) return;
     this.#isBusy = true;
-    this.attempt = this.#apply({ replace: false, trustsOwnKey: false })
+    this.attempt = this.#apply({ replace: false })
       .catch((error) => this.#isStopped || this.#parts.notices.failed(error))
       .then(() => this.#pause());
   }
@@ -70,13 +71,17 @@ export class SuppliedSecret {
   /** Resolves with whether the app has given a new secret. */
   async replace() {
     // A replacement that was interrupted is finished first. Without a connection this fails before the app makes another secret.
-    const wasPending = await this.#apply({ replace: false, trustsOwnKey: true });
-    return (await this.#apply({ replace: true, trustsOwnKey: true })) || wasPending;
+    const wasPending = await this.#apply({ replace: false }).catch(async (error) => {
+      const hasKey = codeOf(error) === "wrong_recovery_key" && (await this.#parts.vault.transact(backupOf));
+      if (hasKey || codeOf(error) === "secret_replaced") return false;
+      throw error;
+    });
+    return (await this.#apply({ replace: true })) || wasPending;
   }
 
   /**
    * Resolves with whether it has started a new backup.
-   * @param {{ replace: boolean, trustsOwnKey: boolean }} request with `trustsOwnKey`, the key of the backup in use is enough to replace it
+   * @param {{ replace: boolean }} request with `replace`, the key of the backup in use is enough to replace it
    */
   async #apply(request) {
     const secrets = [await this.#ask(request.replace)].flat();
@@ -110,13 +115,13 @@ export class SuppliedSecret {
 
   /**
    * @param {Bytes[]} secrets
-   * @param {{ trustsOwnKey: boolean }} request
+   * @param {{ replace: boolean }} request
    */
-  async #use([current, ...previous], { trustsOwnKey }) {
+  async #use([current, ...previous], { replace }) {
     const { backups, recovery, server } = this.#parts;
     const inUse = await backups.inUse();
     const body = inUse?.body ?? (await server.backup());
-    if (body === null) return recovery.replace(current, { body, entryKey: null }).then(() => true);
+    if (body === null) return this.#start(current, { body, entryKey: null }).then(() => true);
     const header = readHeader(body);
     if (!header) throw refused("too_new", "the backup cannot be read");
     const keyOf = async (/** @type {Bytes} */ secret) =>
@@ -124,13 +129,36 @@ export class SuppliedSecret {
     let entryKey = await keyOf(current);
     if (entryKey && backups.broken !== header.salt) {
       if (!inUse) await recovery.restore(current);
+      await this.#refuseIfRetired(current, header.salt);
       return false;
     }
     for (const secret of previous) entryKey ??= await keyOf(secret);
-    entryKey ??= trustsOwnKey ? (inUse?.entryKey ?? null) : null;
+    entryKey ??= replace ? (inUse?.entryKey ?? null) : null;
     if (!entryKey) throw refused("wrong_recovery_key", "the supplied secret belongs to another backup");
-    await recovery.replace(current, { body, entryKey });
+    await this.#start(current, { body, entryKey });
     if (!inUse) await recovery.restore(current);
     return true;
+  }
+
+  /**
+   * @param {Bytes} secret
+   * @param {{ body: string | null, entryKey: import("../crypto/recovery.js").EntryKey | null }} replaced
+   */
+  async #start(secret, replaced) {
+    const { recovery, vault } = this.#parts;
+    const former = await vault.transact(formerBackupOf);
+    if (former) await this.#refuseIfRetired(secret, former.id);
+    await recovery.replace(secret, replaced, { isSupplied: true });
+  }
+
+  /**
+   * A keychain can lag behind a replacement, and the server can hide one.
+   * @param {Bytes} secret
+   * @param {string} backup its id
+   */
+  async #refuseIfRetired(secret, backup) {
+    const entryKey = await uncheckedEntryKey(backup, secret);
+    if (await this.#parts.vault.transact((tx) => isRetired(tx, entryKey)))
+      throw refused("secret_replaced", "another device has replaced the supplied secret");
   }
 }

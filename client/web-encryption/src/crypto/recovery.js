@@ -9,7 +9,10 @@ import { primitives } from "./primitives.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 /** `key` is its entry key, sealed with that of the next backup. @typedef {{ salt: string, check: string, key?: string }} Replaced */
-/** `salt` is also the backup's id. @typedef {{ version: 1, salt: string, check: string, replaced: Replaced[] }} Header */
+/**
+ * `salt` is also the backup's id. With `supplied`, the secret came from the app, and the user has no recovery key.
+ * @typedef {{ version: 1, salt: string, check: string, replaced: Replaced[], supplied?: boolean }} Header
+ */
 /** The key of one backup's entries. @typedef {{ backup: string, key: Bytes }} EntryKey */
 
 export const SECRET_BYTES = 32;
@@ -66,10 +69,10 @@ async function derived(secret, salt, label) {
  * @returns {Header | null}
  */
 export function readHeader(/** @type {string} */ body) {
-  const { version, salt, check, replaced = [] } = parsed(body) ?? {};
+  const { version, salt, check, replaced = [], supplied } = parsed(body) ?? {};
   const isLink = (/** @type {any} */ it) => isText(it?.salt) && isText(it.check);
   const isValid = version === 1 && Array.isArray(replaced) && [{ salt, check }, ...replaced].every(isLink);
-  return isValid ? { version, salt, check, replaced } : null;
+  return isValid ? { version, salt, check, replaced, ...(supplied === true && { supplied }) } : null;
 }
 
 /**
@@ -103,10 +106,19 @@ export async function newBackup(secret, older, known) {
  */
 export async function entryKeyOf(header, secret) {
   for (const { salt, check } of [header, ...header.replaced]) {
-    const key = await derived(secret, fromBase64(salt) ?? new Uint8Array(), ENTRIES);
-    if (await unseal(await aesKey(key), check, CHECK)) return { backup: salt, key };
+    const entryKey = await uncheckedEntryKey(salt, secret);
+    if (await unseal(await aesKey(entryKey.key), check, CHECK)) return entryKey;
   }
   return null;
+}
+
+/**
+ * The key that the backup with this id has, if this is its secret.
+ * @param {string} backup
+ * @param {Bytes} secret
+ */
+export async function uncheckedEntryKey(backup, secret) {
+  return { backup, key: await derived(secret, fromBase64(backup) ?? new Uint8Array(), ENTRIES) };
 }
 
 /**

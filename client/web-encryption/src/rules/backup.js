@@ -30,12 +30,12 @@ function entryId(/** @type {import("./inbound.js").Inbound} */ { id, owner, firs
  * Backs up to this backup from now on, starting with all valued sessions; or with `null` to none.
  * @param {Transaction} tx
  * @param {EntryKey | null} entryKey
- * @param {Set<string>} [stored] the ids of entries that the backup is known to have under this key
+ * @param {{ stored?: Set<string>, isSupplied?: boolean }} [details] `stored` has the ids of entries that the backup is known to have under this key
  */
-export async function useBackup(tx, entryKey, stored = new Set()) {
+export async function useBackup(tx, entryKey, { stored = new Set(), isSupplied = false } = {}) {
   for (const key of [...(await tx.keys(TO_BACK_UP)), ...(await tx.keys(NO_ROOM))]) tx.put(key, undefined);
   if (!entryKey) return tx.put("backup", undefined);
-  tx.put("backup", { id: entryKey.backup, key: await seal(tx.hiddenKey, entryKey.key, entryKey.backup) });
+  tx.put("backup", { id: entryKey.backup, key: await seal(tx.hiddenKey, entryKey.key, entryKey.backup), isSupplied });
   for (const key of await tx.keys("inbound/")) {
     const inbound = await inboundAt(tx, key);
     if (inbound?.isValued && !stored.has(entryId(inbound))) tx.put(TO_BACK_UP + key, true);
@@ -99,14 +99,14 @@ export async function settle(tx, keys, outcome) {
 }
 
 /**
- * Imports the entries that these keys open. Resolves with the conversation of each session that is new, and with the ids of
+ * Imports the entries that these keys open. Resolves with the origin of each session that is new, and with the ids of
  * the entries that the first key opened.
  * @param {Transaction} tx
  * @param {EntryKey[]} keys
  * @param {Entry[]} entries
  */
 export async function restore(tx, keys, entries) {
-  const [conversations, stored] = [/** @type {string[]} */ ([]), /** @type {string[]} */ ([])];
+  const [origins, stored] = [/** @type {import("./inbound.js").Origin[]} */ ([]), /** @type {string[]} */ ([])];
   for (const { id, body } of entries) {
     let [plaintext, tried] = [/** @type {Uint8Array | null} */ (null), 0];
     for (; !plaintext && tried < keys.length; tried++)
@@ -116,10 +116,10 @@ export async function restore(tx, keys, entries) {
     const session = await tx.vodozemac.attempt("importMegolm", { sessionKey: entry.session_key });
     if (!session) continue;
     const origin = { owner: { user: entry.sender_id, device: entry.device_id }, conversation: entry.conversation_id };
-    if (await keepInbound(tx, origin, session, { isRestored: true })) conversations.push(origin.conversation);
+    if (await keepInbound(tx, origin, session, { isRestored: true })) origins.push(origin);
     const inbound = await inboundAt(tx, inboundKey(origin.owner, session.id));
     if (inbound) await value(tx, inbound);
     if (tried === 1 && inbound?.firstIndex === session.firstIndex) stored.push(id);
   }
-  return { conversations, stored };
+  return { origins, stored };
 }

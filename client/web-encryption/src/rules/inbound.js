@@ -39,7 +39,10 @@ export const missingOf = (/** @type {Transaction} */ tx) => tx.record("missing",
 
 /** The backup in use. `key` is sealed with the hidden key, and `identityKey` is that of its recovery device. */
 export const backupOf = (/** @type {Transaction} */ tx) =>
-  tx.record("backup", /** @type {{ id: string, key: string, identityKey?: string } | null} */ (null));
+  tx.record(
+    "backup",
+    /** @type {{ id: string, key: string, identityKey?: string, isSupplied?: boolean } | null} */ (null),
+  );
 
 /**
  * Another user's device can choose any session id, so the key names the owner too.

@@ -3,13 +3,14 @@
 // Approvals and removals name it by its identity key. Nobody can sign with that, so no chain of approvals leads on from it.
 
 import { recoveryDeviceId, recoveryKeys } from "../crypto/recovery.js";
-import { entryKeyInUse, offerAll } from "./backup.js";
+import { entryKeyInUse, offerAll, useBackup } from "./backup.js";
 import { backupOf } from "./inbound.js";
 import { contactOf } from "./records.js";
 import { approvedBy, isRemoved, signStatement } from "./statements.js";
 
 /** @typedef {import("./records.js").Transaction} Transaction */
-/** A backup as the server has it, with its key. @typedef {{ body: string, entryKey: import("../crypto/recovery.js").EntryKey }} OpenBackup */
+/** @typedef {import("../crypto/recovery.js").EntryKey} EntryKey */
+/** A backup as the server has it, with its key. @typedef {{ body: string, entryKey: EntryKey }} OpenBackup */
 
 /**
  * @param {Transaction} tx
@@ -22,7 +23,7 @@ export async function recoveryAccount(tx, { body, entryKey }) {
 
 /**
  * @param {Transaction} tx
- * @param {import("../crypto/recovery.js").EntryKey} entryKey
+ * @param {EntryKey} entryKey
  */
 const identityKeyOf = async (tx, entryKey) =>
   (await tx.vodozemac.call("accountFrom", await recoveryKeys(entryKey))).identityKey;
@@ -39,6 +40,40 @@ async function ownRecoveryKey(/** @type {Transaction} */ tx) {
 export async function isRecoveryRemoved(/** @type {Transaction} */ tx) {
   const key = await ownRecoveryKey(tx);
   return key !== undefined && isRemoved(await contactOf(tx, tx.me.user), key);
+}
+
+/**
+ * The same for the backup with this key.
+ * @param {Transaction} tx
+ * @param {EntryKey} entryKey
+ */
+export const isRetired = async (tx, entryKey) =>
+  isRemoved(await contactOf(tx, tx.me.user), await identityKeyOf(tx, entryKey));
+
+/** The backup that was in use last, while none is. */
+export const formerBackupOf = (/** @type {Transaction} */ tx) =>
+  tx.record("former-backup", /** @type {{ id: string, identityKey: string } | null} */ (null));
+
+export async function leaveBackup(/** @type {Transaction} */ tx) {
+  const backup = await backupOf(tx);
+  if (backup) tx.put("former-backup", { id: backup.id, identityKey: await ownRecoveryKey(tx) });
+  await useBackup(tx, null);
+}
+
+/**
+ * Uses a backup, unless it is retired. It signs the removal of the last backup's recovery device, whatever the server says of
+ * that: this device's approval of it would otherwise still count.
+ * @param {Transaction} tx
+ * @param {EntryKey} entryKey
+ * @param {Parameters<typeof useBackup>[2]} details
+ */
+export async function switchBackup(tx, entryKey, details) {
+  if (await isRetired(tx, entryKey)) return;
+  const last = (await ownRecoveryKey(tx)) ?? (await formerBackupOf(tx))?.identityKey;
+  const isOther = last && last !== (await identityKeyOf(tx, entryKey));
+  if (isOther && !isRemoved(await contactOf(tx, tx.me.user), last)) await signStatement(tx, last, []);
+  tx.put("former-backup", undefined);
+  await useBackup(tx, entryKey, details);
 }
 
 /** Whether the server lists another recovery device of this user than that one: it lies, or the backup was replaced. */
@@ -61,9 +96,9 @@ export async function approveRecovery(tx, { identityKey }) {
 }
 
 /**
- * Signs the removal of the recovery device of a backup that was replaced, so that it holds even if the server lists it on.
+ * Signs the removal of the recovery device of a backup that this device has replaced, and may never have used.
  * @param {Transaction} tx
- * @param {import("../crypto/recovery.js").EntryKey | null} entryKey without it, the one that the server has listed is removed
+ * @param {EntryKey | null} entryKey without it, the one that the server has listed is removed
  */
 export async function removeRecovery(tx, entryKey) {
   const { devices, recovery } = await contactOf(tx, tx.me.user);

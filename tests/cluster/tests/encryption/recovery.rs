@@ -133,7 +133,10 @@ async fn a_device_that_is_unused_for_30_days_makes_room_and_the_recovery_device_
         assert_eq!(refusal_of_put(next).await, "limit_reached");
         pass_days(days).await;
     }
-    for phone in &full[1..] {
+    // One that stays connected publishes nothing.
+    assert_eq!(full[2].send(&[full[2].message(1, &full[1])]).await, ["ok"]);
+    full[1].ask("DELETE", &format!("/v1/keys/messages/{}?up_to=1", full[1].device), None).await;
+    for phone in &full[2..] {
         phone.put(&[], None).await;
     }
     next.put(&[], None).await;

@@ -1,10 +1,11 @@
 import { View } from "react-native";
-import { turnOnEncryption } from "tertulia-client/views";
+import { isSecretSupplied, turnOnEncryption } from "tertulia-client/views";
 import { useClient, useConversation } from "tertulia-react";
 import { Button, ListItem, Sheet, useOverlay } from "tertulia-react-native/screens";
 
 import { useEncryption } from "../core";
 import { Devices } from "./Devices";
+import { useRecovery } from "./keys";
 import { Recovery } from "./Recovery";
 import { SafetyNumber } from "./SafetyNumber";
 import { useWords } from "./words";
@@ -12,7 +13,7 @@ import { useWords } from "./words";
 /** Says what a chat's encryption means, or offers to turn it on. */
 export function About({ conversationId }: { conversationId: string }) {
   const [{ text, kit }, encryption, { attempt, close, open }] = [useWords(), useEncryption(), useOverlay()];
-  const [client, chat] = [useClient(), useConversation(conversationId)];
+  const [client, chat, recovery] = [useClient(), useConversation(conversationId), useRecovery()];
   if (!chat || !encryption) return null;
   const { conversation, isEncrypted, isEncryptionRefused, isNotes, mayEncrypt, peerId } = chat;
   const turnOn = () => attempt(() => turnOnEncryption(client, encryption, conversation));
@@ -31,7 +32,7 @@ export function About({ conversationId }: { conversationId: string }) {
         <ListItem icon="shield" label={text("safetyNumber")} onPress={() => open(<SafetyNumber userId={peerId} />)} />
       )}
       <ListItem icon="sliders" label={text("devices")} onPress={() => open(<Devices />)} />
-      {!encryption.hasSuppliedSecret && (
+      {!isSecretSupplied(recovery) && (
         <ListItem icon="lock" label={text("recoveryKey")} onPress={() => open(<Recovery />)} />
       )}
     </Sheet>
