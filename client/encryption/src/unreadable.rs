@@ -2,7 +2,7 @@
 //! requested a session that they are not given.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
-use tertulia_client_store::{Message, membership};
+use tertulia_client_store::{Message, heirs, membership};
 use tertulia_shard_map::UserId;
 use vodozemac::megolm::MegolmMessage;
 
@@ -44,7 +44,8 @@ pub fn note_readers(
 }
 
 impl Encryption {
-    /// The members who cannot read a message of this user, without those who have joined or left since.
+    /// The members who cannot read a message of this user, without those who have joined or left since. An account that
+    /// a member was merged into counts, because it has the member's history but not their keys.
     ///
     /// # Errors
     /// If the database fails.
@@ -57,6 +58,11 @@ impl Encryption {
             .optional()?;
         let (Some((session_id, ciphertext)), Some(seq)) = (sealed, message.seq) else { return Ok(Vec::new()) };
         let Ok(sealed) = MegolmMessage::from_base64(&ciphertext) else { return Ok(Vec::new()) };
+        let heirs = heirs(connection, message.conversation, seq)?;
+        // A merge closes a direct conversation, and only its first two users can request keys.
+        if let Some(&heir) = heirs.last().filter(|it| message.conversation.is_direct() && **it != self.user()) {
+            return Ok(vec![heir]);
+        }
         let users =
             "SELECT user_id FROM encryption_unreadable WHERE session_id = ?1 AND before_index > ?2 ORDER BY user_id";
         let mut users: Vec<UserId> = connection
@@ -65,7 +71,7 @@ impl Encryption {
             .collect::<Result<_, _>>()?;
         if !users.is_empty() {
             let changed = membership(connection, message.conversation, seq)?;
-            users.retain(|user| changed.iter().all(|(other, _)| other != user));
+            users.retain(|user| changed.iter().all(|(other, joins)| other != user || *joins && heirs.contains(user)));
         }
         Ok(users)
     }

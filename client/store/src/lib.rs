@@ -42,7 +42,7 @@ pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Upload
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
 pub use outbox::{Draft, EnqueueError, FailedCommand, OUTBOX_MAX, is_encrypted_file, keep_sealed, remember_encrypted};
 pub use push::{PushChange, PushStatus};
-pub use query::{ConversationSummary, PAGE_MAX, membership};
+pub use query::{ConversationSummary, PAGE_MAX, heirs, membership};
 pub use search::Hit;
 pub use sql::Id;
 pub use tertulia_wire::ENCRYPTED_FILE_TYPE;

@@ -6,8 +6,8 @@ use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     Custom, ReactionChange,
     client::{
-        ClientEventKind, Event, FileAttachment, ForwardedFrom, HasContent, MemberRole, MessageContent, Reactions,
-        Replies, Timer,
+        ClientEventKind, Event, FileAttachment, ForwardedFrom, HasContent, MemberRole, Merged, MessageContent,
+        Reactions, Replies, Timer,
     },
 };
 
@@ -132,6 +132,8 @@ pub struct Extra {
     pub replies: Option<Replies>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changed: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub merged: Option<Merged>,
 }
 
 impl Extra {
@@ -145,6 +147,7 @@ impl Extra {
             thread: event.thread,
             replies: event.replies.as_deref().copied(),
             changed: event.changed.clone(),
+            merged: event.merged.as_deref().copied(),
             ..Self::of_content(event)
         }
     }

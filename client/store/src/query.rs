@@ -100,6 +100,21 @@ pub fn membership(
     Ok(rows.collect::<Result<Vec<_>, _>>()?.concat())
 }
 
+/// The accounts that took a member's place after an event, and got that event with it, the oldest merge first.
+///
+/// # Errors
+/// If the database fails.
+pub fn heirs(connection: &Connection, conversation: ConversationId, seq: Seq) -> Result<Vec<UserId>, StoreError> {
+    let merges = "SELECT extra FROM messages WHERE conversation_id = ?1 AND seq > ?2 AND kind IN (?3, ?4) ORDER BY seq";
+    let [joined, updated] = [ClientEventKind::Joined, ClientEventKind::Updated].map(kind_column);
+    let mut merges = connection.prepare_cached(merges)?;
+    let rows = merges.query_map((Id(conversation), count(seq), joined, updated), |row| {
+        let merged = Extra::from_column(row.get_ref(0)?.as_str_or_null()?)?.merged;
+        Ok(merged.filter(|it| it.joined_seq <= seq).map(|it| it.into))
+    })?;
+    Ok(rows.filter_map(Result::transpose).collect::<Result<_, _>>()?)
+}
+
 impl Reads<'_> {
     /// The user whose data this is.
     pub const fn user(self) -> UserId {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 
-import { keysView } from "tertulia-client/views";
+import { encryptionErrorOf, keysView } from "tertulia-client/views";
 
 import { Stage, eventually, verify } from "./support/stage.mjs";
 
@@ -78,4 +78,12 @@ test("a user keeps their recovery key until the app replaces it by its own secre
   await usesBackup(next);
   const wrong = await stage.app("bea", { recoverySecret: () => randomBytes(32) });
   assert.deepEqual(await Promise.all([phone, next, wrong].map(stateOf)), ["supplied", "supplied", "awaited"]);
+});
+
+test("the screens do not report a restore with a replaced key as a success", async (t) => {
+  const stage = await open(t);
+  const [first, next] = [await stage.app("bea"), await stage.app("bea")];
+  const [old, key] = [await first.encryption.createBackup(), await first.encryption.createBackup()];
+  const restore = (typed) => keysView(next.client, next.encryption).run("restore", typed).catch(encryptionErrorOf);
+  assert.deepEqual([await restore(old), await restore(key), await restore(old)], ["keyReplaced", undefined, undefined]);
 });

@@ -109,6 +109,42 @@ test("a newcomer's request shows nothing", async (t) => {
   assert.deepEqual(ana.encryption.unreadableBy(before), []);
 });
 
+test("an account that a member was merged into is shown", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, guest, caro] = [await stage.app("ana"), await stage.app("guest"), await stage.app("caro")];
+  const group = stage.server.conversations.get(stage.group("ana", "guest"));
+  const [inGroup, direct] = [await ana.say(group.id, "to all"), await ana.say(guest, "to the guest")];
+  const merged = { from: "guest", into: "caro", joined_seq: 1 };
+  group.members = ["ana", "caro"];
+  stage.server.commit(group, "guest", { kind: "joined", merged, members: [{ user_id: "caro", role: "member" }] });
+  const settings = { seq: 2, continued_in: ana.with(caro).id };
+  stage.server.commit(stage.direct(ana, guest), "guest", { kind: "updated", merged, settings });
+  await caro.read(inGroup);
+  await Promise.all([isShown(ana, inGroup, ["caro"]), isShown(ana, direct, ["caro"])]);
+});
+
+test("a message without a key starts no timer until a later one is read, and is not shown as read", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, broken] = [await stage.app("ana"), await stage.app("bea")];
+  await broken.close();
+  const lost = await ana.say(broken, "to a broken phone");
+  stage.direct(ana, broken).events.at(-1).timer = { after_s: 600, from: "reading" };
+  pass(1_000);
+  const phone = await stage.app("bea");
+  const chat = phone.with(ana);
+  phone.client.show(chat);
+  await eventually("the message", () => chat.log.find(lost.id));
+  phone.client.markRead();
+  await isShown(ana, lost, ["bea"]);
+  assert.equal(chat.unread, 1);
+
+  const later = await ana.say(phone, "to the new one");
+  await eventually("the mark", () => (phone.client.markRead(), chat.readSeq === later.seq));
+  ana.with(phone).applyReceipt({ user_id: "bea", delivered_seq: later.seq, read_seq: later.seq });
+  const shown = ana.client.timeline(ana.with(phone)).flatMap((it) => it.progress ?? []);
+  assert.deepEqual(shown, ["delivered", "read"]);
+});
+
 test("a blocked sender gets no request, and after the block its messages are readable", async (t) => {
   const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, omar] = [await stage.app("ana"), await stage.app("omar")];

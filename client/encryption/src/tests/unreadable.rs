@@ -1,5 +1,7 @@
 //! Who is shown to a sender as unable to read.
 
+use serde_json::json;
+
 use crate::{
     NewBackup, RecoveryKey,
     tests::{
@@ -61,4 +63,27 @@ fn a_request_of_somebody_who_is_no_member_shows_nothing() {
     ana.fetch(&mut server);
     answer(&mut ana, &mut server, &[ANA, BEA]);
     assert_eq!(ana.unreadable_by(&event), []);
+}
+
+#[test]
+fn an_account_that_a_member_was_merged_into_is_shown() {
+    for (conversation, kind) in [(GROUP, "joined"), (direct(), "updated")] {
+        let mut server = Server::default();
+        let [mut ana, _bea, mut caro] = [ANA, BEA, CARO].map(|user| Phone::new(&mut server, user));
+        let event = ana.send(&mut server, conversation, &[ANA, BEA], "before the merge", 1);
+        let merge = json!({
+            "id": event.id, "conversation_id": conversation, "seq": 2, "message_no": 1, "kind": kind, "sender_id": BEA,
+            "temp_id": "merge", "created_at_ms": ana.now_ms, "members": [{ "user_id": CARO, "role": "member" }],
+            "merged": { "from": BEA, "into": CARO, "joined_seq": 1 },
+        });
+        ana.take(&[&event, &serde_json::from_str(&merge.to_string()).unwrap()]);
+        if conversation == GROUP {
+            caro.take(&[&event]);
+            caro.later(HOUR_MS);
+            request_sessions(&mut caro, &mut server);
+            ana.fetch(&mut server);
+            answer(&mut ana, &mut server, &[ANA, CARO]);
+        }
+        assert_eq!(ana.unreadable_by(&event), [CARO]);
+    }
 }

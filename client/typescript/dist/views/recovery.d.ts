@@ -19,7 +19,7 @@ export function signOutAdvice(recovery: RecoveryState): RecoveryAdvice<"signOutH
  * The text for an error of the encryption; `undefined` for those that `errorText` explains.
  * @param {unknown} error
  */
-export function encryptionErrorOf(error: unknown): "limit_reached" | "removed" | "wrong_recovery_key" | "backupExists" | "mismatch" | undefined;
+export function encryptionErrorOf(error: unknown): "limit_reached" | "removed" | "wrong_recovery_key" | "keyReplaced" | "backupExists" | "mismatch" | undefined;
 export function isSecretSupplied(recovery: RecoveryState): recovery is "supplied" | "awaited";
 /**
  * its button opens the recovery dialog

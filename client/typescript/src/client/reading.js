@@ -26,7 +26,8 @@ export function markRead(core, conversation, last, retries = RETRIES) {
 
 /**
  * The mark stops before messages that wait for the backup. It passes them for a later one that was read, unless that would
- * start their timer.
+ * start their timer. Any other message without a key stops it only if it has such a timer, and only until a later one was read:
+ * that key may never come.
  * @param {import("./options.js").EncryptionHook | null | undefined} encryption
  * @param {Conversation} conversation
  * @param {Event} last
@@ -41,9 +42,9 @@ function readable(encryption, { log, readNo }, last) {
     if (event.kind !== "message" || event.silent || event.message_no <= readNo || event.seq > last.seq) continue;
     const awaits = encryption?.awaitsBackup?.(event);
     if (typeof awaits === "object") unknown.push(awaits);
-    isHeld = Boolean(awaits);
+    isHeld = Boolean(awaits || (event.waits_for_reading && encryption?.lacksKey?.(event)));
     if (!isHeld) newestRead = event;
-    else if (event.waits_for_reading) break;
+    else if (awaits && event.waits_for_reading) break;
   }
   return { upTo: isHeld ? newestRead : last, unknown };
 }

@@ -142,13 +142,19 @@ function newKeysView(client, encryption) {
       if (action === "create" && (await encryption.hasBackup()))
         throw failure("backup_exists", "another device has created a backup");
       if (action === "create" || action === "replace") return await encryption.createBackup();
-      if (action === "restore") await encryption.restoreBackup(typedKey);
+      if (action === "restore") await restore(typedKey);
       else if (!(await encryption.replaceSuppliedSecret()))
         throw failure("failed", "`recoverySecret` returned the same secret, although `replace` was set");
       return undefined;
     } finally {
       await reload().catch(() => {});
     }
+  }
+
+  async function restore(/** @type {string} */ typedKey) {
+    await encryption.restoreBackup(typedKey);
+    if ((await encryption.notInBackup()) === null)
+      throw failure("key_replaced", "the recovery key is of an earlier backup");
   }
 
   /**

@@ -117,6 +117,7 @@ export function signOutAdvice(recovery) {
 export function encryptionErrorOf(error) {
   const { code } = /** @type {{ code?: string }} */ (error ?? {});
   if (code === "device_removed" || code === "keys_lost") return /** @type {const} */ ("removed");
+  if (code === "key_replaced") return /** @type {const} */ ("keyReplaced");
   if (code === "backup_exists") return /** @type {const} */ ("backupExists");
   return /** @type {const} */ (["wrong_recovery_key", "mismatch", "limit_reached"]).find((it) => it === code);
 }

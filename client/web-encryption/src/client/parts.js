@@ -195,6 +195,10 @@ export class Parts {
     return readings.settled(event);
   }
 
+  lacksKey(/** @type {Event} */ event) {
+    return event.ciphertext !== undefined && this.shared.readings.peek(event).state === "key_missing";
+  }
+
   awaitsBackup(/** @type {Event} */ event) {
     if (event.ciphertext === undefined) return false;
     const { state } = this.shared.readings.peek(event);
@@ -303,6 +307,8 @@ export class Parts {
       Object.assign(item, { decryptState: state, isEncrypted, text, files: item.isDeleted ? [] : files });
       const unreadableBy = event && !unsent && state === "decrypted" ? this.unreadable.by(event) : [];
       if (unreadableBy.length > 0) item.unreadableBy = unreadableBy;
+      // A read mark passes it on the way to a later message.
+      if (unreadableBy.length > 0 && item.progress === "read") item.progress = "delivered";
       // A card beside ciphertext would be the server's.
       if (isEncrypted) Object.assign(item, { link, payload: item.isDeleted ? undefined : payload });
       if (isOn && !item.isDeleted && !(isEncrypted && files.every((it) => it.isEncrypted))) item.lacksEncryption = true;

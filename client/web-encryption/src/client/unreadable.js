@@ -24,16 +24,28 @@ export class UnreadableMessages {
     this.#parts.host.changed();
   }
 
-  /** Without those who have joined or left since: it was not meant for them, or cannot be sent to them any more. */
+  /**
+   * Without those who have joined or left since: it was not meant for them, or cannot be sent to them any more. An account that
+   * a member was merged into counts, because it has the member's history but not their keys.
+   */
   by(/** @type {Event} */ event) {
     const { client } = this.#parts;
-    const session = event.sender_id === client.userId && this.#sessions.find((it) => it.id === event.key_version);
-    if (!session || event.deleted_at_ms !== undefined || session.sentAgain.includes(indexOf(event))) return [];
-    const later = client.conversation(event.conversation_id)?.log.events.filter((it) => it.seq > event.seq) ?? [];
-    const changed = later.flatMap(({ kind, members = [] }) =>
+    if (event.sender_id !== client.userId || event.ciphertext === undefined || event.deleted_at_ms !== undefined)
+      return [];
+    const conversation = client.conversation(event.conversation_id);
+    const later = () => conversation?.log.events.filter((it) => it.seq > event.seq) ?? [];
+    // A merge closes a direct conversation, and only its first two users can request keys.
+    if (conversation?.settings.continued_in) {
+      const heir = later().findLast((it) => it.merged)?.merged?.into;
+      if (heir && heir !== client.userId) return [heir];
+    }
+    const session = this.#sessions.find((it) => it.id === event.key_version);
+    if (!session || session.sentAgain.includes(indexOf(event))) return [];
+    const changed = later().flatMap(({ kind, merged, members = [] }) => {
+      if (kind === "joined") return merged && merged.joined_seq <= event.seq ? [] : members;
       // Where an owner leaves, the next one is named too.
-      kind === "joined" ? members : members.filter((it) => kind === "left" && it.role !== "owner"),
-    );
+      return members.filter((it) => kind === "left" && it.role !== "owner");
+    });
     return Object.values(session.users)
       .filter(({ user, before }) => indexOf(event) < before && !changed.some((it) => isSameUser(it.user_id, user)))
       .map((it) => it.user);
