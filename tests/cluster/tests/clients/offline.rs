@@ -26,9 +26,9 @@ async fn two_phones_chat_edit_react_and_see_ticks() {
     let status = |phone: &Phone| phone.client.message(first).expect("it is read").map(|message| message.status);
     let arrived = [Some(MessageStatus::Delivered), Some(MessageStatus::Read)];
     eventually("it to be delivered", async || arrived.contains(&status(&ana)).then_some(())).await;
-    let nothing_is_unread = async || (bea.client.unread().ok()? == 0).then_some(());
-    eventually("an answer to read what came before it", nothing_is_unread).await;
     bea.client.see(conversation, Seq::new(1)).expect("it is kept");
+    let nothing_is_unread = async || (bea.client.unread().ok()? == 0).then_some(());
+    eventually("nothing to be unread", nothing_is_unread).await;
     eventually("it to be read", async || (status(&ana) == Some(MessageStatus::Read)).then_some(())).await;
 
     ana.client.edit(first, "hola, bea").expect("it is kept");

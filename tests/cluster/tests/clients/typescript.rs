@@ -204,6 +204,7 @@ async fn ana_as_the_server_has_it(cluster: &Cluster, conversation: ConversationI
 #[tokio::test]
 async fn an_app_on_the_typescript_client_loses_nothing_to_dead_routers_dead_networks_and_its_own_death() {
     let cluster = Cluster::builder().patient().start().await;
+    cluster.wait_for_level().await;
     let login = cluster.login("ana").await;
     let mut bruno = cluster.connect(2, "bruno").await;
     let folder = cluster.folder().join("ana");
@@ -253,7 +254,7 @@ async fn an_app_on_the_typescript_client_loses_nothing_to_dead_routers_dead_netw
     assert_eq!(log, ana_as_the_server_has_it(&cluster, conversation).await);
     assert!(states(&mut ana, conversation).await.is_empty());
     let list = ana.call("list", json!({})).await;
-    assert_eq!(list[0]["unread"], 0, "who answers has read: {list}");
+    assert_eq!(list[0]["unread"], 2, "writing reads nothing that was not shown: {list}");
     ana.close().await;
     cluster.assert_no_errors();
 }
