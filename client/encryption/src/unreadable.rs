@@ -4,7 +4,6 @@
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use tertulia_client_store::{Message, heirs, membership};
 use tertulia_shard_map::UserId;
-use vodozemac::megolm::MegolmMessage;
 
 use crate::{Encryption, EncryptionError, sql::Id};
 
@@ -50,14 +49,16 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn unreadable_by(&self, connection: &Connection, message: &Message) -> Result<Vec<UserId>, EncryptionError> {
-        let sealed = "SELECT key_version, ciphertext FROM messages WHERE message_id = ?1 AND sender_id = ?2 \
-                      AND key_version IS NOT NULL AND ciphertext IS NOT NULL";
+        let sealed = "SELECT key_version, nonce FROM messages WHERE message_id = ?1 AND sender_id = ?2 \
+                      AND key_version IS NOT NULL AND nonce IS NOT NULL";
         let sealed: Option<(String, String)> = connection
             .prepare_cached(sealed)?
             .query_row((message.id.0, Id(self.user())), |row| Ok((row.get(0)?, row.get(1)?)))
             .optional()?;
-        let (Some((session_id, ciphertext)), Some(seq)) = (sealed, message.seq) else { return Ok(Vec::new()) };
-        let Ok(sealed) = MegolmMessage::from_base64(&ciphertext) else { return Ok(Vec::new()) };
+        let (Some((session_id, nonce)), Some(seq)) = (sealed, message.seq) else { return Ok(Vec::new()) };
+        let Some(Ok(index)) = nonce.split(|it: char| !it.is_ascii_digit()).next().map(str::parse::<u32>) else {
+            return Ok(Vec::new());
+        };
         let heirs = heirs(connection, message.conversation, seq)?;
         // A merge closes a direct conversation, and only its first two users can request keys.
         if let Some(&heir) = heirs.last().filter(|it| message.conversation.is_direct() && **it != self.user()) {
@@ -67,7 +68,7 @@ impl Encryption {
             "SELECT user_id FROM encryption_unreadable WHERE session_id = ?1 AND before_index > ?2 ORDER BY user_id";
         let mut users: Vec<UserId> = connection
             .prepare_cached(users)?
-            .query_map((session_id, sealed.message_index()), |row| row.get(0).map(|Id(user)| user))?
+            .query_map((session_id, index), |row| row.get(0).map(|Id(user)| user))?
             .collect::<Result<_, _>>()?;
         if !users.is_empty() {
             let changed = membership(connection, message.conversation, seq)?;

@@ -275,7 +275,7 @@ impl Engine {
         step.effects.push(Effect::Send(id, command.lowered_to(self.level)));
     }
 
-    /// The cluster's feature level, from the last `welcome`. It is zero for clusters before 0.3.0, which send none.
+    /// The cluster's feature level, as last received. It is zero for clusters before 0.3.0, which send none.
     pub const fn level(&self) -> Level {
         self.level
     }
@@ -332,6 +332,8 @@ impl Engine {
                 let wait = self.rng.up_to(goaway.retry_after_ms);
                 self.link.leave_at(step.now + wait);
             }
+            #[cfg(feature = "v0_5")]
+            Push::Upgraded(upgraded) => self.level = upgraded.level,
         }
     }
 

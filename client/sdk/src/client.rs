@@ -271,7 +271,8 @@ impl Client {
         self.0.requests.send_input(Input::WantsOlder(conversation));
     }
 
-    /// Marks all events up to `seq` as read.
+    /// Marks all events up to `seq` as read. Messages that wait for their keys can stay unread, so call it again when the
+    /// conversation changes.
     ///
     /// # Errors
     /// If the database cannot be written.

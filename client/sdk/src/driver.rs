@@ -7,6 +7,7 @@
 
 mod connection;
 mod push;
+mod reading;
 mod requests;
 mod storage;
 mod timers;
@@ -27,6 +28,7 @@ use tertulia_client_engine::{
     Connection, Effect, Engine, Input, Loaded, Moment, Notice, RequestFailure, Settings, Ticket,
 };
 use tertulia_client_store::{Store, StoreError, Touched};
+use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::client::{ClientInfo, Command, Reply};
 use tokio::{
     sync::mpsc::{self, UnboundedReceiver},
@@ -137,6 +139,8 @@ struct Driver {
     touched: Touched,
     /// Whether encryption or push registration is in progress, as last reported to the engine.
     keys_underway: bool,
+    /// Read marks that wait until it is known whether the user has a backup.
+    held_marks: HashMap<ConversationId, Seq>,
 }
 
 fn settings(setup: &Setup, starts: u64) -> Settings {
@@ -182,6 +186,7 @@ impl Driver {
             in_flight: HashMap::new(),
             touched: Touched::default(),
             keys_underway: false,
+            held_marks: HashMap::new(),
         }
     }
 
@@ -261,11 +266,13 @@ impl Driver {
             }
             let mut inputs = self.advance_uploads();
             self.advance_push();
+            self.encrypter.set_level(self.engine.level());
             if let Err(error) = self.encrypter.run_turn(&mut self.store) {
                 self.keys_failed(&error);
             }
             let (sealed, touched) = self.encrypter.take();
             inputs.extend(sealed);
+            inputs.extend(self.release_marks());
             self.touched.merge(touched);
             // Before the app is suspended, the engine waits for pending work on encryption keys. Report a pending push
             // registration as such work, so that the engine waits for it too.

@@ -46,9 +46,11 @@ const START: &str = concat!(
     newly_read!(),
     " RETURNING conversation_id"
 );
-/// Erases the content of expired messages, and of their edits and reactions. A thread outlives its first message.
+/// Erases the content of expired messages, and of their edits and reactions. A thread outlives its first message. The
+/// user's own message keeps its session and index, which show who could not read it.
 const EMPTY: &str = "WITH due AS (SELECT message_id, conversation_id, seq FROM messages WHERE timer_state IN (1, 2) AND disappears_at_ms <= ?1) \
-    UPDATE messages SET content = NULL, ciphertext = NULL, nonce = NULL, tag = NULL, key_version = NULL, algorithm = NULL, \
+    UPDATE messages SET content = NULL, ciphertext = NULL, tag = NULL, algorithm = NULL, \
+        (nonce, key_version) = (SELECT nonce, key_version FROM sync_state WHERE user_id = sender_id AND kind = 1), \
         decrypt_state = 0, reply_to = NULL, timer_state = NULL, kind = CASE kind WHEN 4 THEN 10 ELSE kind END, \
         deleted_at_ms = CASE WHEN kind = 1 THEN coalesce(deleted_at_ms, disappears_at_ms) END, \
         extra = nullif(json_patch('{}', json_object('thread', extra -> 'thread', 'replies', extra -> 'replies')), '{}') \

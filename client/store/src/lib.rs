@@ -19,6 +19,7 @@ mod disappear;
 mod files;
 mod kept;
 mod load;
+mod membership;
 mod message;
 mod outbox;
 mod policy;
@@ -39,13 +40,15 @@ use tertulia_shard_map::UserId;
 
 pub use commit::Touched;
 pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Uploaded, Uploading};
+pub use membership::{heirs, membership};
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
 pub use outbox::{Draft, EnqueueError, FailedCommand, OUTBOX_MAX, is_encrypted_file, keep_sealed, remember_encrypted};
 pub use push::{PushChange, PushStatus};
-pub use query::{ConversationSummary, PAGE_MAX, heirs, membership};
+pub use query::{ConversationSummary, PAGE_MAX};
 pub use search::Hit;
 pub use sql::Id;
 pub use tertulia_wire::ENCRYPTED_FILE_TYPE;
+pub use unread::MissingKeys;
 
 /// How long a statement waits for another process's, or another connection's, lock.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);

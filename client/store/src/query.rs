@@ -1,18 +1,18 @@
 //! The app's queries: the conversation list and pages of messages.
 
-use rusqlite::{Connection, OptionalExtension, Row};
+use rusqlite::{OptionalExtension, Row};
 use tertulia_client_engine::Order;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
-    client::{ClientEventKind, ConversationKind, ConversationSettings, EncryptionPolicy, Kept, RoleName},
+    client::{ConversationKind, ConversationSettings, EncryptionPolicy, Kept},
 };
 
 use crate::{
     FailedCommand, Message, MessageId, Reads, StoreError,
     apply::react,
     kept,
-    message::{COLUMNS, Extra, kind_column, kind_of},
+    message::{COLUMNS, Extra, kind_of},
     outbox::{PendingChange, from_text},
     sql::{Count, Id, Json, count},
 };
@@ -76,44 +76,6 @@ const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR
 /// These conditions select a conversation's newest unsent message, and its newest stored one.
 const NEWEST_UNSENT: &str = "m.seq IS NULL ORDER BY m.message_id DESC LIMIT 1";
 const NEWEST_HELD: &str = "m.seq IS NOT NULL AND m.kind = 1 AND m.deleted_at_ms IS NULL ORDER BY m.seq DESC LIMIT 1";
-
-/// The users who joined (`true`) or left a group after an event, in log order, among the held events.
-///
-/// # Errors
-/// If the database fails.
-pub fn membership(
-    connection: &Connection,
-    group: ConversationId,
-    after: Seq,
-) -> Result<Vec<(UserId, bool)>, StoreError> {
-    let changes = "SELECT kind, extra FROM messages WHERE conversation_id = ?1 AND seq > ?2 AND kind IN (?3, ?4, ?5) ORDER BY seq";
-    let [created, joined, left] =
-        [ClientEventKind::Created, ClientEventKind::Joined, ClientEventKind::Left].map(kind_column);
-    let mut changes = connection.prepare_cached(changes)?;
-    let rows = changes.query_map((Id(group), count(after), created, joined, left), |row| {
-        let is_in = row.get::<_, i64>(0)? != left;
-        let extra = Extra::from_column(row.get_ref(1)?.as_str_or_null()?)?;
-        // When the owner leaves, the event also lists the new owner, who stays.
-        let changed = extra.members.iter().filter(|member| is_in || member.role != RoleName::Owner);
-        Ok(changed.map(|member| (member.user_id, is_in)).collect::<Vec<_>>())
-    })?;
-    Ok(rows.collect::<Result<Vec<_>, _>>()?.concat())
-}
-
-/// The accounts that took a member's place after an event, and got that event with it, the oldest merge first.
-///
-/// # Errors
-/// If the database fails.
-pub fn heirs(connection: &Connection, conversation: ConversationId, seq: Seq) -> Result<Vec<UserId>, StoreError> {
-    let merges = "SELECT extra FROM messages WHERE conversation_id = ?1 AND seq > ?2 AND kind IN (?3, ?4) ORDER BY seq";
-    let [joined, updated] = [ClientEventKind::Joined, ClientEventKind::Updated].map(kind_column);
-    let mut merges = connection.prepare_cached(merges)?;
-    let rows = merges.query_map((Id(conversation), count(seq), joined, updated), |row| {
-        let merged = Extra::from_column(row.get_ref(0)?.as_str_or_null()?)?.merged;
-        Ok(merged.filter(|it| it.joined_seq <= seq).map(|it| it.into))
-    })?;
-    Ok(rows.filter_map(Result::transpose).collect::<Result<_, _>>()?)
-}
 
 impl Reads<'_> {
     /// The user whose data this is.

@@ -301,3 +301,13 @@ function withResolvers() {
   let resolve;
   return { promise: new Promise((it) => (resolve = it)), resolve };
 }
+
+test("a connected device publishes its recovery device when the level rises", async (t) => {
+  const stage = await Stage.open(t, { level: 17 });
+  const bea = await stage.app("bea");
+  await bea.encryption.createBackup();
+  assert.equal(stage.recoveryOf("bea"), undefined);
+  stage.server.push("bea", "upgraded", { level: 18 });
+  await eventually("the recovery device", () => stage.recoveryOf("bea"));
+  assert.ok(bea.client.features.hasEncryptionPolicy);
+});

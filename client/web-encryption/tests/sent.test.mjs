@@ -81,6 +81,20 @@ test("a member without a device is shown, until the message is sent again", asyn
   await Promise.all([isShown(ana, first, []), isShown(ana, again, [])]);
 });
 
+test("the newest message that disappeared before a member could read it keeps its place", async (t) => {
+  const [stage, pass] = [await Stage.open(t), clock(t)];
+  const [ana, group] = [await stage.app("ana"), stage.group("ana", "bea")];
+  const sent = [await ana.say(group, "first"), await ana.say(group, "second")];
+  await isShown(ana, sent[1], ["bea"]);
+  const chat = ana.client.conversation(group);
+  chat.log.change((it) => (it.kind === "message" ? { ...it, timer: { after_s: 5, from: "reading" } } : it));
+  pass(6_000);
+  await ana.say(group, "stays");
+  const messages = ana.client.timeline(chat).filter((it) => it.type === "message");
+  const [{ seq, isDeleted, text, unreadableBy }] = messages;
+  assert.deepEqual([messages.length, seq, isDeleted, text, unreadableBy], [2, sent[1].seq, true, undefined, ["bea"]]);
+});
+
 test("a new device without the key is shown also if the sending device is gone, until it restores", async (t) => {
   const [stage, pass] = [await Stage.open(t), clock(t)];
   const [ana, tablet, old] = [await stage.app("ana"), await stage.app("ana"), await stage.app("bea")];

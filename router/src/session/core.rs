@@ -25,7 +25,7 @@ use std::{
 
 use tertulia_cluster_client::{Routes, StoredExternalIds};
 use tertulia_runtime::{clock::unix_ms, config::PushConfig, telemetry::traces::Traces};
-use tertulia_shard_map::{SessionId, SlotCount, UserId};
+use tertulia_shard_map::{Level, SessionId, SlotCount, UserId};
 use tertulia_wire::{
     SignIn, Trace,
     client::{
@@ -241,6 +241,8 @@ pub struct Core {
     restraints: Restraints,
     /// The idle state that the client last reported.
     is_idle: bool,
+    /// The cluster's level, as the client knows it.
+    level: Level,
     write_order: WriteOrder,
     marks: Marks,
     mark_calls: Option<Box<MarkCalls>>,
@@ -270,6 +272,7 @@ impl Core {
             phase: Phase::AwaitHello { until, user: None },
             restraints: Restraints::NONE,
             is_idle: false,
+            level: Level::ZERO,
             write_order: WriteOrder::default(),
             marks: Marks::default(),
             mark_calls: None,

@@ -242,7 +242,7 @@ export class MessageView {
   #drawUnreadableBy(/** @type {MessageRow} */ item) {
     const [{ client, encryption }, { event }] = [this.#in.app, item];
     const text = unreadableByText(client, words, item);
-    const may = text !== "" && maySendAgain(infoOf(client, this.#in.conversation));
+    const may = text !== "" && !item.isDeleted && maySendAgain(infoOf(client, this.#in.conversation));
     const sendAgain = may && encryption && event ? () => encryption.sendAgain(this.#item.event ?? event) : undefined;
     redraw(this.#unreadable, [text, may], () => [text && unreadableByLine(text, sendAgain)]);
   }

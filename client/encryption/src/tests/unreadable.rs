@@ -23,6 +23,19 @@ fn a_member_without_a_device_is_shown_until_one_gets_the_session() {
 }
 
 #[test]
+fn they_are_still_shown_after_the_message_has_disappeared() {
+    let mut server = Server::default();
+    let (mut ana, _bea) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
+    let mut event = ana.send(&mut server, GROUP, &[ANA, BEA, CARO], "brief", 1);
+    event.timer = serde_json::from_value(json!({ "after_s": 5, "from": "reading" })).unwrap();
+    ana.take(&[&event]);
+    ana.store.disappear(event.created_at_ms + HOUR_MS).unwrap();
+    assert_eq!(ana.texts(GROUP), [None]);
+    let message = ana.store.reads().message_at(GROUP, event.seq).unwrap().unwrap();
+    assert_eq!(ana.encryption.unreadable_by(ana.store.connection(), &message).unwrap(), [CARO]);
+}
+
+#[test]
 fn a_new_device_without_the_key_is_shown_on_all_of_the_senders_devices_until_it_restores() {
     let mut server = Server::default();
     let [mut ana, mut tablet, mut old] = [ANA, ANA, BEA].map(|user| Phone::new(&mut server, user));

@@ -129,12 +129,8 @@ impl Driver {
                 }));
             }
             Request::See { conversation, seq, answer } => {
-                let seen = self.store.see(conversation, seq);
-                if let Ok(true) = seen {
-                    self.touched.list = true;
-                    self.step(Input::Seen { conversation, seq }, effects);
-                }
-                let _ = answer.send(seen.map(|_| ()).map_err(ClientError::from));
+                let seen = self.see(conversation, seq);
+                let _ = answer.send(seen.map(|input| input.into_iter().for_each(|it| self.step(it, effects))));
             }
             Request::Retry { order, answer } => {
                 let command = self.store.retry(order);

@@ -77,6 +77,8 @@ pub struct Encrypter {
     recovery: Recovery,
     blocks: Blocks,
     // Pending work.
+    /// Whether the user was shown a message without its key.
+    lacks_keys: bool,
     waiting: Vec<Waiting>,
     questions: Vec<DeviceQuery>,
     /// Requests that need the server and wait for this device to be published.
@@ -140,6 +142,7 @@ impl Encrypter {
             has_fetched: false,
             recovery: Recovery::default(),
             blocks: Blocks::Unknown,
+            lacks_keys: false,
             waiting: Vec::new(),
             questions: Vec::new(),
             early: Vec::new(),
@@ -173,6 +176,13 @@ impl Encrypter {
         (self.is_due, self.refused) = (true, None);
         if self.server.is_some() && !self.is_erased {
             self.fetches = Fetch::Due;
+        }
+    }
+
+    /// Follows the cluster's level, which can rise during a connection and then allows a recovery device.
+    pub fn set_level(&mut self, level: Level) {
+        if let Some(server) = self.server.as_mut().filter(|it| it.level < level) {
+            (server.level, self.is_due) = (level, true);
         }
     }
 

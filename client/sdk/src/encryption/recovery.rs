@@ -8,7 +8,7 @@ use std::{mem::take, time::Duration};
 use tertulia_client_encryption::{
     BackupEntry, BackupHeader, DeviceKeys, EncryptionError, NewBackup, Received, RecoveryDevice, RecoveryKey,
 };
-use tertulia_client_store::Store;
+use tertulia_client_store::{MissingKeys, Store};
 use tertulia_shard_map::{QueuePosition, UserId};
 use tertulia_wire::client::ErrorCode;
 use tokio::time::Instant;
@@ -26,6 +26,8 @@ pub enum RecoveryResult {
         backup: String,
         found: Result<Option<String>, RestError>,
     },
+    /// Whether the user has a backup, asked while this device uses none.
+    Exists(Result<bool, RestError>),
     Published(Box<RecoveryDevice>, Result<usize, RestError>),
     Messages(Result<MessagePage, RestError>),
     /// The devices of unknown senders in a page.
@@ -59,6 +61,8 @@ struct Progress {
 pub struct Recovery {
     progress: Progress,
     is_busy: bool,
+    /// Whether the user has a backup that this device does not use. It is asked only once a key is missing.
+    has_unopened: Option<bool>,
     /// Whether the work that is due at the start of a connection is done.
     pub has_caught_up: bool,
     /// Whether the backup in use has changed during the request in flight, whose result then means nothing.
@@ -85,6 +89,7 @@ impl Recovery {
     /// Starts anew, because the backup in use, or the server's, has changed.
     pub fn reset(&mut self) {
         (self.progress, self.is_outdated) = (Progress::default(), self.is_busy);
+        self.has_unopened = None;
     }
 
     /// Ends the waiting of the app, which a failure would prolong for an unknown time.
@@ -115,6 +120,20 @@ impl Recovery {
 }
 
 impl Encrypter {
+    /// Whether a restore may bring the keys that this device lacks. `None` until the server has answered that.
+    pub fn missing_keys(&mut self, store: &mut Store) -> Result<Option<MissingKeys>, EncryptionError> {
+        if self.is_erased || self.encryption.backup_id(store.connection())?.is_some() {
+            return Ok(Some(MissingKeys::MayNeverCome));
+        }
+        (self.lacks_keys, self.is_due) = (true, true);
+        Ok(self.user_has_backup().map(|has| if has { MissingKeys::MayBeRestored } else { MissingKeys::MayNeverCome }))
+    }
+
+    /// The server's answer to [`missing_keys`](Self::missing_keys).
+    pub const fn user_has_backup(&self) -> Option<bool> {
+        self.recovery.has_unopened
+    }
+
     /// Starts the next request, or serves the app's requests that have waited for this work.
     pub(super) fn recover_keys(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
         let Some(server) = self.server.clone() else { return Ok(()) };
@@ -147,8 +166,15 @@ impl Encrypter {
 
     /// Returns whether there is work left.
     fn start_recovery_request(&mut self, server: Server, store: &mut Store) -> Result<bool, EncryptionError> {
-        let Self { recovery, tasks, encryption, .. } = self;
-        let Some(key) = encryption.backup_key(store.connection())? else { return Ok(false) };
+        let Self { recovery, tasks, encryption, lacks_keys, .. } = self;
+        let Some(key) = encryption.backup_key(store.connection())? else {
+            let asks = *lacks_keys && recovery.has_unopened.is_none();
+            if asks {
+                recovery
+                    .start(tasks, async move { RecoveryResult::Exists(server.backup().await.map(|it| it.is_some())) });
+            }
+            return Ok(asks);
+        };
         let Some(header) = recovery.header() else {
             recovery.start(tasks, async move {
                 RecoveryResult::Header { backup: key.backup, found: server.backup().await }
@@ -213,6 +239,7 @@ impl Encrypter {
                 self.recovery.progress.header = body;
                 self.recovery.seek(self.encryption.missing_sessions(store.connection(), None)?);
             }
+            RecoveryResult::Exists(Ok(exists)) => self.recovery.has_unopened = Some(exists),
             RecoveryResult::Published(device, Ok(_)) => self.recovery.progress.device = Some(*device),
             // The next request shows whether the header has changed meanwhile.
             RecoveryResult::Published(_, Err(RestError::Refused(error))) if error.code == ErrorCode::Conflict => {
@@ -242,6 +269,7 @@ impl Encrypter {
                 }
             }
             RecoveryResult::Header { found: Err(error), .. }
+            | RecoveryResult::Exists(Err(error))
             | RecoveryResult::Published(_, Err(error))
             | RecoveryResult::Messages(Err(error))
             | RecoveryResult::Senders { found: Err(error), .. }

@@ -85,7 +85,7 @@ pub struct Server {
     base: String,
     /// Shared by all clones: an upload can outlast the token with which it began.
     token: tokio::sync::watch::Sender<String>,
-    level: Level,
+    pub level: Level,
 }
 
 #[derive(Deserialize)]

@@ -119,3 +119,22 @@ fn a_reply_stands_for_a_first_message_that_is_gone() {
     let replies = store.reads().replies(shown(&store)[2].id, None, 10).expect("it is read");
     assert!(replies.iter().filter_map(|it| it.seq).eq([5, 7].map(Seq::new)));
 }
+
+#[test]
+fn the_read_mark_waits_for_keys_that_may_come() {
+    use crate::MissingKeys::{MayBeRestored, MayNeverCome};
+    // Each letter is a message: readable, without its key, or without its key and with a timer from reading.
+    for (messages, marks) in [("rk", [1, 2]), ("rkr", [3, 3]), ("rt", [1, 1]), ("rtr", [1, 3]), ("k", [0, 1])] {
+        let event_of = |(letter, seq)| {
+            let timer = (letter == 't').then(|| json!({ "after_s": 5, "from": "reading" }));
+            let sealed = json!({ "ciphertext": "AAAA", "timer": timer });
+            if letter == 'r' { message(seq, "plain") } else { event(seq, "message", sealed) }
+        };
+        let events: Vec<_> = messages.chars().zip(1..).map(event_of).collect();
+        let (id, last) = (events[0].conversation_id, events[events.len() - 1].seq);
+        let mut store = store();
+        store.commit(&[taken(events, None, WindowEnd::After)]).expect("committed");
+        let mark = |keys| store.reads().readable_to(id, last, keys).expect("it is read").get();
+        assert_eq!([MayBeRestored, MayNeverCome].map(mark), marks, "{messages}");
+    }
+}

@@ -145,7 +145,11 @@ impl Thread {
         (self.confirmed, self.streams) = (confirmed, streams);
         if let Some(summary) = &summary {
             self.peer = self.peer.or(summary.peer);
-            self.seen = self.seen.max(summary.seen_seq);
+            // The mark may have stopped before a message whose key has arrived now.
+            let keyless =
+                |all: &[Message]| all.iter().filter(|it| it.decrypt_state == DecryptState::KeyMissing).count();
+            let has_new_keys = keyless(&messages) < keyless(&self.messages);
+            self.seen = if has_new_keys { summary.seen_seq } else { self.seen.max(summary.seen_seq) };
             if !self.is_read {
                 self.new_from = first_unread(&messages, summary.unread);
             }

@@ -183,7 +183,8 @@ export class Client extends ClientBase {
    * @param {number | null} [unreadFromNo] the `message_no` after which the unread line goes; as `show` set it if left out
    */
   timeline(conversation, dayOf = utcDayOf, unreadFromNo = undefined) {
-    const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, unreadFromNo };
+    const isUnreadable = (/** @type {Event} */ event) => this.#core.encryption?.isUnreadable?.(event);
+    const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, unreadFromNo, isUnreadable };
     return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), options));
   }
 

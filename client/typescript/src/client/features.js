@@ -8,6 +8,8 @@ const ENCRYPTION_POLICY_LEVEL = 18;
 
 export class Features {
   #key;
+  /** @type {import("../protocol.js").Welcome | undefined} */
+  #welcome;
   #store;
   /** Whether it has clearing, previews, signals, streams, conditional sends, and lists of who reacted and who is online. */
   hasAppRules = false;
@@ -42,6 +44,7 @@ export class Features {
 
   welcomed(/** @type {import("../protocol.js").Welcome} */ welcome) {
     const before = JSON.stringify(this);
+    this.#welcome = welcome;
     this.hasAppRules = (welcome.level ?? 0) >= APP_RULES_LEVEL;
     this.opensDirect = welcome.users_open_direct !== false;
     this.createsGroups = welcome.users_create_groups !== false;
@@ -51,6 +54,10 @@ export class Features {
     this.encryption = welcome.encryption ?? "unset";
     this.uploads = welcome.uploads;
     if (JSON.stringify(this) !== before) void this.#store?.set(this.#key, JSON.stringify(this));
+  }
+
+  upgraded(/** @type {number} */ level) {
+    if (this.#welcome) this.welcomed({ ...this.#welcome, level });
   }
 
   /** Throws unless `hasAppRules`. */

@@ -26,9 +26,20 @@ export function timed(event, { me, readNo, readSeq = Infinity, nowMs }) {
   const waits = timer.from === "reading" && event.sender_id !== me && isUnread;
   let atMs = event.disappears_at_ms ?? sentMs + afterMs + (waits ? UNREAD_MS_MAX : 0);
   if (event.waits_for_reading && !waits) atMs = Math.min(atMs, nowMs + afterMs);
-  if (atMs <= nowMs) return emptied(event, atMs);
+  if (atMs <= nowMs) return disappeared(event, atMs);
   if (atMs === event.disappears_at_ms && waits === event.waits_for_reading) return event;
   return { ...event, disappears_at_ms: atMs, waits_for_reading: waits };
+}
+
+/**
+ * What stays of a message whose time is over. Its session and index show its sender who could not read it.
+ * @param {Event} event
+ * @param {number} atMs
+ * @returns {Event}
+ */
+export function disappeared(event, atMs) {
+  const { key_version, nonce = "" } = event;
+  return { ...emptied(event, atMs), ...(key_version && { key_version, nonce: String(Number.parseInt(nonce, 10)) }) };
 }
 
 /** Whether nothing is shown of it any more. The first message of a thread keeps its place. */

@@ -70,13 +70,16 @@ const GROUP_MS = 5 * 60_000;
 /**
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing the conversation's items of the outbox
- * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, unreadFromNo?: number | null }} options
- *   `formerIds` are the accounts that were
- *   merged into `me`; `dayOf` gives a number that is the same for times of one day
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, unreadFromNo?: number | null,
+ *   isUnreadable?: (event: Event) => boolean | undefined }} options `formerIds` are the accounts that were merged into `me`;
+ *   `dayOf` gives a number that is the same for times of one day
  * @returns {TimelineItem[]}
  */
-export function timeline(conversation, outgoing, { me, formerIds, dayOf, unreadFromNo = conversation.unreadFromNo }) {
-  const entries = entriesOf(shownEvents(conversation), conversation, outgoing, me, formerIds);
+export function timeline(conversation, outgoing, { me, formerIds, dayOf, unreadFromNo = conversation.unreadFromNo, isUnreadable }) {
+  const events = shownEvents(conversation);
+  // The newest message that disappeared before all could read it keeps its place, so that its sender learns of that.
+  const missed = events.findLast((it) => it.kind === "message" && hasDisappeared(it) && isUnreadable?.(it));
+  const entries = entriesOf(events.filter((it) => it === missed || isShown(it)), conversation, outgoing, me, formerIds);
   return withSeparators(entries, unreadFromNo, dayOf);
 }
 
@@ -92,7 +95,7 @@ export function excerpt(events, conversation, outgoing, { me, formerIds, dayOf, 
   const isReply = (/** @type {Outgoing} */ { data }) =>
     thread !== undefined && data.thread === thread && !events.some((event) => event.temp_id === data.temp_id);
   const belonging = outgoing.filter((item) => changesMessage(item) || isReply(item));
-  return withSeparators(entriesOf(events, conversation, belonging, me, formerIds), null, dayOf);
+  return withSeparators(entriesOf(events.filter(isShown), conversation, belonging, me, formerIds), null, dayOf);
 }
 
 function shownEvents(/** @type {Conversation} */ { log, notified }) {
@@ -122,7 +125,7 @@ function entriesOf(events, conversation, outgoing, me, formerIds) {
       entries.push({ ...outgoingItem(item, conversation, me), atMs });
     }
   };
-  for (const event of events.filter(isShown)) {
+  for (const event of events) {
     place(unsent.filter((item) => precedes(item, event)), event.created_at_ms);
     unsent = unsent.filter((item) => !precedes(item, event));
     entries.push(event.kind === "message" ? messageItem(event, conversation, later, me, formerIds) : lineItem(event));

@@ -3,7 +3,7 @@
 // Invariant: a message has all changes up to its `as_of` and up to the end of its run, each applied once and in order.
 // Changes behind a gap wait until it is filled. Deletions do not wait.
 
-import { timed } from "../model/disappear.js";
+import { disappeared, timed } from "../model/disappear.js";
 import { emptied, revise, targetOf, withoutContent } from "../model/revise.js";
 import { chunks, marks } from "./database.js";
 import { entryOf, writeRows } from "./event-rows.js";
@@ -149,7 +149,7 @@ export class StoredLog {
   /** Erases the content of expired events. Resolves with whether any of them was stored. */
   async expire(/** @type {number[]} */ seqs) {
     const due = [...(await this.#bySeq(seqs)).values()];
-    await this.#write(due.map(({ event, asOf }) => ({ event: emptied(event, event.disappears_at_ms ?? 0), asOf })));
+    await this.#write(due.map(({ event, asOf }) => ({ event: disappeared(event, event.disappears_at_ms ?? 0), asOf })));
     return due.length > 0;
   }
 
@@ -205,7 +205,7 @@ function latest(/** @type {Entry} */ entry, /** @type {Entry | undefined} */ sto
   const [older, newer] = stored.asOf > entry.asOf ? [entry, stored] : [stored, entry];
   const goneAtMs = older.event.deleted_at_ms;
   if (goneAtMs === undefined || newer.event.deleted_at_ms !== undefined) return newer;
-  return { event: emptied(newer.event, goneAtMs), asOf: newer.asOf };
+  return { event: (older.event.key_version ? disappeared : emptied)(newer.event, goneAtMs), asOf: newer.asOf };
 }
 
 /** @returns {LogState | null} */

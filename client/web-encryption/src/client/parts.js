@@ -195,6 +195,15 @@ export class Parts {
     return readings.settled(event);
   }
 
+  isUnreadable(/** @type {Event} */ event) {
+    return this.unreadable.by(event).length > 0;
+  }
+
+  upgraded() {
+    this.recovery.connected();
+    this.chores.fetch();
+  }
+
   lacksKey(/** @type {Event} */ event) {
     return event.ciphertext !== undefined && this.shared.readings.peek(event).state === "key_missing";
   }
@@ -305,7 +314,8 @@ export class Parts {
         : this.read(event ?? { content: item.text });
       const isEncrypted = state !== "not_encrypted";
       Object.assign(item, { decryptState: state, isEncrypted, text, files: item.isDeleted ? [] : files });
-      const unreadableBy = event && !unsent && state === "decrypted" ? this.unreadable.by(event) : [];
+      const hasReaders = item.isDeleted ? event?.deleted_at_ms !== undefined : state === "decrypted";
+      const unreadableBy = event && !unsent && hasReaders ? this.unreadable.by(event) : [];
       if (unreadableBy.length > 0) item.unreadableBy = unreadableBy;
       // A read mark passes it on the way to a later message.
       if (unreadableBy.length > 0 && item.progress === "read") item.progress = "delivered";

@@ -30,8 +30,7 @@ export class UnreadableMessages {
    */
   by(/** @type {Event} */ event) {
     const { client } = this.#parts;
-    if (event.sender_id !== client.userId || event.ciphertext === undefined || event.deleted_at_ms !== undefined)
-      return [];
+    if (event.sender_id !== client.userId || event.key_version === undefined) return [];
     const conversation = client.conversation(event.conversation_id);
     const later = () => conversation?.log.events.filter((it) => it.seq > event.seq) ?? [];
     // A merge closes a direct conversation, and only its first two users can request keys.

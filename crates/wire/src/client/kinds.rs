@@ -375,5 +375,7 @@ kinds! {
         Resync(Resync) = "resync",
         /// The router is about to stop. Reconnect after a random wait of up to `retry_after_ms`.
         GoAway(GoAway) = "goaway",
+        /// The cluster's level has risen since the `welcome`.
+        Upgraded(Upgraded) = "upgraded" in "v0_5",
     }
 }

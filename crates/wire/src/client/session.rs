@@ -188,3 +188,17 @@ pub struct GoAway {
     /// Reconnect after a random wait of up to this time.
     pub retry_after_ms: u64,
 }
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Upgraded {
+    /// Replaces the `level` of the `welcome`.
+    pub level: Level,
+}
+
+impl Upgraded {
+    pub const fn new(level: Level) -> Self {
+        Self { level }
+    }
+}

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use tertulia_cluster_client::HoldReason;
-use tertulia_wire::client::{CloseCode, ErrorCode, ErrorReply, GoAway, Push};
+use tertulia_wire::client::{CloseCode, ErrorCode, ErrorReply, GoAway, Push, Upgraded};
 
 use super::{Core, Effect, LeaveSchedule, Now, Phase};
 use crate::{
@@ -61,6 +61,12 @@ impl Core {
             self.next_ping = now.instant + interval;
             self.shrink();
             effects.push(Effect::Ping);
+            // With the ping, so that the clients do not all act on it at once.
+            let level = self.shared.routes.level();
+            if self.is_active() && level > self.level {
+                self.level = level;
+                effects.push(Effect::Push(Push::Upgraded(Upgraded::new(level))));
+            }
         }
     }
 

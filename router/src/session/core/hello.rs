@@ -150,13 +150,14 @@ impl Core {
         user.name = user.name.or_else(|| identity.name.clone());
         let conversations = self.shared.moderation.conversations();
         let is_never_encrypted = conversations.encryption == EncryptionPolicy::Never;
+        self.level = self.shared.routes.level();
         let welcome = Welcome {
             user,
             session_id: self.id,
             rev: attached.rev,
             in_large_group: attached.in_large_group,
             ping_interval_ms: policy.ping_interval.as_millis() as u64,
-            level: Some(self.shared.routes.level()),
+            level: Some(self.level),
             slots: Some(policy.slots),
             uploads: self.shared.attachments.as_ref().map(crate::attachments::Attachments::rules),
             users_open_direct: (!conversations.users_open_direct).then_some(false),

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-use tertulia_shard_map::KeyDeviceId;
-use tertulia_test_support::{Cluster, eventually};
+use tertulia_shard_map::{KeyDeviceId, Seq};
+use tertulia_test_support::{Cluster, Member, eventually};
 use tertulia_wire::limits::KEY_DEVICES_MAX;
 
-use super::keys::Phone;
+use super::{keys::Phone, messages::Phone as Device};
 
 const BACKUP: &str = "/v1/keys/backup";
 
@@ -144,4 +144,45 @@ async fn a_device_that_is_unused_for_30_days_makes_room_and_the_recovery_device_
     assert_eq!(refusal_of_put(last).await, "limit_reached", "the others are in use");
     let all = listed(next, json!({ "user_ids": [next.login.user], "recovery": true })).await;
     assert!(all.len() == KEY_DEVICES_MAX + 1 && all.contains(&device.device));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_without_its_key_stays_unread_only_if_there_is_a_backup() {
+    let cluster = cluster().await;
+    let ana = Device::new(&cluster, "ana", "phone").await;
+    for (name, has_backup) in [("bea", true), ("caro", false)] {
+        let old = Device::new(&cluster, name, "old").await;
+        let key = has_backup.then(|| old.client.create_backup().unwrap());
+        let conversation = ana.client.set_encrypted_with(old.user(), true).unwrap();
+        ana.client.send_to(old.user(), "for the old phone").unwrap();
+        old.shows(conversation, &["for the old phone"]).await;
+        let new = Device::new(&cluster, name, "new").await;
+        new.client.show(conversation);
+        eventually("the message", async || new.texts(conversation).pop()).await;
+        let unread = || new.client.conversation(conversation).unwrap().unwrap().unread;
+        new.client.see(conversation, Seq::new(1)).unwrap();
+        if let Some(key) = key {
+            assert!(new.client.has_backup().unwrap());
+            assert_eq!(unread(), 1);
+            new.client.restore_backup(&key.to_string()).unwrap();
+            new.shows(conversation, &["for the old phone"]).await;
+            new.client.see(conversation, Seq::new(1)).unwrap();
+        }
+        eventually("the message to be read", async || (unread() == 0).then_some(())).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_connected_client_publishes_its_recovery_device_when_the_level_rises() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("router.ping_interval_ms", "2000");
+    let cluster = builder.set("cluster.level_max", "17").start().await;
+    cluster.wait_for_level().await;
+    let ana = Device::new(&cluster, "ana", "phone").await;
+    ana.client.create_backup().unwrap();
+    let store = cluster.sql(1).await;
+    let devices = async || store.query("SELECT 1 FROM key_device", &[]).await.unwrap().len();
+    assert_eq!(devices().await, 1);
+    cluster.stop(Member::Node(1)).await;
+    cluster.start_with(Member::Node(1), &[("cluster.level_max", "18")]);
+    eventually("the recovery device", async || (devices().await == 2).then_some(())).await;
 }

@@ -50,7 +50,7 @@ export function unreadableLine(t, { count, isMine }, recovery) {
  * @param {Partial<MessageItem>} message
  */
 export function unreadableByText(client, t, { unreadableBy: ids = [], isDeleted }) {
-  return ids.length > 0 && !isDeleted ? t.unreadableBy(namesOf(client, t, ids), ids.length) : "";
+  return ids.length > 0 ? t[isDeleted ? "disappearedUnread" : "unreadableBy"](namesOf(client, t, ids), ids.length) : "";
 }
 
 /**

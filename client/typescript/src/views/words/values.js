@@ -34,6 +34,7 @@ export const TEXT_VALUES = {
   unreadable: count,
   askToResend: count,
   unreadableBy: people,
+  disappearedUnread: people,
   delayed: time,
   position: (/** @type {number} */ number, /** @type {number} */ count) => ({ number, count }),
   reaction: (/** @type {string} */ emoji, /** @type {number} */ count) => ({ emoji, count }),

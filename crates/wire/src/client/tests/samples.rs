@@ -108,6 +108,7 @@ const PUSHES: &[&str] = &[
     r#"{"type":"stream:delta","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","temp_id":"t","offset":0,"text":"Hi","expires_in_ms":15000,"thread":"01JEEEEEEEEEEEEEEEEEEEEEEE"}}"#,
     r#"{"type":"resync","data":{"reason":"overflow"}}"#,
     r#"{"type":"goaway","data":{"retry_after_ms":3000}}"#,
+    r#"{"type":"upgraded","data":{"level":18}}"#,
 ];
 
 pub fn frames() -> impl Iterator<Item = &'static str> {

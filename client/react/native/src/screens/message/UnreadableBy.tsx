@@ -24,7 +24,7 @@ export function UnreadableBy({ message }: MessageProps) {
       <Text size="small" tone="quiet" style={styles.text}>
         {text}
       </Text>
-      {sendAgain && <Button kind="link" label={t.sendAgain} disabled={isBusy} onPress={send} />}
+      {sendAgain && !message.isDeleted && <Button kind="link" label={t.sendAgain} disabled={isBusy} onPress={send} />}
     </View>
   );
 }

@@ -30,7 +30,7 @@ type Later =
   | ("slideToCancel" | "play" | "pause" | "playbackPosition" | "playbackSpeed" | "media" | "files" | "mediaAndFiles")
   | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban")
   | ("keyMissing" | "cannotDecrypt" | "reportDiscloses" | "encryptionOn" | "encryptionRefused" | "continuePlain")
-  | ("unreadable" | "askToResend" | "keysAwaited" | "unreadableBy" | "sendAgain")
+  | ("unreadable" | "askToResend" | "keysAwaited" | "unreadableBy" | "disappearedUnread" | "sendAgain")
   | ("severalJoined" | "severalLeft" | "blockedMessage" | "show" | "pins" | "deleteChat" | "deleteChatTitle")
   | ("poll" | "question" | "pollOption" | "multipleAnswers" | "chooseOne" | "chooseSeveral" | "pollClosed" | "voters")
   | ("votes" | "showVotes" | "hideVotes" | "closePoll" | "closePollTitle" | "closePollHint" | "provisionalResult")
