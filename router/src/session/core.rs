@@ -444,7 +444,7 @@ impl Core {
     }
 
     /// Sends an error that the metrics do not count as a failed command.
-    fn send_error(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
+    pub fn send_error(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
         self.shared.meter.count_error(&error);
         effects.push(Effect::Reply { id, reply: Reply::Error(error) });
     }

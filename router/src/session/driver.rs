@@ -1,5 +1,4 @@
-//! Performs the effects of a session's [core](super::core): socket IO, pushes from the push queue, calls to nodes and
-//! timers.
+//! Connects a session's [runner](super::runner) to a native WebSocket, and runs its timers.
 //!
 //! It is one hand-written future, so a session costs one small task and pending output goes out in one write.
 //! Invariants: output waiting for a client is bounded in bytes; while that buffer is full, no commands are read and no
@@ -10,17 +9,13 @@ use std::{
     future::Future,
     num::NonZeroI64,
     pin::Pin,
-    sync::Arc,
     task::{Context, Poll},
     time::{Duration, Instant},
 };
 
 use bytes::Bytes;
-use futures_util::{Sink, StreamExt, stream::FuturesUnordered};
-use tertulia_wire::{
-    Trace,
-    client::{CloseCode, Format, FrameBuilder, Push, Resync},
-};
+use futures_util::{Sink, StreamExt};
+use tertulia_wire::client::{CloseCode, Format, FrameBuilder};
 use tokio::time::Sleep;
 use tokio_tungstenite::{
     WebSocketStream,
@@ -32,34 +27,21 @@ use tokio_tungstenite::{
 
 use super::{
     closing::{Closing, READS_PER_POLL, fault},
-    core::{Core, Effect, Job, Now, Shared},
+    core::Now,
     delay::{DELAYED_BYTES_MAX, Output, Urgency},
-    encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
-    push_queue::{PushQueue, Queued},
+    push_queue::Queued,
+    runner::{Runner, Start, Transport, Write},
     sessions::End,
-    write_order::Ticket,
 };
-use crate::{
-    commands::{Outcome, Routed},
-    metrics::RESYNCS,
-    pipe::Carrier,
-};
+use crate::pipe::Carrier;
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
 
-/// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
-type Running<F> = FuturesUnordered<Pin<Box<F>>>;
-
-pub(super) struct Driver<S, F> {
+pub(super) struct Driver<S: Start> {
     socket: WebSocketStream<Carrier>,
-    core: Core,
-    push_queue: Arc<PushQueue>,
-    shared: Arc<Shared>,
-    start: S,
-    work: Running<F>,
-    effects: Vec<Effect>,
+    runner: Runner<S>,
     /// Encoded envelopes that wait to be written to the client.
     out: VecDeque<Queued>,
     out_bytes: usize,
@@ -78,28 +60,12 @@ pub(super) struct Driver<S, F> {
     closing: Option<Closing>,
 }
 
-impl<S, F> Driver<S, F>
-where
-    S: Fn(Ticket, Job, Instant, Option<Trace>) -> (Trace, F),
-    F: Future<Output = (Ticket, Outcome)>,
-{
-    pub(super) fn new(
-        socket: WebSocketStream<Carrier>,
-        core: Core,
-        push_queue: Arc<PushQueue>,
-        shared: Arc<Shared>,
-        start: S,
-        now: Now,
-    ) -> Self {
-        let armed = core.next_deadline(now);
+impl<S: Start> Driver<S> {
+    pub(super) fn new(socket: WebSocketStream<Carrier>, runner: Runner<S>, now: Now) -> Self {
+        let armed = runner.core.next_deadline(now);
         Self {
             socket,
-            core,
-            push_queue,
-            shared,
-            start,
-            work: FuturesUnordered::new(),
-            effects: Vec::new(),
+            runner,
             out: VecDeque::new(),
             out_bytes: 0,
             unwritten: Vec::new(),
@@ -116,7 +82,7 @@ where
     }
 
     fn queue_bytes(&self) -> usize {
-        self.shared.policy.queue_bytes
+        self.runner.shared.policy.queue_bytes
     }
 
     /// Whether the output buffer is full, so that the session must produce nothing more.
@@ -129,22 +95,12 @@ where
         self.queue_bytes().saturating_sub(self.out_bytes + self.fragments.bytes_left())
     }
 
-    /// Passes the outcomes of finished jobs to the core.
-    fn poll_work(&mut self, cx: &mut Context<'_>) {
-        while !self.work.is_empty() && !self.is_full() && self.closing.is_none() {
-            let Poll::Ready(Some((ticket, outcome))) = self.work.poll_next_unpin(cx) else { return };
-            self.core.done(ticket, outcome, Now::read(), &mut self.effects);
-            self.apply();
-        }
-    }
-
     fn take_pushes(&mut self) {
         if self.closing.is_some() {
             return;
         }
         let before = self.out.len();
-        let room = if self.core.is_active() { self.room() } else { 0 };
-        let taken = self.push_queue.take(room, &mut self.out);
+        let taken = self.runner.take_pushes(self.room(), &mut self.out);
         self.out_bytes += self.out.iter().skip(before).map(|it| it.envelope.len()).sum::<usize>();
         if self.out.len() > before {
             match taken.urgency {
@@ -152,97 +108,41 @@ where
                 Urgency::Crowd | Urgency::Now => self.output = Output::Due,
             }
         }
-        if let Some(reason) = taken.resync {
-            metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
-            self.push(&Push::Resync(Resync { reason }));
-        }
-        if let Some(flags) = taken.flags {
-            self.core.flags_changed(flags, &mut self.effects);
-            self.apply();
-        }
-        if let Some(leave) = taken.leave {
-            self.core.go_away(leave, &mut self.effects);
-            self.apply();
-        }
+        self.take_signals(taken);
     }
 
     /// Reads and handles the client's frames. Returns `Some` if the session has ended.
     fn poll_read(&mut self, cx: &mut Context<'_>) -> Option<End> {
         for _ in 0..READS_PER_POLL {
-            if self.is_full() || self.closing.is_some() {
+            if self.is_paused() {
                 return None;
             }
             let Poll::Ready(message) = self.socket.poll_next_unpin(cx) else { return None };
             let now = Now::read();
-            self.core.note_received(now);
-            match (message, self.push_queue.format) {
+            self.runner.core.note_received(now);
+            match (message, self.runner.push_queue.format) {
                 (Some(Ok(Message::Text(text))), Format::Json) => {
-                    self.core.frame(text.as_bytes(), now, &mut self.effects);
+                    self.step(|core, effects| core.frame(text.as_bytes(), now, effects));
                 }
                 (Some(Ok(Message::Binary(bytes))), Format::MessagePack) => {
-                    self.core.frame(&bytes, now, &mut self.effects);
+                    self.step(|core, effects| core.frame(&bytes, now, effects));
                 }
                 (Some(Ok(Message::Text(_) | Message::Binary(_))), _) => {
-                    self.core.close(CloseCode::WrongFrameType, &mut self.effects);
+                    self.step(|core, effects| core.close(CloseCode::WrongFrameType, effects));
                 }
                 // Tungstenite has queued the pong, or the answer to a close, after which the stream ends.
                 (Some(Ok(Message::Ping(_) | Message::Close(_))), _) => self.unflushed = true,
                 (Some(Ok(Message::Pong(_) | Message::Frame(_))), _) => {}
                 (Some(Err(error)), _) => match fault(&error) {
-                    Some(code) => self.core.close(code, &mut self.effects),
+                    Some(code) => self.step(|core, effects| core.close(code, effects)),
                     None => return Some(End::Client),
                 },
                 (None, _) => return Some(End::Client),
             }
-            self.apply();
         }
         // This poll's read budget is used up, but the socket may have more frames.
         cx.waker().wake_by_ref();
         None
-    }
-
-    fn apply(&mut self) {
-        let mut effects = std::mem::take(&mut self.effects);
-        effects.drain(..).for_each(|effect| self.perform(effect));
-        // Reuse the allocation for the rest of this poll.
-        self.effects = effects;
-    }
-
-    fn perform(&mut self, effect: Effect) {
-        match effect {
-            Effect::Reply { id, reply } => match encoded_reply(self.push_queue.format, id, &reply) {
-                (envelope, missing) if missing.is_empty() => self.queue(envelope),
-                (_, missing) => {
-                    let fetch = self.core.fetch_texts(id, reply, missing, Now::read());
-                    self.perform(fetch);
-                }
-            },
-            Effect::DelayableReply { id, reply } => {
-                let envelope = encoded_reply(self.push_queue.format, id, &reply).0;
-                self.out_bytes += envelope.len();
-                self.out.push_back(envelope.into());
-                self.delay(1);
-            }
-            Effect::FetchedReply { id, reply } => self.queue(encoded_reply(self.push_queue.format, id, &reply).0),
-            Effect::Push(push) => self.push(&push),
-            Effect::SignIn(user) => self.push_queue.sign_in(user),
-            Effect::Start { ticket, job, deadline, trace } => {
-                let (trace, work) = (self.start)(ticket, job, deadline, trace);
-                self.core.started(ticket, trace);
-                self.work.push(Box::pin(work));
-            }
-            Effect::OneWay(Routed { key, call }) => self.shared.routes.send_one_way(key, call),
-            Effect::SetReceipts(setting) => self.push_queue.set_receipts(&setting),
-            Effect::Ping => self.ping = true,
-            Effect::Close(code) => {
-                self.closing = Some(Closing::new(code));
-                self.work.clear();
-            }
-        }
-    }
-
-    fn push(&mut self, push: &Push) {
-        self.queue(encoded_push(self.push_queue.format, push));
     }
 
     fn queue(&mut self, envelope: Bytes) {
@@ -253,7 +153,7 @@ where
 
     /// Lets the envelopes that were just queued wait for the next write.
     fn delay(&mut self, replies: u8) {
-        self.output.add_delayable(replies, &self.shared.delay_policy, Instant::now());
+        self.output.add_delayable(replies, &self.runner.shared.delay_policy, Instant::now());
         if self.out_bytes >= DELAYED_BYTES_MAX {
             self.output = Output::Due;
         }
@@ -320,11 +220,11 @@ where
     /// because its pongs are not read while the buffer is full.
     fn note_progress(&mut self) {
         if !self.unwritten.is_empty() && self.fragments.bytes_left() == 0 {
-            self.unwritten.drain(..).for_each(|since_ms| self.shared.meter.delivered(since_ms));
+            self.unwritten.drain(..).for_each(|since_ms| self.runner.shared.meter.delivered(since_ms));
             self.unwritten.shrink_to(OUT_IDLE_CAPACITY);
         }
         if self.blocked.take().is_some() {
-            self.core.note_received(Now::read());
+            self.runner.core.note_received(Now::read());
         }
     }
 
@@ -336,7 +236,7 @@ where
     /// progress.
     fn next_frame(&mut self) -> Option<Message> {
         if self.fragments.bytes_left() == 0 {
-            self.fragments = Fragments::new(self.push_queue.format, self.next_payload());
+            self.fragments = Fragments::new(self.runner.push_queue.format, self.next_payload());
         }
         self.fragments.next()
     }
@@ -347,7 +247,7 @@ where
             self.unwritten.extend(only.since_ms);
             only.envelope
         } else {
-            let mut frame = FrameBuilder::new(self.push_queue.format, FRAME_BYTES);
+            let mut frame = FrameBuilder::new(self.runner.push_queue.format, FRAME_BYTES);
             frame.reserve(self.out.len(), self.out_bytes);
             while let Some(Queued { envelope, since_ms }) = self.out.front()
                 && frame.fits(envelope.len())
@@ -392,8 +292,7 @@ where
             if self.output.delayed_until().is_some_and(|until| until <= now.instant + TICK_MIN) {
                 self.output = Output::Due;
             }
-            self.core.tick(now, &mut self.effects);
-            self.apply();
+            self.step(|core, effects| core.tick(now, effects));
             let due = self.next_deadline(now);
             self.arm(due.max(now.instant + TICK_MIN));
         }
@@ -402,14 +301,14 @@ where
     fn next_deadline(&self, now: Now) -> Instant {
         let due = match &self.closing {
             Some(closing) => closing.until,
-            None => self.core.next_deadline(now),
+            None => self.runner.core.next_deadline(now),
         };
         let stalled = self.blocked.map(|blocked| blocked + self.stall());
         stalled.into_iter().chain(self.output.delayed_until()).fold(due, Instant::min)
     }
 
     fn stall(&self) -> Duration {
-        self.shared.policy.ping_interval
+        self.runner.shared.policy.ping_interval
     }
 
     fn arm(&mut self, due: Instant) {
@@ -428,9 +327,28 @@ where
     }
 }
 
-impl<S, F> Drop for Driver<S, F> {
-    fn drop(&mut self) {
-        self.core.last_calls().for_each(|it| self.shared.routes.send_one_way(it.key, it.call));
+impl<S: Start> Transport<S> for Driver<S> {
+    const ECHOES_IDS: bool = true;
+
+    fn runner(&mut self) -> &mut Runner<S> {
+        &mut self.runner
+    }
+
+    fn is_paused(&self) -> bool {
+        self.is_full() || self.closing.is_some()
+    }
+
+    fn write(&mut self, what: Write) {
+        match what {
+            Write::Reply { envelope, .. } | Write::Push(envelope) => self.queue(envelope),
+            Write::DelayableReply { envelope, .. } => {
+                self.out_bytes += envelope.len();
+                self.out.push_back(envelope.into());
+                self.delay(1);
+            }
+            Write::Ping => self.ping = true,
+            Write::Close(code) => self.closing = Some(Closing::new(code)),
+        }
     }
 }
 
@@ -440,26 +358,20 @@ enum Next {
     Close(CloseCode),
 }
 
-impl<S, F> Future for Driver<S, F>
-where
-    S: Fn(Ticket, Job, Instant, Option<Trace>) -> (Trace, F) + Unpin,
-    F: Future<Output = (Ticket, Outcome)>,
-{
+impl<S: Start> Future for Driver<S> {
     type Output = End;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<End> {
         let this = self.get_mut();
         // Register first, so that a push that arrives during this poll wakes the task.
-        this.push_queue.register(cx.waker());
+        this.runner.push_queue.register(cx.waker());
         loop {
             this.poll_work(cx);
             this.take_pushes();
-            if let Some(end) = this.poll_read(cx) {
-                return Poll::Ready(end);
-            }
+            let end = this.poll_read(cx);
             // Calls that were just started have to be polled once, in their order.
             this.poll_work(cx);
-            if let Some(end) = this.poll_timer(cx) {
+            if let Some(end) = end.or_else(|| this.poll_timer(cx)) {
                 return Poll::Ready(end);
             }
             let was_full = this.is_full();
@@ -483,10 +395,10 @@ where
             cx.waker().wake_by_ref();
         }
         if this.output.delayed_until().is_some() {
-            this.push_queue.sleep_through_receipts();
+            this.runner.push_queue.sleep_through_receipts();
         }
         // Free the vector: its minimum capacity of four effects would be a third of an idle session's memory.
-        this.effects = Vec::new();
+        this.runner.effects = Vec::new();
         Poll::Pending
     }
 }

@@ -24,6 +24,7 @@ mod push_items;
 mod push_queue;
 mod pushes;
 mod registry;
+mod runner;
 mod sessions;
 mod trace;
 mod watches;
@@ -47,6 +48,6 @@ pub use self::{
 };
 pub(crate) use self::{
     closing::{CLOSE_GRACE, DISCARD_BYTES_MAX},
-    encoding::{encoded_push, encoded_reply, resync_name},
+    runner::{Runner, Start, Transport, Write},
     sessions::{End, new_session_id},
 };

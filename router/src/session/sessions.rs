@@ -12,6 +12,7 @@ use tertulia_wire::{
 use tokio_tungstenite::WebSocketStream;
 
 use super::{
+    Runner, Start,
     core::{Core, Job, Now, Shared},
     detaches::{DetachGuard, Detacher},
     driver::Driver,
@@ -51,15 +52,25 @@ impl Sessions {
         let Client { format, bearer, trace } = client;
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
         let open = self.open(id, format, trace);
-        let (routes, slot, traces) = (self.routes.clone(), open.push_queue.clone(), self.shared.traces.clone());
+        let runner = self.runner(Core::new(self.shared.clone(), id, format, bearer, now), &open.push_queue, trace);
+        let driver = Box::pin(Driver::new(socket, runner, now));
+        async move { open.end(driver.await) }
+    }
+
+    pub(crate) fn runner(
+        &self,
+        core: Core,
+        push_queue: &Arc<PushQueue>,
+        trace: SessionTrace,
+    ) -> Runner<impl Start + use<>> {
+        let (id, routes, slot, traces) =
+            (core.id(), self.routes.clone(), push_queue.clone(), self.shared.traces.clone());
         let limiter = SessionLimiter::new(self.shared.limits.clone());
         let start = move |ticket: Ticket, job: Job, deadline: Instant, named: Option<Trace>| {
             let (step, trace) = begin(&traces, named.unwrap_or_else(|| trace.of(ticket)), id, &job);
             (trace, perform(routes.clone(), limiter.clone(), slot.clone(), ticket, job, deadline.into(), step))
         };
-        let core = Core::new(self.shared.clone(), id, format, bearer, now);
-        let driver = Box::pin(Driver::new(socket, core, open.push_queue.clone(), self.shared.clone(), start, now));
-        async move { open.end(driver.await) }
+        Runner::new(core, push_queue.clone(), self.shared.clone(), start)
     }
 
     /// Registers the session, so that it receives pushes from now on.

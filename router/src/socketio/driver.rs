@@ -1,4 +1,4 @@
-//! Performs a session core's effects through `socketioxide`: the counterpart of the native [driver](crate::session).
+//! Connects a session's [`Runner`] to `socketioxide`: the counterpart of the native [driver](crate::session).
 //!
 //! It is one hand-written future. Invariants: output waiting for a client is bounded in bytes; while that buffer is
 //! full, no commands are read and no pushes are taken; the library's queue holds at most [`TRANSIT_PACKETS_MAX`] of
@@ -15,30 +15,20 @@ use std::{
 };
 
 use bytes::Bytes;
-use futures_util::{StreamExt, stream::FuturesUnordered};
 use socketioxide::{
     SendError, SocketError,
     extract::{AckSender, SocketRef},
 };
 use tertulia_backoff::Backoff;
-use tertulia_wire::{
-    Trace,
-    client::{CloseCode, Command, CommandId, ErrorReply, Format, Hello, Push, Reply, Resync},
-};
+use tertulia_wire::client::{CloseCode, Command, CommandId, ErrorReply, Hello, Reply};
 use tokio::time::Sleep;
 
 use super::{
     envelope::{self, Event},
     link::{Link, LinkStatus},
-    session::{Admitted, HELLO},
+    session::HELLO,
 };
-use crate::{
-    commands::Outcome,
-    metrics::RESYNCS,
-    session::{
-        Core, Effect, End, Job, Now, PushQueue, Queued, Shared, Ticket, encoded_push, encoded_reply, resync_name,
-    },
-};
+use crate::session::{End, Now, Queued, Runner, Start, Transport, Write};
 
 /// Packets handed to the library that are not written yet.
 pub(super) const TRANSIT_PACKETS_MAX: usize = 16;
@@ -56,18 +46,10 @@ const OUT_IDLE_CAPACITY: usize = 4;
 /// The WebSocket close code for a normal closure.
 const NORMAL_CLOSE: u16 = 1000;
 
-/// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
-type Running<F> = FuturesUnordered<Pin<Box<F>>>;
-
-pub(super) struct Driver<S, F> {
+pub(super) struct Driver<S: Start> {
     socket: SocketRef,
     link: Arc<Link>,
-    core: Core,
-    push_queue: Arc<PushQueue>,
-    shared: Arc<Shared>,
-    start: S,
-    work: Running<F>,
-    effects: Vec<Effect>,
+    runner: Runner<S>,
     /// Commands without a reply whose client gave a callback.
     callbacks: Vec<(CommandId, AckSender)>,
     last_id: CommandId,
@@ -115,30 +97,13 @@ enum Stage {
     Closed,
 }
 
-impl<S, F> Driver<S, F>
-where
-    S: Fn(Ticket, Job, Instant, Option<Trace>) -> (Trace, F),
-    F: Future<Output = (Ticket, Outcome)>,
-{
-    pub(super) fn new(
-        admitted: Admitted,
-        socket: SocketRef,
-        link: Arc<Link>,
-        push_queue: Arc<PushQueue>,
-        shared: Arc<Shared>,
-        start: S,
-    ) -> Self {
-        let Admitted { core, effects, hello, now } = admitted;
-        let armed = core.next_deadline(now);
+impl<S: Start> Driver<S> {
+    pub(super) fn new(runner: Runner<S>, hello: Hello, socket: SocketRef, link: Arc<Link>, now: Now) -> Self {
+        let armed = runner.core.next_deadline(now);
         let mut driver = Self {
             socket,
             link,
-            core,
-            push_queue,
-            shared,
-            start,
-            work: FuturesUnordered::new(),
-            effects,
+            runner,
             callbacks: Vec::new(),
             last_id: HELLO,
             out: VecDeque::new(),
@@ -151,12 +116,13 @@ where
             armed,
             closing: None,
         };
-        driver.apply();
+        // The effects of `hello`.
+        driver.step(|_, _| ());
         driver
     }
 
     fn queue_bytes(&self) -> usize {
-        self.shared.policy.queue_bytes
+        self.runner.shared.policy.queue_bytes
     }
 
     fn waiting_bytes(&self) -> usize {
@@ -169,13 +135,13 @@ where
     }
 
     /// Does all work that is ready. Returns `Some` if the session has ended.
-    fn step(&mut self, cx: &mut Context<'_>) -> Option<End> {
-        if let Some(end) = self.take_status().or_else(|| self.check_deadlines()) {
+    fn poll_all(&mut self, cx: &mut Context<'_>) -> Option<End> {
+        if let Some(end) = self.take_status(cx).or_else(|| self.check_deadlines()) {
             return Some(end);
         }
         self.poll_work(cx);
         self.take_pushes();
-        self.take_commands(cx);
+        self.take_commands(cx, COMMANDS_PER_POLL);
         // Calls that were just started have to be polled once, in their order.
         self.poll_work(cx);
         // Output that remains after these calls waits for the library's next write, which wakes this task.
@@ -186,15 +152,20 @@ where
     }
 
     /// Applies changes of the connection's status. Returns `Some` if the session has ended.
-    fn take_status(&mut self) -> Option<End> {
+    fn take_status(&mut self, cx: &mut Context<'_>) -> Option<End> {
         self.status = self.link.status();
         for _ in 0..self.status.packets_written {
             let (bytes, since_ms) = self.transit.pop_front().unwrap_or_default();
             self.transit_bytes -= bytes;
-            since_ms.into_iter().for_each(|since_ms| self.shared.meter.delivered(since_ms));
+            since_ms.into_iter().for_each(|since_ms| self.runner.shared.meter.delivered(since_ms));
         }
         if let Some(instant) = self.status.last_received {
-            self.core.note_received(Now { instant, ..Now::read() });
+            self.runner.core.note_received(Now { instant, ..Now::read() });
+        }
+        if self.status.is_gone || self.status.has_left {
+            // What the client sent before it left still counts. The inbox is bounded, and takes no more.
+            self.take_commands(cx, usize::MAX);
+            self.poll_work(cx);
         }
         if self.status.is_gone {
             return Some(self.closing.as_ref().map_or(End::Client, |closing| closing.end));
@@ -206,104 +177,38 @@ where
         None
     }
 
-    /// Passes the outcomes of finished jobs to the core.
-    fn poll_work(&mut self, cx: &mut Context<'_>) {
-        while !self.work.is_empty() && !self.is_full() && self.closing.is_none() {
-            let Poll::Ready(Some((ticket, outcome))) = self.work.poll_next_unpin(cx) else { return };
-            self.core.done(ticket, outcome, Now::read(), &mut self.effects);
-            self.apply();
-        }
-    }
-
     fn take_pushes(&mut self) {
         if self.closing.is_some() {
             return;
         }
         let mut pushes = VecDeque::new();
-        // Without room no pushes are taken, but control signals such as `leave` still are.
-        let room = if self.core.is_active() { self.queue_bytes().saturating_sub(self.waiting_bytes()) } else { 0 };
-        let taken = self.push_queue.take(room, &mut pushes);
+        let taken = self.runner.take_pushes(self.queue_bytes().saturating_sub(self.waiting_bytes()), &mut pushes);
         for push in pushes {
             self.queue(push, None);
         }
-        if let Some(reason) = taken.resync {
-            metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
-            self.push(&Push::Resync(Resync { reason }));
-        }
-        if let Some(flags) = taken.flags {
-            self.core.flags_changed(flags, &mut self.effects);
-            self.apply();
-        }
-        if let Some(leave) = taken.leave {
-            self.core.go_away(leave, &mut self.effects);
-            self.apply();
-        }
+        self.take_signals(taken);
     }
 
     /// Handles the client's commands. They stay queued between attempts of `hello`, when the core would refuse them.
-    fn take_commands(&mut self, cx: &mut Context<'_>) {
+    fn take_commands(&mut self, cx: &mut Context<'_>, limit: usize) {
         if self.pending_hello.as_ref().is_some_and(|pending_hello| pending_hello.retry_at.is_some()) {
             return;
         }
-        for _ in 0..COMMANDS_PER_POLL {
-            if self.is_full() || self.closing.is_some() {
+        for _ in 0..limit {
+            if self.is_paused() {
                 return;
             }
             let Some(event) = self.link.next() else { return };
-            match envelope::command(&event.arguments) {
-                Ok(command) => {
-                    self.last_id += 1;
-                    let id = self.last_id;
-                    self.callbacks.extend(event.ack.map(|ack| (id, ack)));
-                    self.core.command(Some(id), command, Now::read(), &mut self.effects);
-                    self.apply();
-                }
-                Err(error) => {
-                    self.shared.meter.count_error(&error);
-                    self.reply(&Reply::Error(error), event.ack);
-                }
-            }
+            self.last_id += 1;
+            let id = self.last_id;
+            self.callbacks.extend(event.ack.map(|ack| (id, ack)));
+            self.step(|core, effects| match envelope::command(&event.arguments) {
+                Ok(command) => core.command(Some(id), command, Now::read(), effects),
+                Err(error) => core.send_error(Some(id), error, effects),
+            });
         }
         // This poll's budget is used up, but more commands may be queued.
         cx.waker().wake_by_ref();
-    }
-
-    fn apply(&mut self) {
-        let mut effects = std::mem::take(&mut self.effects);
-        effects.drain(..).for_each(|effect| self.perform(effect));
-        // Reuse the vector's allocation.
-        self.effects = effects;
-    }
-
-    fn perform(&mut self, effect: Effect) {
-        match effect {
-            Effect::Reply { id: Some(HELLO), reply } => self.hello_answered(reply),
-            Effect::Reply { id, reply } => match encoded_reply(Format::Json, None, &reply) {
-                (envelope, missing) if missing.is_empty() => self.answer(id, envelope),
-                (_, missing) => {
-                    let fetch = self.core.fetch_texts(id, reply, missing, Now::read());
-                    self.perform(fetch);
-                }
-            },
-            Effect::DelayableReply { id, reply } | Effect::FetchedReply { id, reply } => {
-                self.answer(id, encoded_reply(Format::Json, None, &reply).0);
-            }
-            Effect::Push(push) => self.push(&push),
-            Effect::SignIn(user) => self.push_queue.sign_in(user),
-            Effect::Start { ticket, job, deadline, trace } => {
-                let (trace, work) = (self.start)(ticket, job, deadline, trace);
-                self.core.started(ticket, trace);
-                self.work.push(Box::pin(work));
-            }
-            Effect::OneWay(routed) => self.shared.routes.send_one_way(routed.key, routed.call),
-            Effect::SetReceipts(setting) => self.push_queue.set_receipts(&setting),
-            // The library sends its own heartbeat pings.
-            Effect::Ping => {}
-            Effect::Close(code) => {
-                self.work.clear();
-                self.begin_close(End::Closed(code), code.code());
-            }
-        }
     }
 
     /// Queues a reply for the callback of its command, or as an event if there is none.
@@ -313,32 +218,13 @@ where
         self.queue(envelope, ack);
     }
 
-    fn hello_answered(&mut self, reply: Reply) {
-        match (&reply, &mut self.pending_hello) {
-            (Reply::Error(error), Some(pending_hello)) if error.retryable => pending_hello.wait_for(error),
-            _ => {
-                self.pending_hello = None;
-                self.reply(&reply, None);
-            }
-        }
-    }
-
     fn retry_hello(&mut self, now: Now) {
         let Some(pending_hello) = &mut self.pending_hello else { return };
         if pending_hello.retry_at.is_some_and(|at| at <= now.instant) {
             pending_hello.retry_at = None;
             let hello = Command::Hello(pending_hello.hello.clone());
-            self.core.command(Some(HELLO), hello, now, &mut self.effects);
-            self.apply();
+            self.step(|core, effects| core.command(Some(HELLO), hello, now, effects));
         }
-    }
-
-    fn reply(&mut self, reply: &Reply, to: Option<AckSender>) {
-        self.queue(encoded_reply(Format::Json, None, reply).0, to);
-    }
-
-    fn push(&mut self, push: &Push) {
-        self.queue(encoded_push(Format::Json, push), None);
     }
 
     fn queue(&mut self, envelope: impl Into<Queued>, to: Option<AckSender>) {
@@ -413,10 +299,9 @@ where
             None => {
                 if self.next_deadline(now) <= now.instant {
                     self.retry_hello(now);
-                    self.core.tick(now, &mut self.effects);
-                    self.apply();
+                    self.step(|core, effects| core.tick(now, effects));
                     // Free the memory that a burst has allocated.
-                    self.effects.shrink_to_fit();
+                    self.runner.effects.shrink_to_fit();
                 }
                 None
             }
@@ -441,14 +326,46 @@ where
         let retry_at = self.pending_hello.as_ref().and_then(|pending_hello| pending_hello.retry_at);
         let due = match &self.closing {
             Some(closing) => closing.until,
-            None => self.core.next_deadline(now),
+            None => self.runner.core.next_deadline(now),
         };
         let blocked = self.status.blocked.map(|since| since + self.stall());
         [retry_at, blocked].into_iter().flatten().fold(due, Instant::min)
     }
 
     fn stall(&self) -> Duration {
-        self.shared.policy.ping_interval
+        self.runner.shared.policy.ping_interval
+    }
+}
+
+impl<S: Start> Transport<S> for Driver<S> {
+    const ECHOES_IDS: bool = false;
+
+    fn runner(&mut self) -> &mut Runner<S> {
+        &mut self.runner
+    }
+
+    fn is_paused(&self) -> bool {
+        self.is_full() || self.closing.is_some()
+    }
+
+    fn write(&mut self, what: Write) {
+        match what {
+            Write::Reply { id, envelope } | Write::DelayableReply { id, envelope } => self.answer(id, envelope),
+            Write::Push(envelope) => self.queue(envelope, None),
+            // The library sends its own heartbeat pings.
+            Write::Ping => {}
+            Write::Close(code) => self.begin_close(End::Closed(code), code.code()),
+        }
+    }
+
+    /// Retries `hello` for the client.
+    fn intercepts(&mut self, id: Option<CommandId>, reply: &Reply) -> bool {
+        match (reply, &mut self.pending_hello) {
+            _ if id != Some(HELLO) => return false,
+            (Reply::Error(error), Some(pending_hello)) if error.retryable => pending_hello.wait_for(error),
+            _ => self.pending_hello = None,
+        }
+        self.pending_hello.is_some()
     }
 }
 
@@ -471,25 +388,15 @@ fn emit(socket: &SocketRef, envelope: &[u8], to: Option<AckSender>) -> Result<()
     }
 }
 
-impl<S, F> Drop for Driver<S, F> {
-    fn drop(&mut self) {
-        self.core.last_calls().for_each(|it| self.shared.routes.send_one_way(it.key, it.call));
-    }
-}
-
-impl<S, F> Future for Driver<S, F>
-where
-    S: Fn(Ticket, Job, Instant, Option<Trace>) -> (Trace, F) + Unpin,
-    F: Future<Output = (Ticket, Outcome)>,
-{
+impl<S: Start> Future for Driver<S> {
     type Output = End;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<End> {
         let this = self.get_mut();
         // Register first, so that anything that arrives during this poll wakes the task.
-        this.push_queue.register(cx.waker());
+        this.runner.push_queue.register(cx.waker());
         this.link.register(cx.waker());
-        let Some(end) = this.step(cx) else { return Poll::Pending };
+        let Some(end) = this.poll_all(cx) else { return Poll::Pending };
         // The session has ended, so drop the connection in whatever state the library has it.
         this.link.abort();
         Poll::Ready(end)

@@ -188,10 +188,10 @@ impl Link {
         let mut state = self.state.lock();
         state.status.is_gone = true;
         // These refer back to this link. Drop them to break the cycle, and do so outside the lock.
-        let events = std::mem::take(&mut state.inbox);
+        let callbacks = Vec::from_iter(state.inbox.iter_mut().map(|event| event.ack.take()));
         let admitted = state.admitted.take();
         drop(state);
-        drop((events, admitted));
+        drop((callbacks, admitted));
         self.driver.wake();
     }
 

@@ -1,18 +1,12 @@
 //! A session from its admission to its end.
 
-use std::{sync::Arc, time::Instant};
+use std::sync::Arc;
 
 use socketioxide::extract::SocketRef;
-use tertulia_wire::{
-    Trace,
-    client::{Command, CommandId, ErrorReply, Format, Hello, Reply},
-};
+use tertulia_wire::client::{Command, CommandId, ErrorReply, Format, Hello, Reply};
 
 use super::{driver::Driver, link::Link};
-use crate::{
-    limits::SessionLimiter,
-    session::{Core, Effect, Job, Now, SessionTrace, Sessions, Ticket, begin, new_session_id, perform},
-};
+use crate::session::{Core, Effect, Now, SessionTrace, Sessions, new_session_id};
 
 /// The id of the implicit `hello` that connecting stands for. The client's commands count from 1.
 pub(super) const HELLO: CommandId = 0;
@@ -49,14 +43,13 @@ impl Admitted {
     pub(super) async fn run(self: Box<Self>, sessions: &Sessions, socket: SocketRef, link: Arc<Link>) {
         let (id, trace) = (self.core.id(), SessionTrace::new(link.trace));
         let open = sessions.open(id, Format::Json, trace);
-        let (routes, push_queue) = (sessions.routes.clone(), open.push_queue.clone());
-        let (slot, traces) = (push_queue.clone(), sessions.shared.traces.clone());
-        let limiter = SessionLimiter::new(sessions.shared.limits.clone());
-        let start = move |ticket: Ticket, job: Job, deadline: Instant, named: Option<Trace>| {
-            let (step, trace) = begin(&traces, named.unwrap_or_else(|| trace.of(ticket)), id, &job);
-            (trace, perform(routes.clone(), limiter.clone(), slot.clone(), ticket, job, deadline.into(), step))
+        let driver = {
+            let Self { core, effects, hello, now } = *self;
+            let mut runner = sessions.runner(core, &open.push_queue, trace);
+            runner.effects = effects;
+            Box::pin(Driver::new(runner, hello, socket, link, now))
         };
-        let end = Box::pin(Driver::new(*self, socket, link, push_queue, sessions.shared.clone(), start)).await;
+        let end = driver.await;
         open.end(end);
     }
 }

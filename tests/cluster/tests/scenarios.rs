@@ -77,6 +77,7 @@ scenarios![
     Anything search::people_are_found_by_the_beginning_of_their_present_name,
     Anything sessions::a_user_sees_their_sessions_and_signs_out_one_and_then_this_device,
     Anything sessions::a_user_signs_out_all_others_and_then_everywhere,
+    Live sessions::what_is_sent_just_before_closing_is_carried_out,
     Live sessions::a_session_is_renewed_unless_the_token_is_signed_out,
     Anything mailboxes::unread_is_what_the_log_says,
     Live mailboxes::receipts_reach_the_sender_and_the_readers_other_devices,

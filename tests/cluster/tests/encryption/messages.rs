@@ -63,7 +63,7 @@ impl Phone {
         self.login.user
     }
 
-    fn texts(&self, conversation: ConversationId) -> Vec<(Option<String>, DecryptState)> {
+    pub fn texts(&self, conversation: ConversationId) -> Vec<(Option<String>, DecryptState)> {
         let messages = self.client.messages(conversation, None, 500).unwrap();
         let messages = messages.into_iter().filter(|it| it.kind == ClientEventKind::Message && it.seq.is_some());
         messages.map(|it| (it.content.text, it.decrypt_state)).collect()

@@ -182,7 +182,7 @@ async fn a_connected_client_publishes_its_recovery_device_when_the_level_rises()
     let store = cluster.sql(1).await;
     let devices = async || store.query("SELECT 1 FROM key_device", &[]).await.unwrap().len();
     assert_eq!(devices().await, 1);
-    cluster.stop(Member::Node(1)).await;
+    cluster.terminate(Member::Node(1)).await;
     cluster.start_with(Member::Node(1), &[("cluster.level_max", "18")]);
     eventually("the recovery device", async || (devices().await == 2).then_some(())).await;
 }

@@ -1,10 +1,13 @@
-//! The list of sessions, and signing out.
+//! The list of sessions, signing out, and closing.
 
 use serde_json::json;
-use tertulia_wire::client::{ErrorCode, Reply, SignOut, SignOutScope, SignedOut};
+use tertulia_wire::client::{ErrorCode, Push, Reply, SignOut, SignOutScope, SignedOut};
 
 use super::stage::Stage;
-use crate::{fixtures::commands::command, safety::sign_outs::sessions};
+use crate::{
+    fixtures::commands::{about, command, send},
+    safety::sign_outs::sessions,
+};
 
 const STAYS: Reply = Reply::SignedOut(SignedOut { current: false });
 const LEAVES: Reply = Reply::SignedOut(SignedOut { current: true });
@@ -66,4 +69,13 @@ pub async fn a_session_is_renewed_unless_the_token_is_signed_out(stage: &Stage<'
     assert_eq!(sessions(&mut laptop).await.len(), 1);
     assert_eq!(laptop.refused(renew).await.code, ErrorCode::Unauthorized);
     laptop.is_signed_out().await;
+}
+
+pub async fn what_is_sent_just_before_closing_is_carried_out(stage: &Stage<'_>) {
+    let (mut ana, bea) = stage.two().await;
+    let message = ana.send(bea.user(), "1", "hi").await;
+    bea.close_after(&[about("dm:read", message.conversation_id, json!({ "seq": message.seq }))]).await;
+    ana.hear(|push| matches!(push, Push::Receipt(it) if it.read_seq == message.seq).then_some(())).await;
+    stage.device("bea", 1).await.close_after(&[send(message.conversation_id, json!({ "content": "bye" }))]).await;
+    ana.hear(|push| matches!(push, Push::New(_)).then_some(())).await;
 }

@@ -80,13 +80,18 @@ impl Bridge {
     }
 
     pub async fn call(&mut self, command: &Command) -> Reply {
+        let id = self.begin(command).await;
+        self.reply(id).await
+    }
+
+    pub async fn begin(&mut self, command: &Command) -> CommandId {
         self.last_id += 1;
         let id = self.last_id;
         let mut line = encode_commands(Format::Json, &[(id, command)]);
         line.push(b'\n');
         self.commands.write_all(&line).await.expect("the bridge reads its commands");
         self.commands.flush().await.expect("the bridge reads its commands");
-        self.reply(id).await
+        id
     }
 
     async fn reply(&mut self, id: CommandId) -> Reply {

@@ -272,6 +272,18 @@ impl Actor {
         self.hear(|push| event_of(push).filter(|event| event.id == id).cloned()).await
     }
 
+    /// Sends these commands, and closes without waiting for their replies.
+    pub async fn close_after(mut self, commands: &[Command]) {
+        for command in commands {
+            match &mut self.device {
+                Device::Native(client) => client.begin(command).await,
+                Device::SocketIo(bridge) => bridge.begin(command).await,
+                Device::Rest(_) => panic!("REST has no connection to close"),
+            };
+        }
+        self.close().await;
+    }
+
     pub async fn close(self) {
         match self.device {
             Device::Native(client) => client.close().await,
