@@ -21,6 +21,9 @@ pub struct TokenArgs {
     /// The display name. Default: NAME, or none
     #[arg(long, value_name = "TEXT")]
     name: Option<String>,
+    /// The user's team
+    #[arg(long, value_name = "ID")]
+    team: Option<String>,
     /// How long the token is valid
     #[arg(long, value_name = "SECONDS", default_value_t = 43_200, value_parser = clap::value_parser!(u32).range(1..))]
     ttl: u32,
@@ -34,6 +37,8 @@ struct Claims<'a> {
     sub: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    team: Option<&'a str>,
     iss: &'a str,
     aud: &'a str,
     /// Seconds since 1970.
@@ -62,6 +67,7 @@ pub fn mint(config: &Config, args: &TokenArgs) -> anyhow::Result<String> {
     let claims = Claims {
         sub: args.user.clone().or_else(|| development_user.map(|name| name.user_id().to_string())),
         name: args.name.as_deref().or(development_user.map(DevName::as_str)),
+        team: args.team.as_deref(),
         iss: &config.auth.issuer,
         aud: AUDIENCE,
         iat: now,

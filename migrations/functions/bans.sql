@@ -18,4 +18,21 @@ BEGIN
             WHERE newest.at_ms IS NOT NULL)
         WHERE c.slot = x.slot AND c.id = x.conversation;
     END LOOP;
+    INSERT INTO involvement SELECT * FROM unnest(b_slot, b_user, b_conversation) ON CONFLICT DO NOTHING;
+END $$;
+
+-- The same, with whether only the back end can lift each ban.
+CREATE OR REPLACE FUNCTION commit_lockable_bans(b_slot integer[], b_conversation uuid[], b_user uuid[], b_by uuid[], b_at bigint[], b_locked boolean[])
+RETURNS void LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+DECLARE
+    x record;
+BEGIN
+    PERFORM commit_bans(b_slot, b_conversation, b_user, b_by, b_at);
+    FOR x IN SELECT slot, conversation, array_agg(user_id) AS changed, array_agg(user_id) FILTER (WHERE is_locked) AS locked
+             FROM (SELECT DISTINCT ON (conversation, user_id) *
+                   FROM unnest(b_slot, b_conversation, b_user, b_locked) WITH ORDINALITY AS b (slot, conversation, user_id, is_locked, place)
+                   ORDER BY conversation, user_id, place DESC) newest GROUP BY slot, conversation LOOP
+        UPDATE conversation c SET locked_bans = nullif(ARRAY(SELECT unnest(c.locked_bans) EXCEPT SELECT unnest(x.changed)) || x.locked, '{}')
+        WHERE c.slot = x.slot AND c.id = x.conversation AND (c.locked_bans IS NOT NULL OR x.locked IS NOT NULL);
+    END LOOP;
 END $$;

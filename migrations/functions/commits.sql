@@ -181,6 +181,8 @@ BEGIN
                 name = excluded.name, own_name = excluded.own_name, avatar_url = excluded.avatar_url,
                 shares_presence = excluded.shares_presence, disabled = excluded.disabled, fields = excluded.fields;
         INSERT INTO search_name_due (slot, user_id) SELECT * FROM unnest(u_slot, u_id);
+        INSERT INTO team_user SELECT u.slot, type_keys(u.fields), u.id FROM unnest(u_slot, u_id, u_fields) AS u (slot, id, fields)
+            ON CONFLICT DO NOTHING;
     END IF;
 END $$;
 

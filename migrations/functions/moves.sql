@@ -60,7 +60,8 @@ DECLARE
     deleted  bigint;
     had_rows boolean := false;
 BEGIN
-    FOR shared IN SELECT unnest(slot_parents() || ARRAY['involvement', 'typed_conversation']) EXCEPT SELECT unnest(partitioned_tables()) LOOP
+    FOR shared IN SELECT unnest(slot_parents() || ARRAY['involvement', 'typed_conversation', 'team_user'])
+            EXCEPT SELECT unnest(partitioned_tables()) LOOP
         EXECUTE format('DELETE FROM %1$I WHERE ctid = ANY (ARRAY(SELECT ctid FROM %1$I WHERE slot = $1 LIMIT $2))', shared) USING p_slot, p_limit;
         GET DIAGNOSTICS deleted = ROW_COUNT;
         had_rows := had_rows OR deleted > 0;

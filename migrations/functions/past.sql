@@ -20,7 +20,8 @@ BEGIN
         UPDATE member m SET left_seq = x.seq
             WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.left_seq IS NULL AND m.joined_seq < x.seq;
         UPDATE conversation c SET deleted_seq = x.seq, floor_seq = x.seq - 1, emptyings = c.emptyings + 1,
-                purged_seq = coalesce(c.purged_seq, greatest(c.removed_seq, c.deleted_seq)), banned = NULL, banned_by = NULL, banned_at_ms = NULL
+                purged_seq = coalesce(c.purged_seq, greatest(c.removed_seq, c.deleted_seq)), banned = NULL, banned_by = NULL, banned_at_ms = NULL,
+                locked_bans = NULL
             WHERE c.slot = x.slot AND c.id = x.conversation;
     END LOOP;
 END $$;

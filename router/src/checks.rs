@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use tertulia_connect::RedisClient;
 use tertulia_runtime::{config::Config, report::check_expiry, rpc::Endpoint, setup::Setup};
-use tertulia_wire::cluster::{Check, ProcessFacts, Severity};
+use tertulia_wire::{
+    client::PublicField,
+    cluster::{Check, ProcessFacts, Severity},
+};
 use tokio::time::timeout;
 
 use crate::{attachments::Attachments, auth::Verifier, edge::ClientTls, session::Registry};
@@ -44,6 +47,17 @@ impl Checks {
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");
         checks
             .extend(bucket.into_iter().chain(self.has_dev_sign_in.then(dev)).chain([self.endpoint.identity().check()]));
+        checks.extend(self.check_profiles());
         checks
+    }
+
+    fn check_profiles(&self) -> impl Iterator<Item = Check> {
+        let (profiles, moderation) = (&self.config.profiles, &self.config.moderation);
+        let are_names_free = !profiles.is_locked(PublicField::Name) && !moderation.hook.names;
+        let lock = "remove \"name\" from profiles.users_edit, or set moderation.hook.names";
+        let names = || Check::warning("names", "users can take any name, such as Support", lock);
+        let pictures =
+            || Check::warning("pictures", "a picture on any host can track its viewers", "set profiles.picture_hosts");
+        are_names_free.then(names).into_iter().chain(profiles.picture_hosts.is_none().then(pictures))
     }
 }

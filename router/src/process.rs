@@ -23,6 +23,7 @@ use tertulia_runtime::{
     telemetry::{Metrics, traces::Traces},
 };
 use tertulia_shard_map::SlotCount;
+use tertulia_wire::client::PublicField;
 use tokio::{
     net::{TcpListener, TcpSocket},
     time::{sleep, timeout},
@@ -32,7 +33,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use crate::{
     admission::{self, Admission, AdmissionLimits},
     attachments::Attachments,
-    auth::{Loader, dev::DevSigner, staff::StaffAuth},
+    auth::{ClaimRules, Loader, dev::DevSigner, staff::StaffAuth},
     background::spawn,
     checks::Checks,
     device_owners::DeviceOwners,
@@ -93,7 +94,11 @@ pub async fn start(
     metrics::describe();
     admission::count_from_zero();
     let mut auth = Loader::new(&config.auth, supervisor)?;
-    let (verifier, api_keys) = (auth.verifier(), auth.api_keys());
+    let rules = ClaimRules {
+        teams: config.conversations.teams,
+        has_locked_names: config.profiles.is_locked(PublicField::Name),
+    };
+    let (verifier, api_keys) = (auth.verifier().with_rules(rules), auth.api_keys());
     let (PeerName::Router(id), Some(configured)) = (setup.name(), &setup.address) else {
         bail!("{} is not a router", setup.name())
     };
@@ -150,7 +155,13 @@ pub async fn start(
     let auditor = routes.auditor(supervisor);
     let offers = Offers::new();
     let receipts = attachments.as_ref().map(|attachments| attachments.receipts().clone());
-    let (inbox, deferred, crowds) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
+    let (inbox, deferred, crowds) = RouterInbox::new(
+        registry.clone(),
+        offers.clone(),
+        traces,
+        receipts,
+        sessions.shared.moderation.pictures().clone(),
+    );
     let inbox = Arc::new(inbox);
     spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));
     spawn(supervisor, "pushes to crowds", crowds.run(routes.clone(), inbox.clone()));

@@ -16,6 +16,23 @@ pub fn derived_group_id(creator: UserId, temp_id: &str) -> ConversationId {
     ConversationId::without_direct_bit(bytes)
 }
 
+/// The start of the ids that users cannot give a group: `0APPGR0VP0` as text.
+const RESERVED: u128 = 0xab5_a180_6ec0;
+const HASH_BITS: u32 = 80;
+
+/// The id of a back end's group that belongs to a team, or whose [usual id](derived_group_id) a user has taken. `team` may
+/// be empty.
+pub fn reserved_group_id(creator: UserId, team: &str, temp_id: &str) -> ConversationId {
+    // Neither text can contain NUL.
+    let hash = derived_group_id(creator, &format!("{team}\0{temp_id}")).to_u128();
+    ConversationId::from_u128(RESERVED << HASH_BITS | hash & ((1 << HASH_BITS) - 1))
+}
+
+/// Whether only the back end can create a group with this id.
+pub const fn is_reserved_group_id(id: ConversationId) -> bool {
+    id.to_u128() >> HASH_BITS == RESERVED
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -27,6 +44,14 @@ mod tests {
         ("3ZZZZZZZZZZZZZZZZZZZZZZZZZ", "¿Qué?", "24FY94TZ63C2J8XMEWEMJ5610N"),
         ("01JABCDEFGHJKMNPQRSTVWXYZ0", "01K8ZN2B7E9T5R1M0V3A6S8XQD", "2MHYA6Y1TC3NTHC4Z3MNXGQ5CJ"),
     ];
+
+    #[test]
+    fn a_teams_group_has_an_id_that_users_cannot_choose() {
+        let app = UserId::from_u128(0);
+        let id = reserved_group_id(app, "acme", "general");
+        assert_eq!(id.to_string(), "0APPGR0VP0H7WDVPK7MY700HCY");
+        assert!(is_reserved_group_id(id) && !is_reserved_group_id(derived_group_id(app, "general")));
+    }
 
     #[test]
     fn the_same_command_always_makes_the_same_group() {

@@ -120,7 +120,7 @@ export type ConversationSettings = {
     who_changes: RoleName;
     /** The lowest role that may use `mentions_all`. */
     who_mentions_all: RoleName;
-    /** Whether anybody who knows the group's id may join, including removed members. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
     open: boolean;
     /** The app's own data. */
     custom: Custom;
@@ -148,7 +148,7 @@ export type ConversationSettings = {
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
@@ -156,6 +156,10 @@ export type ConversationSettings = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
     encryption_on?: boolean;
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    app_owned?: boolean;
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    team?: string;
 };
 
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
@@ -266,6 +270,8 @@ export type Event = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
     /** In `history`: when the message was deleted, disappeared or expired. It has no content. */

@@ -120,7 +120,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             receipts: receipts.clone(),
             texts: Texts::new(&config.push),
             budget: SilentBudget::new(redis.clone()),
-            picture_hosts: config.push.picture_hosts.clone(),
+            picture_hosts: config.picture_hosts(),
             recent: Recent::default(),
         });
         let settler = notifier.clone();
@@ -183,6 +183,7 @@ fn webhooks(config: &Config, receiver: WebhookReceiver<'_>, routes: &Arc<Routes>
         url: receiver.url.to_owned(),
         secret: receiver.secret.cloned().with_context(|| format!("{} is not set", receiver.key("secret")))?,
         timeout: Duration::from_millis(config.webhooks.request_timeout_ms),
+        teams: config.conversations.teams,
     };
     Webhooks::new(settings, routes.clone()).map_err(|error| Unusable::value(receiver.key("url"), error).into())
 }

@@ -5,6 +5,7 @@
 //! the URL and the secret are never logged.
 
 mod events;
+mod teams;
 
 use std::{
     sync::Arc,
@@ -21,11 +22,15 @@ use reqwest::{
 use serde::Serialize;
 use tertulia_cluster_client::{Routes, Unanswered};
 use tertulia_queue::Taken;
-use tertulia_runtime::{clock::unix_time, config::WebhookSecret, reload::Live};
+use tertulia_runtime::{
+    clock::unix_time,
+    config::{Teams, WebhookSecret},
+    reload::Live,
+};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, UserId};
 use tertulia_wire::{
     PushJob, ScreenedMessage, Trace, WebhookEvent, WebhookJob,
-    client::Event,
+    client::{Event, Profile},
     cluster::Reader,
     decode_job,
     reports::{Removal, ReportSummary},
@@ -58,6 +63,7 @@ pub struct WebhookSettings {
     pub secret: WebhookSecret,
     /// The timeout of one request.
     pub timeout: Duration,
+    pub teams: Teams,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -74,6 +80,8 @@ pub struct Webhooks {
     url: Url,
     http: Client,
     secret: Live<WebhookSecret>,
+    /// `None` in a cluster without teams.
+    teams: Option<teams::TeamFinder>,
 }
 
 /// The JSON body of a webhook request.
@@ -83,6 +91,8 @@ struct Body<'a> {
     event: WebhookEvent,
     /// When it happened, in milliseconds since 1970.
     timestamp: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    team: Option<String>,
     data: Data<'a>,
 }
 
@@ -90,6 +100,7 @@ struct Body<'a> {
 #[serde(untagged)]
 enum Data<'a> {
     Event(Box<Event>),
+    Profile(Box<Profile>),
     Unread {
         user_id: UserId,
         conversation_id: ConversationId,
@@ -147,7 +158,7 @@ impl From<Unanswered> for EarlyExit {
 impl Webhooks {
     /// Creates the sender without connecting.
     pub fn new(settings: WebhookSettings, routes: Arc<Routes>) -> Result<Self, WebhookError> {
-        let WebhookSettings { url, secret, timeout } = settings;
+        let WebhookSettings { url, secret, timeout, teams } = settings;
         let url = http_url(&url).ok_or(WebhookError::Url)?;
         // Do not follow redirects, which could send the content to any host.
         let http = Client::builder()
@@ -156,7 +167,7 @@ impl Webhooks {
             .user_agent(concat!("tertulia/", env!("CARGO_PKG_VERSION")))
             .build()
             .map_err(WebhookError::Http)?;
-        Ok(Self { routes, url, http, secret: Live::new(secret) })
+        Ok(Self { routes, url, http, secret: Live::new(secret), teams: teams.are_on().then(Default::default) })
     }
 
     /// Signs with this secret from now on, and returns whether it changed.
@@ -196,6 +207,10 @@ impl Webhooks {
             WebhookJob::UserFirstSeen { user } => {
                 (taken.first_ms, Data::User { user_id: *user, name: self.name(*user).await? })
             }
+            &WebhookJob::UserUpdated { user, .. } => {
+                let now = profile(&self.routes, None, user).await?.map_or(Profile::bare(user), |it| it.public());
+                (taken.first_ms, Data::Profile(Box::new(now)))
+            }
             &WebhookJob::UserExported { user, started_at_ms } => {
                 (taken.first_ms, Data::Exported { user_id: user, started_at_ms })
             }
@@ -226,7 +241,11 @@ impl Webhooks {
                 (removal.finished_at_ms.unwrap_or(taken.first_ms), Data::Removal(removal))
             }
         };
-        let body = Body { event: job.event(), timestamp, data };
+        let team = match &self.teams {
+            Some(teams) => teams.team(&self.routes, job).await?,
+            None => None,
+        };
+        let body = Body { event: job.event(), timestamp, team, data };
         let encoded = self.routes.with_texts(|| serde_json::to_vec(&body), trace).await?;
         encoded.map_err(|_| EarlyExit(JobOutcome::Never { why: "failed to encode the webhook".to_owned() }))
     }
@@ -346,7 +365,7 @@ mod tests {
             event_id: EventId::from_u128(3),
             reason: "it took too long",
         };
-        let body = Body { event: WebhookEvent::DeliveryFailed, timestamp: 5, data };
+        let body = Body { team: None, event: WebhookEvent::DeliveryFailed, timestamp: 5, data };
         let expected = serde_json::json!({
             "type": "delivery.failed",
             "timestamp": 5,

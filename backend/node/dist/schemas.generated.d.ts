@@ -13,6 +13,10 @@ export type AppUser = {
     merged_into?: string;
     /** The accounts that were merged into this one. */
     former_ids?: string[];
+    app_data?: Custom;
+    team?: string;
+    /** Whether the account is declared to belong to no team. */
+    teamless?: boolean;
 };
 export type AuditEntry = {
     seq: number;
@@ -42,6 +46,8 @@ export type Ban = {
     /** An id of 26 zeros means the app. */
     created_by: string;
     created_at_ms: number;
+    /** Whether only the back end can lift it. */
+    locked?: boolean;
 };
 /** The direct conversation that continues a closed one. It may not have begun yet. */
 export type Continuation = {
@@ -174,7 +180,7 @@ export type ConversationSettings = {
     who_changes: RoleName;
     /** The lowest role that may use `mentions_all`. */
     who_mentions_all: RoleName;
-    /** Whether anybody who knows the group's id may join, including removed members. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
     open: boolean;
     /** The app's own data. */
     custom: Custom;
@@ -202,7 +208,7 @@ export type ConversationSettings = {
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
@@ -210,6 +216,10 @@ export type ConversationSettings = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
     encryption_on?: boolean;
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    app_owned?: boolean;
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    team?: string;
 };
 /** A conversation in the list of all. */
 export type ConversationSummary = {
@@ -223,6 +233,7 @@ export type ConversationSummary = {
     type?: string;
     /** The app's key that distinguishes this direct conversation from others between the same two users. */
     key?: string;
+    team?: string;
     /** Whether the conversation is closed (its `closed` setting). */
     closed: boolean;
     /** The number of members. */
@@ -353,6 +364,8 @@ export type Event = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
     /** In `history`: when the message was deleted, disappeared or expired. It has no content. */
@@ -585,6 +598,8 @@ export type MessageContent = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
 };
 /** A new invitation. Anyone with the code may join until it expires. */
 export type NewInvitation = {
@@ -785,6 +800,8 @@ export type SendMessage = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
     /** The first message of the thread that this message replies in. Ignored in an edit. */
     thread?: string;
     /** Send only if this is still the newest `message_no`, 0 if there is no message; otherwise `conflict`. The retry of a send that succeeded still succeeds. Not for an edit. */
@@ -808,7 +825,7 @@ export type SettingsChange = {
     who_changes?: RoleName;
     /** The lowest role that may use `mentions_all`. */
     who_mentions_all?: RoleName;
-    /** Whether anybody who knows the group's id may join, including removed members. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
     open?: boolean;
     /** The app's own data. */
     custom?: Custom;
@@ -836,7 +853,7 @@ export type SettingsChange = {
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
@@ -844,6 +861,10 @@ export type SettingsChange = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
     encryption_on?: boolean;
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    app_owned?: boolean;
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    team?: string;
 };
 /** A part of a message that is being written. */
 export type StreamDelta = {

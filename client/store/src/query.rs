@@ -69,8 +69,11 @@ pub(crate) const SUMMARY: &str = concat!(
     FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id"
 );
 
+/// `message_no` goes on after a deletion, so then only a message that is unread or stored shows a hidden conversation.
 const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR (c.last_at_ms = ?1 AND c.conversation_id > ?2)) \
-    AND (c.last_message_no > 0 OR c.said_at_ms > 0 OR c.settings ->> 'hidden_until_message' IS NOT 1) \
+    AND (c.last_message_no > iif(c.deleted_seq > 0, c.read_message_no, 0) OR c.said_at_ms > 0 \
+        OR c.settings ->> 'hidden_until_message' IS NOT 1 \
+        OR EXISTS (SELECT 1 FROM messages m WHERE m.conversation_id = c.conversation_id AND m.kind = 1 AND NOT m.silent)) \
     ORDER BY c.last_at_ms DESC, c.conversation_id LIMIT ?3";
 
 /// These conditions select a conversation's newest unsent message, and its newest stored one.

@@ -111,7 +111,7 @@ export type ConversationSettings = {
     who_changes: RoleName;
     /** The lowest role that may use `mentions_all`. */
     who_mentions_all: RoleName;
-    /** Whether anybody who knows the group's id may join, including removed members. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
     open: boolean;
     /** The app's own data. */
     custom: Custom;
@@ -139,7 +139,7 @@ export type ConversationSettings = {
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
@@ -147,6 +147,10 @@ export type ConversationSettings = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
     encryption_on?: boolean;
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    app_owned?: boolean;
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    team?: string;
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {
@@ -219,6 +223,8 @@ export type Event = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
     /** In `history`: when the message was deleted, disappeared or expired. It has no content. */
@@ -438,6 +444,8 @@ export type MessageContent = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
 };
 /** Why moderation stopped a command. */
 export type Moderation = {
@@ -485,6 +493,10 @@ export type Profile = {
     merged_into?: string;
     /** The accounts that were merged into this one. Only in the user's own profile. */
     former_ids?: string[];
+    /** Data that only the app's back end can write, such as a badge. Everybody can read it. */
+    app_data?: Custom;
+    /** The user's team. Only in the user's own profile. */
+    team?: string;
 };
 export type ReactionChange = "add" | "remove";
 /** How many members reacted to a message with one emoji. */
@@ -567,6 +579,8 @@ export type SendMessage = {
     media?: (Media | null)[];
     /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
+    /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
+    locked?: boolean;
     /** The first message of the thread that this message replies in. Ignored in an edit. */
     thread?: string;
     /** Send only if this is still the newest `message_no`, 0 if there is no message; otherwise `conflict`. The retry of a send that succeeded still succeeds. Not for an edit. */
@@ -600,7 +614,7 @@ export type SettingsChange = {
     who_changes?: RoleName;
     /** The lowest role that may use `mentions_all`. */
     who_mentions_all?: RoleName;
-    /** Whether anybody who knows the group's id may join, including removed members. */
+    /** Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret. */
     open?: boolean;
     /** The app's own data. */
     custom?: Custom;
@@ -628,7 +642,7 @@ export type SettingsChange = {
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
     hidden_until_message?: boolean;
     /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
     encrypted?: boolean;
@@ -636,6 +650,10 @@ export type SettingsChange = {
     encryption?: EncryptionPolicy;
     /** Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off. */
     encryption_on?: boolean;
+    /** Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off. */
+    app_owned?: boolean;
+    /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
+    team?: string;
 };
 export type SignOutScope = "this" | "others" | "everywhere";
 export type Signal = {
@@ -712,6 +730,8 @@ export type Welcome = {
     users_require_encryption?: boolean;
     /** The policy of conversations that have none of their own. Absent if the cluster has none either. */
     encryption?: EncryptionPolicy;
+    /** The fields of their profile that users cannot change: any of `name`, `avatar_url` and `custom`. */
+    locked_profile_fields?: string[];
 };
 /**
  * Who may add a user to groups. Blocked users never may, and the app's back end always may.

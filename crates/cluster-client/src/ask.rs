@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
 use tertulia_runtime::rpc::{CallOptions, Client};
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, ProfileRecord, Refusal,
+        Answer, Call, ConversationLabel, ProfileRecord, Refusal, TEAMS,
         call::{self, Request},
     },
 };
@@ -56,6 +56,22 @@ impl Routes {
         trace: Option<Trace>,
     ) -> Result<R::Answer, Unanswered> {
         self.attempt(key, request.into_call(), deadline, trace).await.0.answer_to::<R>()
+    }
+
+    /// The label of a conversation that exists or was deleted. `None` also while the cluster's level has no labels.
+    pub async fn label(
+        &self,
+        conversation: ConversationId,
+        deadline: Instant,
+        trace: Option<Trace>,
+    ) -> Result<Option<ConversationLabel>, Unanswered> {
+        self.wait_for_map(deadline).await;
+        let slot = self.map().ok_or(Unanswered::Hold(HoldReason::NoMap))?.slot_of_conversation(conversation);
+        if self.level() < TEAMS {
+            return Ok(None);
+        }
+        let read = call::list::Labels { slot, conversations: vec![conversation] };
+        Ok(self.ask(Key::Slot(slot), read, deadline, trace).await?.pop())
     }
 
     /// A user's profile, or `None` if the user has none.

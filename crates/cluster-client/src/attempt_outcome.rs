@@ -96,6 +96,7 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> AttemptOutcome
             | Refusal::SlowMode { .. }
             | Refusal::ConditionFailed { .. }
             | Refusal::StreamGap
+            | Refusal::NeedsPeople
             | Refusal::NotAllowed(_)
             | Refusal::NoChange(_)
             | Refusal::LimitReached(_)

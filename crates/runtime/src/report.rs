@@ -80,7 +80,11 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
         PeerName::Worker(_) => vec![receivers],
         PeerName::Operator => Vec::new(),
     };
-    let all = of_role.into_iter().chain([("queue.enabled", config.queue.enabled.to_string())]);
+    let of_all = [
+        ("conversations.teams", conversations.teams.as_str().to_owned()),
+        ("queue.enabled", config.queue.enabled.to_string()),
+    ];
+    let all = of_role.into_iter().chain(of_all);
     all.map(|(key, value)| (key.to_owned(), value)).collect()
 }
 

@@ -2,6 +2,7 @@
 
 mod action;
 mod open_direct;
+mod people;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -9,6 +10,7 @@ use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, Seq, Session
 
 pub use self::action::{Action, HandOver};
 pub use self::open_direct::{OPENED, OpenDirect};
+pub use self::people::Person;
 use crate::{
     Open,
     level::SAFETY,
@@ -100,8 +102,8 @@ pub struct Terms {
     /// The first message of the thread that this one replies in.
     pub thread: Option<EventId>,
     pub mentions_all: bool,
-    /// Users who do not allow the sender to add them. The list may differ between attempts, so it is ignored when a
-    /// retry is compared with the original.
+    /// Users who do not allow the sender to add them, or are strangers to the sender. The list may differ between
+    /// attempts, so it is ignored when a retry is compared with the original.
     pub unwilling: Vec<UserId>,
     /// Moderation's decision. Like `written`, it may differ between attempts, and needs level 5.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -134,6 +136,13 @@ pub struct Terms {
     /// The last event that the sender has seen. Ignored when a retry is compared with the original. Since level 18.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seen_seq: Option<Seq>,
+    /// Those of [`Append::named_users`] who have a profile. `None` if they were not looked up. Ignored when a retry is
+    /// compared with the original.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub people: Option<Vec<Person>>,
+    /// For a ban: only the back end can lift it. Since level 18.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub locks_ban: bool,
     /// The configured default for how much history a new group shows to members who join. The slot's owner sets it.
     #[serde(skip)]
     pub default_history: HistoryAccess,

@@ -68,6 +68,8 @@ macro_rules! content_fields {
                 media: Vec<Option<crate::content::Media>> = "v", since MEDIA, in "v0_4";
                 /// A card for a link. The server never fetches the page. Not with `ciphertext`.
                 link: Option<Box<crate::content::Link>> = "u", since MEDIA, in "v0_4";
+                /// Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it.
+                locked: bool = "k", since crate::level::APP_OWNERSHIP, in "v0_5";
             }
         }
     };

@@ -4,7 +4,8 @@
 /// field is optional and an unknown one is refused. A field reads
 ///
 /// ```text
-/// name: Type = its default, since its level[, in "the feature of its release"][, checked by a function][, described as its schema in a change];
+/// name: Type = its default, since its level[, in "the feature of its release"][, checked by a function]
+///     [, described as its schema in a change][, omitted if "a function"];
 /// ```
 ///
 /// The braces of the state have those of its fields that no client sets directly.
@@ -13,7 +14,7 @@ macro_rules! fields {
         $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[$($own_attribute:tt)*])* $own:ident: $own_type:ident $(<$item:ident>)? $(= in $own_api:literal)?, )* }
         $(#[doc = $change_doc:tt])* change $change:ident at $path:literal;
         $( $(#[doc = $doc:tt])* $name:ident: $type:ident = $default:expr, since $level:expr $(, in $api:literal)?
-            $(, checked by $check:path)? $(, described as $schema:ident)?; )*
+            $(, checked by $check:path)? $(, described as $schema:ident)? $(, omitted if $is_unset:tt)?; )*
     ) => {
         $(#[doc = $state_doc])*
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +22,10 @@ macro_rules! fields {
         #[serde(default)]
         pub struct $state {
             $( $(#[$($own_attribute)*])* $(#[cfg(feature = $own_api)])? pub $own: $own_type $(<$item>)?, )*
-            $( $(#[doc = $doc])* $(#[cfg(feature = $api)])? pub $name: $type, )*
+            $(
+                $(#[doc = $doc])* $(#[cfg(feature = $api)])? $(#[serde(skip_serializing_if = $is_unset)])?
+                pub $name: $type,
+            )*
         }
 
         impl Default for $state {

@@ -109,6 +109,8 @@ pub enum WebhookEvent {
     MemberRoleChanged,
     #[serde(rename = "message.unread")]
     MessageUnread,
+    #[serde(rename = "user.updated")]
+    UserUpdated,
 }
 
 impl From<Topic> for WebhookEvent {
@@ -201,6 +203,12 @@ pub enum WebhookJob {
         seq: Seq,
         event: EventId,
     },
+    /// What others see of a profile has changed. Since level 18.
+    UserUpdated {
+        user: UserId,
+        /// Random, to tell the changes apart.
+        change: u64,
+    },
 }
 
 /// A message or an edit that a router has refused or masked.
@@ -241,6 +249,7 @@ impl WebhookJob {
             Self::Event { event, .. } => format!("event_{event}"),
             Self::MessageUnread { user, event, .. } => format!("unread_{user}_{event}"),
             Self::UserFirstSeen { user } => format!("user_{user}"),
+            Self::UserUpdated { user, change } => format!("updated_{user}_{change:016x}"),
             Self::UserExported { user, started_at_ms } => format!("exported_{user}_{started_at_ms}"),
             Self::UserErased { user, started_at_ms } => format!("erased_{user}_{started_at_ms}"),
             Self::DeliveryFailed { user, event, .. } => format!("failed_{user}_{event}"),
@@ -263,7 +272,9 @@ impl WebhookJob {
             Self::UserFirstSeen { .. } | Self::UserExported { .. } | Self::UserErased { .. } => None,
             Self::ReportFiled(_) | Self::ReportResolved(_) | Self::MessagesRemoved(_) => None,
             Self::SanctionImposed { .. } | Self::SanctionLifted { .. } | Self::MessageUnread { .. } => None,
-            Self::MessageRefused(_) | Self::MessageMasked(_) | Self::UserMerged { .. } => None,
+            Self::MessageRefused(_) | Self::MessageMasked(_) | Self::UserMerged { .. } | Self::UserUpdated { .. } => {
+                None
+            }
         }
     }
 
@@ -273,6 +284,7 @@ impl WebhookJob {
             Self::Event { topic, .. } => WebhookEvent::from(*topic),
             Self::MessageUnread { .. } => WebhookEvent::MessageUnread,
             Self::UserFirstSeen { .. } => WebhookEvent::UserFirstSeen,
+            Self::UserUpdated { .. } => WebhookEvent::UserUpdated,
             Self::UserExported { .. } => WebhookEvent::UserExported,
             Self::UserErased { .. } => WebhookEvent::UserErased,
             Self::UserMerged { .. } => WebhookEvent::UserMerged,

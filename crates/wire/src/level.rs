@@ -21,7 +21,7 @@ use tertulia_shard_map::Level;
 /// - 15: [`REQUIRED_ENCRYPTION`].
 /// - 16: [`WRITE_BEHIND`].
 /// - 17: [`CROWDS`].
-/// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`] and [`ENCRYPTION_POLICY`].
+/// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`], [`ENCRYPTION_POLICY`], [`APP_OWNERSHIP`] and [`TEAMS`].
 pub const LEVEL: Level = RECOVERY_DEVICES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
@@ -95,3 +95,9 @@ pub const SEEN_POSITION: Level = Level::new(18);
 
 /// The level of a conversation's `encryption` and `encryption_on`.
 pub const ENCRYPTION_POLICY: Level = Level::new(18);
+
+/// The level of groups that the app owns, of locked messages and bans, and of a profile's `app_data`.
+pub const APP_OWNERSHIP: Level = Level::new(18);
+
+/// The level of teams.
+pub const TEAMS: Level = Level::new(18);

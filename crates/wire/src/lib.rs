@@ -29,6 +29,7 @@ pub mod sanctions;
 mod settings;
 mod shadow;
 mod sign_outs;
+pub mod teams;
 mod timer;
 mod topics;
 mod trace;

@@ -109,6 +109,8 @@ client_limits! {
     STREAMS_PER_USER_MAX: usize = 4;
     /// Longest URL of an avatar, in bytes.
     AVATAR_URL_BYTES: usize = 2048;
+    /// A team's id.
+    TEAM_BYTES: usize = 128;
     /// Most devices of one user that get notifications. One more replaces the one that was registered first.
     DEVICES_MAX: usize = 20;
     /// Longest push token or Web Push subscription.

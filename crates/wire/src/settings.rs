@@ -54,7 +54,8 @@ fields! {
     who_changes: RoleName = RoleName::Admin, since OPEN_FIELDS;
     /// The lowest role that may use `mentions_all`.
     who_mentions_all: RoleName = RoleName::Admin, since OPEN_FIELDS;
-    /// Whether anybody who knows the group's id may join, including removed members.
+    /// Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id
+    /// is no secret.
     open: bool = false, since OPEN_FIELDS;
     /// The app's own data.
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
@@ -83,7 +84,7 @@ fields! {
     app_data: Custom = Custom::default(), since crate::level::APP_DATA, in "v0_4", checked by check_custom;
     /// Whether users can change no setting and no name. They can still pin. Only the back end sets it.
     locked: bool = false, since crate::level::APP_DATA, in "v0_4";
-    /// Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it.
+    /// Whether lists leave the conversation out while it has no message. Only the back end sets it.
     hidden_until_message: bool = false, since crate::level::APP_DATA, in "v0_4";
     /// Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500
     /// members. The back end sets it, or a user who creates a group.
@@ -94,6 +95,13 @@ fields! {
     /// Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it
     /// off.
     encryption_on: bool = false, since crate::level::ENCRYPTION_POLICY, in "v0_5";
+    /// Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the
+    /// back end sets it, and it cannot be turned off.
+    app_owned: bool = false, since crate::level::APP_OWNERSHIP, in "v0_5", omitted if "std::ops::Not::not";
+    /// The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the
+    /// back end sets it, and only once.
+    team: String = String::new(), since crate::level::TEAMS, in "v0_5", checked by crate::teams::check_team,
+        omitted if "String::is_empty";
 }
 
 /// Whether messages may be, or must be, end-to-end encrypted.
@@ -204,6 +212,10 @@ impl SettingsChange {
                 encryption: _,
             #[cfg(feature = "v0_5")]
                 encryption_on: _,
+            #[cfg(feature = "v0_5")]
+                app_owned: _,
+            #[cfg(feature = "v0_5")]
+                team: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -223,13 +235,13 @@ impl SettingsChange {
             return true;
         }
         #[cfg(feature = "v0_5")]
-        if self.encryption.is_some() {
+        if self.encryption.is_some() || self.app_owned.is_some() || self.team.is_some() {
             return true;
         }
         self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()
     }
 
-    /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`, for which an API key needs a further scope.
+    /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`.
     #[cfg(feature = "v0_4")]
     pub const fn has_app_data(&self) -> bool {
         self.title.is_some() || self.app_data.is_some() || self.locked.is_some() || self.hidden_until_message.is_some()

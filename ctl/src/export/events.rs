@@ -168,7 +168,11 @@ fn change(
     let Event { conversation, id, sender, at, on_behalf, keeps_unread, .. } = it.clone();
     let new_name = written.rename(name.clone());
     let first_settings = match kind {
-        EventKind::Created => written.set(&settings.value(), &changed, &start.settings_now)?,
+        EventKind::Created => {
+            // That one is in the conversation's own line.
+            let others = Vec::from_iter(changed.iter().filter(|it| *it != "app_owned").cloned());
+            written.set(&settings.value(), &others, &start.settings_now)?
+        }
         _ => None,
     };
     let following = first_settings.map(|settings| settings_of(&it, settings));
@@ -182,7 +186,8 @@ fn change(
             let members = names.users(members.iter().map(|member| member.user));
             let creator = Some(sender).filter(|sender| *sender != names.user(APP));
             let (id, kind, at) = (conversation, ConversationKind::Group, Some(at));
-            Line::Conversation(ConversationLine { id, kind, key: None, members, name, creator, at })
+            let (team, app_owned) = (start.team(), settings.value().app_owned.then_some(true));
+            Line::Conversation(ConversationLine { id, kind, key: None, members, name, creator, at, team, app_owned })
         }
         (EventKind::Renamed, _) => Line::Rename(RenameLine {
             conversation,
@@ -279,6 +284,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         app_data,
         media,
         link,
+        locked,
     } = body.into();
     Ok(MessageLine {
         conversation: event.conversation,
@@ -304,6 +310,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         app_data,
         media: Some(media).filter(|it| !it.is_empty()),
         link,
+        locked: locked.then_some(true),
         erased,
         timer: None,
         silent: None,

@@ -32,8 +32,18 @@ pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN
 
 /// A user's line. Fields with default values are omitted.
 pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Result<Line> {
-    let ProfileFields { who_adds_me, custom, sign_outs, sanctions, first_seen_ms: _, merged_into, former_ids } =
-        Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
+    let ProfileFields {
+        who_adds_me,
+        custom,
+        sign_outs,
+        sanctions,
+        first_seen_ms: _,
+        merged_into,
+        former_ids,
+        app_data,
+        team,
+        teamless,
+    } = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
     left_out.add("users' lists of signed-out tokens", u64::from(!sign_outs.is_empty()));
     let (name, is_own): (Option<String>, bool) = (row.try_get(1)?, row.try_get(2)?);
     Ok(Line::User(UserLine {
@@ -48,6 +58,9 @@ pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Res
         sanctions: (!sanctions.is_empty()).then(|| sanctions.all().iter().map(sanction).collect()),
         merged_into: merged_into.map(|user| names.user(user)),
         former_ids: Some(names.users(former_ids)).filter(|users| !users.is_empty()),
+        app_data: Some(app_data).filter(|data| !data.is_empty()),
+        team: (!team.is_empty()).then_some(Id(team)),
+        teamless: teamless.then_some(true),
     }))
 }
 

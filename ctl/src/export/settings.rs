@@ -10,8 +10,8 @@ use tertulia_wire::client::{ConversationSettings, HistoryAccess, SettingsChange}
 use super::start::Start;
 use crate::lines::Id;
 
-/// The fields that no `SettingsChange` has.
-const NOT_SETTABLE: [&str; 6] = ["key", "seq", "pinned", "invitations", "had_read_timers", "continued_in"];
+/// The fields that no `SettingsChange` has, and the team, which is in the conversation's own line.
+const NOT_SETTABLE: [&str; 7] = ["team", "key", "seq", "pinned", "invitations", "had_read_timers", "continued_in"];
 
 /// The state that importing the lines so far would give the current conversation.
 #[derive(Debug, Clone, Default)]

@@ -173,13 +173,15 @@ impl Start {
             }
             false => (self.group(&members, names), members),
         };
-        if !self.settings.is_empty() {
+        let app_owned = self.settings.app_owned.filter(|_| !self.is_ownerless());
+        let settings = SettingsChange { app_owned, ..self.settings.clone() };
+        if !settings.is_empty() {
             let (conversation, at, id) = (self.conversation(), self.at.clone(), Some(line_id("settings")));
             lines.push(Line::Update(UpdateLine {
                 conversation,
                 at,
                 id,
-                settings: Some(self.settings.clone()),
+                settings: Some(settings),
                 ..UpdateLine::default()
             }));
         }
@@ -201,6 +203,14 @@ impl Start {
         lines
     }
 
+    pub fn team(&self) -> Option<Id> {
+        Some(Id(self.settings_now.team.clone())).filter(|it| !it.0.is_empty())
+    }
+
+    fn is_ownerless(&self) -> bool {
+        self.settings.app_owned == Some(true) && self.members.iter().all(|it| it.role != Role::Owner)
+    }
+
     fn group(&self, members: &[Id], names: &mut Names) -> Vec<Line> {
         let gone = names.users(self.gone.iter().copied());
         let mut parts = members.chunks(GROUP_CHANGE_USERS_MAX);
@@ -208,10 +218,25 @@ impl Start {
         let creator = Some(names.user(self.creator)).filter(|creator| founders.first() == Some(creator));
         let (id, kind, name, at) =
             (self.conversation(), ConversationKind::Group, self.name.clone(), Some(self.at.clone()));
-        let creation =
-            Line::Conversation(ConversationLine { id, kind, key: None, members: founders, name, creator, at });
+        let (team, app_owned) = (self.team(), self.is_ownerless().then_some(true));
+        let creation = Line::Conversation(ConversationLine {
+            id,
+            kind,
+            key: None,
+            members: founders,
+            name,
+            creator,
+            at,
+            team,
+            app_owned,
+        });
         let joins = parts.map(|users| (MemberChange::Join, users.to_vec(), None));
-        let roles = self.members.iter().zip(members).skip(1).filter(|(it, _)| it.role != Role::Member);
+        let roles = self
+            .members
+            .iter()
+            .zip(members)
+            .skip(usize::from(app_owned.is_none()))
+            .filter(|(it, _)| it.role != Role::Member);
         let roles = roles.map(|(it, user)| (MemberChange::Role, vec![user.clone()], Some(it.role.into())));
         let leaves = gone.iter().map(|user| (MemberChange::Leave, vec![user.clone()], None));
         let changes = joins.chain(roles).chain(leaves).enumerate().map(|(place, (change, users, role))| {
@@ -243,6 +268,7 @@ impl Start {
             members: pair.to_vec(),
             key: self.settings_now.key.clone(),
             at: Some(at),
+            team: self.team(),
             ..ConversationLine::default()
         };
         [vec![Line::Conversation(line)], opening].concat()

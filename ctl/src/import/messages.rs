@@ -116,6 +116,7 @@ impl Translator {
             forwarded_from: None,
             custom: line.custom,
             app_data: line.app_data,
+            locked: line.locked == Some(true),
             media: line.media.unwrap_or_default(),
             link: line.link,
             thread: None,

@@ -7,9 +7,11 @@ use std::{
 
 use tertulia_shard_map::{ConversationId, DirectPair, Generations, UserId, derived_group_id};
 use tertulia_wire::{
-    EventKind,
+    EventKind, Open,
     client::ErrorReply,
+    client::SettingsChange,
     cluster::{ImportAction, ImportEntry, ImportKey, ImportProfile, Imported, MessageName},
+    teams::check_team,
 };
 
 use crate::lines::{
@@ -48,6 +50,8 @@ pub struct Translator {
     now_ms: i64,
     pub(super) conversations: HashMap<Box<str>, Declared>,
     pub(super) direct_keys: HashMap<ConversationId, String>,
+    /// The teams of direct conversations. Any of their events may turn out to be the first.
+    direct_teams: HashMap<ConversationId, String>,
     /// The senders of recent messages, keyed by a 128-bit hash of the conversation and the message's key.
     senders: Generations<[u64; 2], UserId>,
     hashers: [RandomState; 2],
@@ -83,6 +87,10 @@ impl Header<'_> {
     }
 }
 
+fn begin_with(entry: &mut ImportEntry, settings: SettingsChange) {
+    entry.fields.change(|it| it.first_settings = Open::new(settings));
+}
+
 impl Translator {
     pub fn new(locale: Locale, now_ms: i64) -> Self {
         Self {
@@ -90,6 +98,7 @@ impl Translator {
             now_ms,
             conversations: HashMap::new(),
             direct_keys: HashMap::new(),
+            direct_teams: HashMap::new(),
             senders: Generations::new(SENDERS_KNOWN),
             hashers: Default::default(),
             users: HashSet::new(),
@@ -105,8 +114,17 @@ impl Translator {
             Line::Format { .. } => Vec::new(),
             Line::User(line) => return Ok(Translated { profile: Some(self.profile(line)?), ..Translated::default() }),
             Line::Conversation(line) => {
-                let entries = self.declare(&line)?;
+                let (team, app_owned) = (line.team.clone().map(|it| it.0), line.app_owned.filter(|it| *it));
+                team.iter().try_for_each(|team| check_team("team", team)).map_err(reason)?;
+                let mut entries = self.declare(&line)?;
                 let conversation = self.conversation(&line.id)?;
+                match entries.first_mut() {
+                    Some(creation) => {
+                        begin_with(creation, SettingsChange { team, app_owned, ..SettingsChange::default() })
+                    }
+                    None if app_owned.is_some() => return Err("`app_owned`: allowed only in a group".to_owned()),
+                    None => self.direct_teams.extend(team.map(|team| (conversation, team))),
+                }
                 return Ok(Translated { profile: None, entries, declared: Some((line.id, conversation)) });
             }
             Line::Member(line) => self.member(line)?,
@@ -121,6 +139,11 @@ impl Translator {
             Line::Mark(line) => self.mark(line)?,
             Line::Block(line) => vec![self.block(&line)?],
         };
+        for entry in &mut entries {
+            if let Some(team) = self.direct_teams.get(&entry.conversation) {
+                begin_with(entry, SettingsChange { team: Some(team.clone()), ..SettingsChange::default() });
+            }
+        }
         if is_on_behalf {
             entries.iter_mut().for_each(|entry| entry.fields.change(|it| it.on_behalf = true));
         }

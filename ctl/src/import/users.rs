@@ -2,7 +2,7 @@
 
 use tertulia_wire::{
     Open,
-    client::{ProfileChange, check_told_reason},
+    client::{ProfileChange, ProfileFieldsChange, check_told_reason},
     cluster::{FORMER_IDS_MAX, ImportProfile, ImportedProfileFields, SetProfile},
     sanctions::{SANCTIONS_MAX, Sanction, SanctionKind},
 };
@@ -24,6 +24,9 @@ impl Translator {
             sanctions,
             merged_into,
             former_ids,
+            app_data,
+            team,
+            teamless,
         } = line;
         let (name, name_from_token) = (name.filter(|name| !name.is_empty()), name_from_token == Some(true));
         // A name from a token may contain control characters other than NUL, so hide those from the validation.
@@ -32,7 +35,12 @@ impl Translator {
         let checked = name.as_ref().map(|name| name.chars().map(masked).collect());
         let change = ProfileChange { name: checked, avatar_url, shares_presence, who_adds_me, custom };
         change.validate().map_err(reason)?;
-        let (user, fields) = (self.user("id", &id)?, Open::new(change.fields()));
+        if team.is_some() && teamless == Some(true) {
+            return Err("expected `team` or `teamless`, not both".to_owned());
+        }
+        let fields = ProfileFieldsChange { app_data, team: team.map(|it| it.0), teamless, ..change.fields() };
+        fields.validate().map_err(reason)?;
+        let (user, fields) = (self.user("id", &id)?, Open::new(fields));
         let change =
             SetProfile { user, origin: None, name, avatar_url: change.avatar_url, shares_presence, disabled, fields };
         let fields = ImportedProfileFields {

@@ -63,9 +63,12 @@ line_structs! {
     UserLine {
         id: Id,;
         name: String, name_from_token: bool, avatar_url: String, shares_presence: bool, who_adds_me: WhoAddsMe, disabled: bool,
-        custom: Custom, sanctions: Vec<UserSanction>, merged_into: Id, former_ids: Vec<Id>,
+        custom: Custom, sanctions: Vec<UserSanction>, merged_into: Id, former_ids: Vec<Id>, app_data: Custom, team: Id, teamless: bool,
     }
-    ConversationLine { id: Id, kind: ConversationKind, members: Vec<Id>,; name: String, creator: Id, at: Time, key: String, }
+    ConversationLine {
+        id: Id, kind: ConversationKind, members: Vec<Id>,;
+        name: String, creator: Id, at: Time, key: String, team: Id, app_owned: bool,
+    }
     MemberLine {
         conversation: Id, at: Time,;
         id: Id, sender: Id, change: MemberChange, user: Id, users: Vec<Id>, role: RoleName, on_behalf: bool, keeps_unread: bool,
@@ -81,7 +84,7 @@ line_structs! {
         id: Id, message: Id, content: String, ciphertext: String, nonce: String, tag: String, key_version: String, algorithm: String,
         reply_to: Id, thread: Id, attachments: Vec<FileAttachment>, placeholders: Vec<Option<String>>,
         mentions: Vec<Id>, mentions_all: bool, forwarded_from: Forwarded, custom: Custom,
-        app_data: Custom, media: Vec<Option<Media>>, link: Box<Link>,
+        app_data: Custom, media: Vec<Option<Media>>, link: Box<Link>, locked: bool,
         /// Its content is gone. A message is deleted even if no `delete` line follows.
         erased: bool,
         timer: Timer, on_behalf: bool, silent: bool, keeps_unread: bool,

@@ -118,9 +118,19 @@ impl Peers {
     }
 
     /// Sends an append to the conversation's owner, without retrying.
-    pub async fn append(&self, append: Append) -> Result<Appended, Refusal> {
+    pub async fn append(&self, mut append: Append) -> Result<Appended, Refusal> {
         let conversation = append.conversation;
-        self.ask_within(APPEND_DEADLINE, |map| map.slot_of_conversation(conversation), append).await
+        let slot = |map: &ShardMap| map.slot_of_conversation(conversation);
+        match self.ask_within(APPEND_DEADLINE, slot, append.clone()).await {
+            Err(Refusal::NeedsPeople) => {}
+            answer => return answer,
+        }
+        let mut people = Vec::new();
+        for user in append.named_users() {
+            people.extend(self.profile(user).await?.map(|it| it.person(user)));
+        }
+        append.terms.change(|terms| terms.people = Some(people));
+        self.ask_within(APPEND_DEADLINE, slot, append).await
     }
 
     /// A user's profile, or `None` if the user has none.

@@ -1,12 +1,15 @@
-//! Lists all conversations or all users, by merging what each store has from a position on.
+//! Lists conversations, users or open groups, by merging what each store has from a position on.
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use futures_util::future::try_join_all;
-use tertulia_shard_map::{Slot, StoreId};
+use tertulia_shard_map::{ShardMap, Slot, StoreId};
 use tertulia_wire::{
-    cluster::{DirectoryPage, DirectoryPosition, ListedConversation, ProfileRecord, Refusal},
-    limits::MEMBERS_PAGE_MAX,
+    Open,
+    client::{BrowseGroups, ConversationSettings, OpenGroup, OpenGroupPage},
+    cluster::{ConversationView, DirectoryPage, DirectoryPosition, ListedConversation, ProfileRecord, Refusal},
+    limits::{MEMBERS_PAGE_MAX, SEARCH_PAGE_DEFAULT},
+    teams::is_team_record,
 };
 
 use super::Shared;
@@ -14,12 +17,21 @@ use crate::store::{Directory, DirectoryIds, Store, StoreError};
 
 type StoreSlots = (Arc<Store>, Vec<Slot>);
 
+/// The ids that one step of a list of open groups reads, and the most steps. More than a few are needed only while a slot
+/// is being indexed.
+const BROWSE_IDS: u32 = 100;
+const BROWSE_STEPS_MAX: usize = 100;
+
 pub(super) async fn users(
     shared: &Shared,
     from: DirectoryPosition,
     limit: u32,
+    team: Option<&str>,
 ) -> Result<DirectoryPage<ProfileRecord>, Refusal> {
-    page(shared, Directory::Users, from, limit, |store, at| async move { store.listed_users(&at).await }).await
+    let read = |store: Arc<Store>, at: Vec<_>| async move { store.listed_users(&at).await };
+    let mut page = page(shared, Directory::Users { team }, from, limit, read).await?;
+    page.items.retain(|it| !is_team_record(it.user) && (team.is_none() || it.team() == team));
+    Ok(page)
 }
 
 pub(super) async fn conversations(
@@ -27,13 +39,49 @@ pub(super) async fn conversations(
     from: DirectoryPosition,
     limit: u32,
     of_type: Option<&str>,
+    of_team: Option<&str>,
 ) -> Result<DirectoryPage<ListedConversation>, Refusal> {
-    let read = |store: Arc<Store>, at: Vec<_>| async move { store.listed_conversations(&at).await };
-    let mut page = page(shared, Directory::Conversations { of_type }, from, limit, read).await?;
-    if let Some(wanted) = of_type {
-        page.items.retain(|it| it.record.settings.get().is_some_and(|settings| settings.r#type == wanted));
-    }
+    let mut page = page(shared, Directory::Conversations { of_type, team: of_team }, from, limit, listed).await?;
+    page.items.retain_mut(|it| {
+        let ConversationSettings { r#type, key, closed, team, .. } = it.record.settings.value();
+        let fits = of_type.is_none_or(|it| it == r#type) && of_team.is_none_or(|it| it == team);
+        it.record.settings = Open::new(ConversationSettings { r#type, key, closed, team, ..Default::default() });
+        fits
+    });
     Ok(page)
+}
+
+/// Reads until the page is full, because the position at which a step ends may be another team's conversation.
+pub(super) async fn open_groups(
+    shared: &Shared,
+    map: &ShardMap,
+    team: &str,
+    command: &BrowseGroups,
+) -> Result<OpenGroupPage, Refusal> {
+    let after = command.after.map(|id| DirectoryPosition { slot: map.slot_of_conversation(id), id: id.to_bytes() });
+    let mut from = after.map_or(DirectoryPosition::START, |it| it.next());
+    let (mut found, limit) = (OpenGroupPage::default(), command.limit.unwrap_or(SEARCH_PAGE_DEFAULT) as usize);
+    for _ in 0..BROWSE_STEPS_MAX {
+        let step = page(shared, Directory::OpenGroups { team }, from, BROWSE_IDS, listed).await?;
+        found.groups.extend(step.items.into_iter().filter_map(|it| open_group(it, team)));
+        found.has_more = found.groups.len() > limit;
+        found.groups.truncate(limit);
+        match step.next {
+            Some(next) if !found.has_more => from = next,
+            _ => return Ok(found),
+        }
+    }
+    Err(Refusal::NotServing)
+}
+
+fn open_group(ListedConversation { id, record, .. }: ListedConversation, team: &str) -> Option<OpenGroup> {
+    let (ConversationView::Group { name, .. }, settings) = (record.view, record.settings.value()) else { return None };
+    let can_be_joined = settings.open && !settings.closed && (record.members > 0 || settings.app_owned);
+    (can_be_joined && settings.team == team).then(|| OpenGroup::new(id, name, record.members, settings))
+}
+
+async fn listed(store: Arc<Store>, at: Vec<DirectoryPosition>) -> Result<Vec<Option<ListedConversation>>, StoreError> {
+    store.listed_conversations(&at).await
 }
 
 async fn page<T, F>(

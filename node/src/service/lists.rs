@@ -34,7 +34,11 @@ impl NodeService {
             ListCall::Previews { spans, .. } | ListCall::Counts { spans, .. } => self.first_served(spans, slot_of_span),
             ListCall::Online { users, .. } => self.first_served(users, slot_of_user),
             ListCall::Bans { read } => self.slot(|map| map.slot_of_conversation(read.conversation)),
-            ListCall::Users { from, .. } | ListCall::Conversations { from, .. } => self.slot_of_position(*from),
+            ListCall::Users { from, .. }
+            | ListCall::Conversations { from, .. }
+            | ListCall::TeamUsers { from, .. }
+            | ListCall::TeamConversations { from, .. } => self.slot_of_position(*from),
+            ListCall::Labels { slot, .. } => self.slot(|_| *slot),
         };
         match first {
             Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
@@ -93,9 +97,20 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
                 (_, page) => Ok(ListAnswer::Bans(page)),
             }
         }
-        ListCall::Users { from, limit } => directory::users(shared, from, limit).await.map(ListAnswer::Users),
+        ListCall::Users { from, limit } => directory::users(shared, from, limit, None).await.map(ListAnswer::Users),
         ListCall::Conversations { from, limit, of_type } => {
-            directory::conversations(shared, from, limit, of_type.as_deref()).await.map(ListAnswer::Conversations)
+            directory::conversations(shared, from, limit, of_type.as_deref(), None).await.map(ListAnswer::Conversations)
+        }
+        ListCall::TeamUsers { from, limit, team } => {
+            directory::users(shared, from, limit, Some(&team)).await.map(ListAnswer::Users)
+        }
+        ListCall::TeamConversations { from, limit, of_type, team } => {
+            let page = directory::conversations(shared, from, limit, of_type.as_deref(), Some(&team)).await;
+            page.map(ListAnswer::Conversations)
+        }
+        ListCall::Labels { conversations, .. } => {
+            let labels = shared.store(serving)?.labels(slot, &conversations).await;
+            labels.map(ListAnswer::Labels).map_err(|error| shared.refusal(&error))
         }
     }
 }

@@ -7,8 +7,8 @@ use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, ENCRYPTION_POLICY, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind,
-        Refusal,
+        APP_OWNERSHIP, Answer, ENCRYPTION_POLICY, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall,
+        PersonalJobKind, Refusal,
     },
 };
 
@@ -111,7 +111,16 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
             let users = (first, UserId::from_u128(u128::MAX));
             store.personal_jobs(owned, PersonalJobKind::Erasure, users).await.map(PersonalAnswer::Jobs)
         }
-        PersonalCall::Conversations { user, after, .. } => store.involvements(owned, user, after).await,
+        PersonalCall::Conversations { user, after, .. } => {
+            store.involvements(owned, user, after).await.map(|mut answer| {
+                if let PersonalAnswer::Conversations { found, .. } = &mut answer
+                    && shared.peers.level() < APP_OWNERSHIP
+                {
+                    found.iter_mut().for_each(|it| it.banned_at_ms = None);
+                }
+                answer
+            })
+        }
         PersonalCall::Events { conversation, user, after } => {
             store.stretch(owned, Some(user), conversation, after).await
         }

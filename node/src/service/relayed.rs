@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
-    client::{ProfileList, Relayed, Reply, SearchMessages, SearchPage, SearchPeople},
+    client::{BrowseGroups, OpenGroupPage, ProfileList, Relayed, Reply, SearchMessages, SearchPage, SearchPeople},
     cluster::{FramedReply, Refusal, RelayOrigin, call},
 };
 
-use super::Shared;
+use super::{Shared, directory};
 use crate::cluster::slots::Serving;
 
 /// The user of a command, in a slot that this node serves.
@@ -40,6 +40,7 @@ impl CommandCaller {
         match command {
             Relayed::SearchMessages(it) => self.search_messages(&it).await.map(Reply::SearchPage),
             Relayed::SearchPeople(it) => self.search_people(&it).await.map(Reply::Profiles),
+            Relayed::BrowseGroups(it) => Box::pin(self.open_groups(&it)).await.map(Reply::OpenGroups),
             Relayed::ListSessions(_) => self.list_sessions().await,
             Relayed::SignOut(it) => self.sign_out(&it).await,
             Relayed::CreateReport(it) => Box::pin(self.create_report(it)).await,
@@ -66,6 +67,27 @@ impl CommandCaller {
         if !self.shared.config.conversations.users_open_direct {
             return Err(Refusal::NotAllowed("people search is disabled: see `conversations.users_open_direct`".into()));
         }
-        self.shared.search.people(&self.map, self.user, command).await.map_err(|error| self.shared.refusal(&error))
+        let found = self.shared.search.people(&self.map, self.user, self.team().await?.as_deref(), command).await;
+        found.map_err(|error| self.shared.refusal(&error))
+    }
+
+    async fn open_groups(&self, command: &BrowseGroups) -> Result<OpenGroupPage, Refusal> {
+        match self.team().await?.as_deref() {
+            None => {
+                Err(Refusal::NotAllowed("open groups are listed only with teams: see `conversations.teams`".into()))
+            }
+            Some("") => Ok(OpenGroupPage::default()),
+            Some(team) => directory::open_groups(&self.shared, &self.map, team, command).await,
+        }
+    }
+
+    /// The user's team, which may be empty. `None` in a cluster without teams.
+    async fn team(&self) -> Result<Option<String>, Refusal> {
+        if !self.shared.config.conversations.teams.are_on() {
+            return Ok(None);
+        }
+        let found = self.shared.store(self.serving)?.profiles(self.slot, self.serving.epoch, &[self.user]).await;
+        let own = found.map_err(|error| self.shared.refusal(&error))?.pop();
+        Ok(Some(own.map(|it| it.fields.value().team).unwrap_or_default()))
     }
 }

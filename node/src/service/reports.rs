@@ -68,7 +68,7 @@ impl CommandCaller {
         let ReportTarget::User { user, conversation: None } = target else { return Ok(target) };
         let store = self.shared.store(self.serving)?;
         let found = store.candidates((self.slot, self.serving.epoch), self.user, &[user]).await;
-        let newest = found.map_err(|error| self.shared.refusal(&error))?.into_iter().next();
+        let newest = found.map_err(|error| self.shared.refusal(&error))?.into_iter().find(|it| it.peer == Some(user));
         Ok(ReportTarget::User { user, conversation: newest.filter(|it| it.has_key).map(|it| it.conversation) })
     }
 }

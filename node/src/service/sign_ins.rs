@@ -62,7 +62,7 @@ impl CommandCaller {
 
 fn details(device: StoredDevice) -> Option<SessionDetails> {
     let (platform, version) = (device.platform.as_str().to_owned(), device.app_version);
-    Some(SessionDetails { sign_in: device.sign_in?, platform, version, since_ms: device.registered_at_ms })
+    Some(SessionDetails { team: None, sign_in: device.sign_in?, platform, version, since_ms: device.registered_at_ms })
 }
 
 impl KnownSignIns {
@@ -128,7 +128,7 @@ mod tests {
     }
 
     fn seen(sign_in: SignIn, platform: &str, since_ms: i64) -> SessionDetails {
-        SessionDetails { sign_in, platform: platform.into(), version: "1".into(), since_ms }
+        SessionDetails { team: None, sign_in, platform: platform.into(), version: "1".into(), since_ms }
     }
 
     #[test]

@@ -31,8 +31,10 @@ pub(super) async fn find(
     let candidates = shared.store(serving)?.candidates((slot, serving.epoch), read.user, &read.others).await;
     let mut candidates = candidates.map_err(|error| shared.refusal(&error))?;
     if read.approach == Approach::LookUp {
-        let peers: HashSet<_> = candidates.extract_if(.., |it| it.peer.is_some()).filter_map(|it| it.peer).collect();
+        let peers: HashSet<_> = candidates.iter().filter_map(|it| it.peer).collect();
         read.others.retain(|other| !peers.contains(other));
+    } else {
+        candidates.retain(|it| it.peer.is_none_or(|peer| read.others.contains(&peer)));
     }
     let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
     let mut ids: Vec<ConversationId> = candidates.iter().map(|it| it.conversation).collect();

@@ -1,6 +1,6 @@
 //! Reads who is banned from a group.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::{
@@ -21,25 +21,34 @@ use super::{
 };
 
 /// Reads the bans of several conversations in one slot, by primary key.
-const BANNED: &str = "SELECT want.ord, c.banned FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
+const BANNED: &str = "SELECT want.ord, c.banned, coalesce(c.locked_bans, '{}') FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN conversation c ON c.slot = $1 AND c.id = want.id AND c.banned IS NOT NULL";
 
 /// Uses primary keys. The app counts as an owner of every group that is not deleted.
 const PAGE: &str = concat!(
     "SELECT ",
     owner!(),
-    ", CASE WHEN c.kind = 1 THEN NULL WHEN $7 = 2 AND c.deleted_seq = 0 THEN 2::smallint ELSE m.role END, ban.user_id, ban.by_id, ban.at_ms \
+    ", CASE WHEN c.kind = 1 THEN NULL WHEN $7 = 2 AND c.deleted_seq = 0 THEN 2::smallint ELSE m.role END, ban.user_id, ban.by_id, ban.at_ms, \
+     coalesce(ban.user_id = ANY (c.locked_bans), false) \
      FROM (VALUES (1)) one LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 \
      LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND m.left_seq IS NULL \
      LEFT JOIN LATERAL (SELECT * FROM unnest(c.banned, c.banned_by, c.banned_at_ms) AS b (user_id, by_id, at_ms) \
                         WHERE b.user_id > $8 ORDER BY b.user_id LIMIT $9) ban ON true ORDER BY ban.user_id"
 );
 
+/// A group's banned users, each with whether only the back end can lift the ban.
+pub type Bans = BTreeMap<UserId, bool>;
+
 impl Store {
     /// For each key, in order, the banned users. `None` if there are none.
-    pub async fn load_bans(&self, keys: &[ConversationKey]) -> Result<Vec<Option<BTreeSet<UserId>>>, StoreError> {
+    pub async fn load_bans(&self, keys: &[ConversationKey]) -> Result<Vec<Option<Bans>>, StoreError> {
         let columns = |keys: &[&ConversationKey]| vec![column_of(keys, |key| conversation_column(key.id))];
-        let read = |row: &Row| Ok(row.try_get::<_, Vec<Uuid>>(1)?.into_iter().map(user_from).collect());
+        let read = |row: &Row| {
+            let (all, locked): (Vec<Uuid>, Vec<Uuid>) = (row.try_get(1)?, row.try_get(2)?);
+            let mut bans: Bans = all.into_iter().map(|user| (user_from(user), false)).collect();
+            bans.extend(locked.into_iter().map(|user| (user_from(user), true)));
+            Ok(bans)
+        };
         self.look_up(BANNED, keys, |key| key.slot, columns, read).await
     }
 
@@ -51,7 +60,9 @@ impl Store {
         let mut bans = Vec::new();
         for row in rows.iter().take(read.limit as usize) {
             if let Some(user) = row.try_get::<_, Option<Uuid>>(2)? {
-                bans.push(Ban::new(user_from(user), user_from(row.try_get(3)?), row.try_get(4)?));
+                let mut ban = Ban::new(user_from(user), user_from(row.try_get(3)?), row.try_get(4)?);
+                ban.locked = row.try_get(5)?;
+                bans.push(ban);
             }
         }
         Ok(Some((role(own)?, BanPage::new(bans, rows.len() > read.limit as usize))))

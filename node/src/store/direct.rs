@@ -37,18 +37,20 @@ const CANDIDATES: &str = concat!(
     owner!(),
     ", i.conversation_id, i.peer_id, i.fields FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT x.conversation_id, x.peer_id, CASE WHEN x.peer_id IS NOT NULL THEN x.fields END AS fields, \
-                row_number() OVER (PARTITION BY x.peer_id IS NULL ORDER BY x.last_at_ms DESC) AS place \
-         FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.left_seq IS NULL \
-             AND (x.peer_id IS NULL OR x.peer_id = ANY ($6))) i ON i.place <= $7 \
-     ORDER BY i.peer_id IS NULL, i.place"
+                row_number() OVER (PARTITION BY x.peer_id = ANY ($6) ORDER BY x.last_at_ms DESC) AS place \
+         FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.left_seq IS NULL) i ON i.place <= $7 \
+     ORDER BY CASE i.peer_id = ANY ($6) WHEN true THEN 1 WHEN false THEN 3 ELSE 2 END, i.place"
 );
 /// Which of the given users are in these conversations with the user, by primary keys. Any node may run it while the
-/// store has the slot. Conversations without events only record a block, and do not count.
+/// store has the slot. Conversations without events only record a block, and do not count. For a look-up, those in whose
+/// name the back end has written count too, by the index on (conversation_id, sender_id, temp_id).
 const CO_MEMBERS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
      FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
                 ARRAY(SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = own.conversation_id \
-                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5)) AS users \
+                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5) \
+                      UNION ALL SELECT u FROM unnest($4) u WHERE NOT $5 AND EXISTS (SELECT 1 FROM event e \
+                          WHERE e.slot = $1 AND e.conversation_id = own.conversation_id AND e.sender_id = u OFFSET 0)) AS users \
          FROM member own WHERE own.slot = $1 AND own.conversation_id = ANY ($2) AND own.user_id = $3 AND own.left_seq IS NULL \
              AND EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = own.conversation_id OFFSET 0)) s ON true";
 
@@ -62,7 +64,8 @@ pub struct Candidate {
 }
 
 impl Store {
-    /// The user's direct conversations with these peers, then the user's groups; of each kind the newest first.
+    /// The user's direct conversations with these peers, then the user's groups, then the other direct conversations; of
+    /// each kind the newest first.
     pub async fn candidates(
         &self,
         (slot, epoch): (Slot, Epoch),

@@ -2,18 +2,20 @@
 //!
 //! These reads need no owner. They fail with `NotOwner` or `SlotsFenced` if a slot is not here, rather than leave it out.
 
-use tertulia_shard_map::{DirectPair, Seq, Slot};
+use tertulia_shard_map::{ConversationId, DirectPair, Seq, Slot};
 use tertulia_wire::{
-    Open, Role,
+    Role,
     client::ConversationSettings,
-    cluster::{ConversationRecord, ConversationView, DirectoryPosition, ListedConversation, ProfileRecord},
+    cluster::{
+        ConversationLabel, ConversationRecord, ConversationView, DirectoryPosition, ListedConversation, ProfileRecord,
+    },
 };
 use tokio::time::timeout;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
-    DIRECT, REPLY_TIMEOUT, Store, StoreError, conversation_from, counter,
+    DIRECT, REPLY_TIMEOUT, Store, StoreError, conversation_column, conversation_from, counter,
     history::size,
     look_up::column_of,
     profiles::{self, profile_columns},
@@ -35,11 +37,15 @@ const CONVERSATIONS: &str = "SELECT want.ord, nullif(e.seq, c.deleted_seq), e.cr
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) JOIN conversation c ON c.slot = $1 AND c.id = want.id \
      LEFT JOIN LATERAL (SELECT x.seq, x.created_at_ms FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
                         ORDER BY x.seq DESC LIMIT 1) e ON true WHERE slot_is_here($1)";
+/// Reads one slot, by primary key. A deleted conversation has no members until it begins again.
+const LABELS: &str = "SELECT want.ord, slot_is_here($1), c.id, c.created_by, c.settings, c.deleted_seq > 0 AND c.members = 0 \
+     FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) LEFT JOIN conversation c ON c.slot = $1 AND c.id = want.id";
 
 #[derive(Debug, Clone, Copy)]
 pub enum Directory<'a> {
-    Users,
-    Conversations { of_type: Option<&'a str> },
+    Users { team: Option<&'a str> },
+    Conversations { of_type: Option<&'a str>, team: Option<&'a str> },
+    OpenGroups { team: &'a str },
 }
 
 /// One store's page of ids for a directory listing.
@@ -60,14 +66,18 @@ impl Store {
         from: DirectoryPosition,
         limit: u16,
     ) -> Result<DirectoryIds, StoreError> {
-        let (table, of_type) = match directory {
-            Directory::Users => ("profile", None),
-            Directory::Conversations { of_type } => ("conversation", of_type.map(str::as_bytes)),
+        // The labels are those of `type_keys`.
+        let of_team = |kind: u8, team: &str| [&[kind], team.as_bytes()].concat();
+        let (table, label) = match directory {
+            Directory::Users { team } => ("profile", team.map(|team| of_team(1, team))),
+            Directory::Conversations { team: Some(team), .. } => ("conversation", Some(of_team(1, team))),
+            Directory::Conversations { of_type, team: None } => ("conversation", of_type.map(Vec::from)),
+            Directory::OpenGroups { team } => ("conversation", Some(of_team(2, team))),
         };
         let first = if slots.first() == Some(&from.slot) { Uuid::from_bytes(from.id) } else { Uuid::nil() };
         let (slots, client) = (Vec::from_iter(slots.iter().copied().map(slot_column)), self.reader().await?);
         let rows =
-            timeout(REPLY_TIMEOUT, client.query(IDS, &[&table, &of_type, &slots, &first, &i32::from(limit)])).await;
+            timeout(REPLY_TIMEOUT, client.query(IDS, &[&table, &label, &slots, &first, &i32::from(limit)])).await;
         let mut ids = DirectoryIds::default();
         for row in rows.map_err(|_| StoreError::Unavailable(None))?? {
             let slot = u16::try_from(row.try_get::<_, i32>(0)?).map_err(|_| StoreError::Unreadable("slot"))?;
@@ -96,6 +106,12 @@ impl Store {
         self.listed(CONVERSATIONS, at, conversation).await
     }
 
+    /// The labels of those of a slot's conversations that exist or were deleted.
+    pub async fn labels(&self, slot: Slot, ids: &[ConversationId]) -> Result<Vec<ConversationLabel>, StoreError> {
+        let columns = |ids: &[&ConversationId]| vec![column_of(ids, |id| conversation_column(*id))];
+        Ok(self.look_up(LABELS, ids, |_| slot, columns, label).await?.into_iter().flatten().flatten().collect())
+    }
+
     async fn listed<T: Clone>(
         &self,
         sql: &str,
@@ -109,6 +125,15 @@ impl Store {
     }
 }
 
+fn label(row: &Row) -> Result<Option<ConversationLabel>, StoreError> {
+    if !row.try_get::<_, bool>(1)? {
+        return Err(StoreError::NotOwner);
+    }
+    let Some(conversation) = row.try_get::<_, Option<Uuid>>(2)?.map(conversation_from) else { return Ok(None) };
+    let (created_by, team) = (user_from(row.try_get(3)?), open::<ConversationSettings>(row, 4)?.value().team);
+    Ok(Some(ConversationLabel { conversation, created_by, team, is_deleted: row.try_get(5)? }))
+}
+
 fn conversation(row: &Row) -> Result<Option<ListedConversation>, StoreError> {
     let Some(last_seq) = row.try_get::<_, Option<i64>>(1)? else { return Ok(None) };
     let view = if row.try_get::<_, i16>(4)? == DIRECT {
@@ -117,7 +142,6 @@ fn conversation(row: &Row) -> Result<Option<ListedConversation>, StoreError> {
     } else {
         ConversationView::Group { name: row.try_get(7)?, size: size(row.try_get(8)?) }
     };
-    let ConversationSettings { r#type, key, closed, .. } = open::<ConversationSettings>(row, 12)?.value();
     let record = ConversationRecord {
         view,
         members: counter(row.try_get(9)?),
@@ -125,7 +149,7 @@ fn conversation(row: &Row) -> Result<Option<ListedConversation>, StoreError> {
         created_at_ms: row.try_get(11)?,
         role: Role::Owner,
         last_seq: Seq::new(counter(last_seq)),
-        settings: Open::new(ConversationSettings { r#type, key, closed, ..ConversationSettings::default() }),
+        settings: open(row, 12)?,
     };
     Ok(Some(ListedConversation { id: conversation_from(row.try_get(3)?), record, last_at_ms: row.try_get(2)? }))
 }

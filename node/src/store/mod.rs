@@ -76,6 +76,7 @@ use tokio_postgres::{Client, config::TargetSessionAttrs};
 use uuid::Uuid;
 
 pub use adopt::{Holdings, StoredSlots};
+pub use bans::Bans;
 pub use blocks::{BlockKey, StoredBlock, WatchPair};
 pub use conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,

@@ -44,9 +44,10 @@ macro_rules! conversations {
             ", c.id, (SELECT true FROM event e WHERE e.slot = $1 AND e.conversation_id = c.id AND e.sender_id = $5 \
                       ORDER BY e.temp_id LIMIT 1), m.joined_seq, \
                  CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
-                      WHEN c.direct_hi = m.user_id THEN c.direct_lo END \
+                      WHEN c.direct_hi = m.user_id THEN c.direct_lo END, \
+                 c.banned_at_ms[array_position(c.banned, $5)] \
              FROM (VALUES (1)) one \
-             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq FROM ",
+             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq, c.banned, c.banned_at_ms FROM ",
             $candidates,
             " LIMIT $7) c ON true \
              LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 \
@@ -177,8 +178,9 @@ impl Store {
             let has_events = row.try_get::<_, Option<bool>>(2)?.is_some();
             let joined_seq = row.try_get::<_, Option<i64>>(3)?.map(|seq| Seq::new(counter(seq)));
             let blocks = row.try_get::<_, Option<Uuid>>(4)?.map(user_from);
-            if let Some(conversation) = last.filter(|_| has_events || joined_seq.is_some()) {
-                found.push(Involvement { conversation, has_events, joined_seq, blocks });
+            let banned_at_ms: Option<i64> = row.try_get(5)?;
+            if let Some(conversation) = last.filter(|_| has_events || joined_seq.is_some() || banned_at_ms.is_some()) {
+                found.push(Involvement { conversation, has_events, joined_seq, blocks, banned_at_ms });
             }
         }
         Ok(PersonalAnswer::Conversations { found, next: last.filter(|_| rows.len() == CONVERSATIONS_AT_ONCE) })

@@ -75,6 +75,7 @@ impl KeptTerms {
             // Not stored: these are decided when the message is sent.
             treatment: _,
             on_behalf: _,
+            people: _,
             // Not stored: the sender is not present when the message is sent.
             seen_seq: _,
             // These do not apply to a user's own message.
@@ -82,6 +83,7 @@ impl KeptTerms {
             former_ids: _,
             inviter_is_barred: _,
             held_at_ms: _,
+            locks_ban: _,
             settings: _,
             default_history: _,
             imported_timer: _,

@@ -33,6 +33,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V24__mark_journal"
     "V25__key_device_use"
     "V26__keeps_unread"
+    "V27__teams"
 );
 
 macro_rules! functions {
@@ -197,6 +198,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (26, "e5632f172c334443"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (27, "d2e2b862450768a6"), "the hash may change only with the number");
     }
 }

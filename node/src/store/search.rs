@@ -7,7 +7,8 @@ use deadpool_postgres::{Object, PoolError, TimeoutType};
 use tertulia_runtime::config::SearchConfig;
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, UserId};
 use tertulia_wire::{
-    EventRecord, client::SearchRank, cluster::ProfileRecord, limits::SEARCH_CONVERSATIONS_MAX, words::Folding,
+    EventRecord, client::ProfileFields, client::SearchRank, cluster::ProfileRecord, limits::SEARCH_CONVERSATIONS_MAX,
+    words::Folding,
 };
 use tokio::{
     task::spawn_blocking,
@@ -22,6 +23,7 @@ use super::{
     history::{owned, owner},
     meter::Query,
     profiles::{self, profile_columns},
+    record::open,
     record::{record, record_columns},
     slot_column, slot_from_column, user_column,
 };
@@ -51,6 +53,9 @@ const MESSAGES: &str = concat!(
 );
 const NAMES_ARE_INDEXED: &str = "SELECT NOT EXISTS (SELECT 1 FROM search_slots_due($1))";
 const UNINDEXED_NAMES: &str = "SELECT slot, user_id, name FROM search_unindexed_names($1, $2)";
+/// Uses the primary key. It is a statement of its own, so that it sees profiles no older than their names.
+const FIELDS: &str = "SELECT (SELECT p.fields FROM profile p WHERE p.slot = n.slot AND p.user_id = n.id) \
+     FROM unnest($1::int[], $2::uuid[]) WITH ORDINALITY AS n (slot, id, place) ORDER BY n.place";
 const INDEX_NAMES: &str =
     "INSERT INTO search_name (slot, user_id, ending) SELECT * FROM unnest($1::int[], $2::uuid[], $3::text[])";
 const PEOPLE: &str = concat!(
@@ -191,9 +196,15 @@ impl Store {
             }
             let transaction = client.transaction().await?;
             let mut all: (Vec<i32>, Vec<Uuid>, Vec<String>) = Default::default();
-            for row in transaction.query(UNINDEXED_NAMES, &[&STEP_NAMES, &version]).await? {
-                let (slot, user): (i32, Uuid) = (row.try_get(0)?, row.try_get(1)?);
-                all.extend(endings(folding, row.try_get(2)?).into_iter().map(|ending| (slot, user, ending)));
+            let names = transaction.query(UNINDEXED_NAMES, &[&STEP_NAMES, &version]).await?;
+            let key = |row: &Row| Ok::<_, StoreError>((row.try_get::<_, i32>(0)?, row.try_get::<_, Uuid>(1)?));
+            let (slots, users): (Vec<_>, Vec<_>) = names.iter().map(key).collect::<Result<_, _>>()?;
+            for (row, fields) in names.iter().zip(transaction.query(FIELDS, &[&slots, &users]).await?) {
+                let ((slot, user), team) = (key(row)?, open::<ProfileFields>(&fields, 0)?.value().team);
+                for ending in endings(folding, row.try_get(2)?) {
+                    all.extend((!team.is_empty()).then(|| (slot, user, in_team(&team, &ending))));
+                    all.extend([(slot, user, ending)]);
+                }
             }
             transaction.execute(INDEX_NAMES, &[&all.0, &all.1, &all.2]).await?;
             transaction.commit().await?;
@@ -206,9 +217,11 @@ impl Store {
     pub async fn find_people(
         &self,
         user: UserId,
+        team: Option<&str>,
         beginning: &str,
         limit: u32,
     ) -> Result<Vec<(String, ProfileRecord)>, StoreError> {
+        let beginning = team.map_or_else(|| beginning.to_owned(), |team| in_team(team, beginning));
         let rows = self.search_rows(Some(user), PEOPLE, &[&beginning, &(limit as i32)]).await?;
         rows.iter().map(|row| Ok((row.try_get(0)?, profiles::record(row, 1)?))).collect()
     }
@@ -249,6 +262,11 @@ impl Store {
         metrics::histogram!(SEARCH_SECONDS, "store" => self.id.to_string(), "step" => what).record(began.elapsed());
         done.map_err(|_| StoreError::Unavailable(None))?
     }
+}
+
+/// A team's names are indexed a second time, with a prefix that no word starts with.
+fn in_team(team: &str, ending: &str) -> String {
+    format!("\u{1}{team}\u{1}{ending}")
 }
 
 /// The parameters of [`INDEX`].

@@ -23,6 +23,7 @@ const PAGE: &str = "SELECT x.id, x.conversation_id, x.seq, x.created_at_ms, \
              AND (SELECT NOT c.large FROM conversation c WHERE c.slot = $1 AND c.id = x.conversation_id) \
        THEN ARRAY(SELECT m.user_id FROM member m \
            WHERE m.slot = $1 AND m.conversation_id = x.conversation_id AND m.user_id <> x.sender_id \
+             AND m.user_id <> '00000000-0000-0000-0000-000000000000' \
              AND m.left_seq IS NULL AND m.joined_seq <= x.seq AND m.read_seq < x.seq \
              AND (SELECT p.sender_id <> m.user_id AND p.created_at_ms > x.created_at_ms - $5 FROM event p \
                   WHERE p.slot = $1 AND p.conversation_id = x.conversation_id AND p.seq < x.seq \

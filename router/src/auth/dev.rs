@@ -44,11 +44,21 @@ impl DevSigner {
     }
 
     pub fn sign(&self, name: &DevName, now_ms: i64) -> Result<DevToken, jsonwebtoken::errors::Error> {
+        self.sign_in_team(name, None, now_ms)
+    }
+
+    pub fn sign_in_team(
+        &self,
+        name: &DevName,
+        team: Option<String>,
+        now_ms: i64,
+    ) -> Result<DevToken, jsonwebtoken::errors::Error> {
         let iat = now_ms / 1000;
         let exp = iat + TOKEN_LIFE_S;
         let claims = Claims {
             sub: name.user_id().to_string(),
             name: Some(name.as_str().to_owned()),
+            team,
             iss: self.issuer.clone(),
             aud: AUDIENCE.to_owned(),
             exp,

@@ -1,11 +1,18 @@
 //! A token issuer: how its tokens are recognised, its keys, and the claims that name the user.
 
 use serde_json::Value;
-use tertulia_runtime::config::IssuerConfig;
+use tertulia_runtime::config::{IssuerConfig, Teams};
 use tertulia_shard_map::UserId;
-use tertulia_wire::{client::is_blank, limits::NAME_BYTES};
+use tertulia_wire::{
+    client::is_blank,
+    limits::NAME_BYTES,
+    teams::{check_team, is_team_record},
+};
 
-use super::{AUDIENCE, Identity, LEEWAY_MS, TokenError, jwks::Jwks, sign_in, token::Token, token_key::TokenKey};
+use super::{
+    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, TeamClaim, TokenError, jwks::Jwks, sign_in, token::Token,
+    token_key::TokenKey,
+};
 
 pub(super) struct Issuer {
     /// The required `iss`. With `None`, it is not checked.
@@ -15,7 +22,9 @@ pub(super) struct Issuer {
     pub audience: Option<String>,
     pub audience_claim: String,
     pub user_claim: String,
-    pub name_claim: String,
+    pub name_claim: Option<String>,
+    pub team_claim: Option<String>,
+    pub user_per_team: bool,
     pub session_claim: String,
     pub keys: Vec<TokenKey>,
     pub jwks: Option<Jwks>,
@@ -24,8 +33,29 @@ pub(super) struct Issuer {
 impl Issuer {
     /// Creates an issuer that has no keys yet.
     pub fn new(config: IssuerConfig) -> Self {
-        let IssuerConfig { issuer, audience, audience_claim, user_claim, name_claim, session_claim, .. } = config;
-        Self { issuer, audience, audience_claim, user_claim, name_claim, session_claim, keys: Vec::new(), jwks: None }
+        let IssuerConfig {
+            issuer,
+            audience,
+            audience_claim,
+            user_claim,
+            name_claim,
+            team_claim,
+            user_per_team,
+            session_claim,
+            ..
+        } = config;
+        Self {
+            issuer,
+            audience,
+            audience_claim,
+            user_claim,
+            name_claim,
+            team_claim,
+            user_per_team,
+            session_claim,
+            keys: Vec::new(),
+            jwks: None,
+        }
     }
 
     /// Creates an issuer that uses the standard claims and has no keys yet.
@@ -36,7 +66,8 @@ impl Issuer {
 
     /// The issuer of `auth.public_key_file`, whose tokens are made for Tertulia.
     pub fn plain(key: TokenKey, issuer: &str) -> Self {
-        Self { keys: vec![key], ..Self::standard(issuer, AUDIENCE) }
+        let (name_claim, team_claim) = (Some("name".to_owned()), Some("team".to_owned()));
+        Self { keys: vec![key], name_claim, team_claim, ..Self::standard(issuer, AUDIENCE) }
     }
 
     /// Whether the token has this issuer's `iss` and `aud`.
@@ -53,11 +84,16 @@ impl Issuer {
     }
 
     /// Checks the claims of a token that this issuer has signed.
-    pub fn identify(&self, token: &Token<'_>, now_ms: i64) -> Result<Identity, TokenError> {
+    pub fn identify(&self, token: &Token<'_>, rules: ClaimRules, now_ms: i64) -> Result<Identity, TokenError> {
         if token.is_for_refreshing() {
             return Err(TokenError::Refresh);
         }
-        let (user, name) = (self.user(token)?, self.name(token)?);
+        let (user, name) = (self.user(token)?, self.name(token, rules)?);
+        let team = match rules.teams {
+            Teams::Off => TeamClaim::NotNeeded,
+            Teams::FromBackEnd => TeamClaim::NotRead,
+            Teams::FromToken => self.team(token)?.map_or(TeamClaim::Absent, |team| TeamClaim::Named(team.into())),
+        };
         if token.time_ms("nbf")?.is_some_and(|begins| begins.saturating_sub(LEEWAY_MS) > now_ms) {
             return Err(TokenError::Early);
         }
@@ -67,27 +103,46 @@ impl Issuer {
             return Err(TokenError::Expired);
         }
         let sign_in = sign_in::of_token(token, &self.session_claim, user, expires_at_ms, now_ms);
-        Ok(Identity { user, name, expires_at_ms, sign_in })
+        Ok(Identity { user, name, team, expires_at_ms, sign_in })
     }
 
     fn user(&self, token: &Token<'_>) -> Result<UserId, TokenError> {
-        let user = match token.claim(&self.user_claim) {
-            Some(Value::String(text)) => UserId::of_text(text),
-            // Reject floats, including integers beyond 64 bits: two users' ids could round to the same value.
-            Some(Value::Number(number)) if !number.is_f64() => UserId::of_text(&number.to_string()),
-            _ => return Err(TokenError::Claim(self.user_claim.clone())),
-        };
-        let user = user.map_err(|reason| TokenError::NoUser(self.user_claim.clone(), reason))?;
+        let mut id = id_in(token, &self.user_claim)?.ok_or_else(|| TokenError::Claim(self.user_claim.clone()))?;
+        if let Some(claim) = self.team_claim.as_ref().filter(|_| self.user_per_team && !id.is_empty()) {
+            // Without a team, or with a colon in it, the id could be that of another team's user.
+            let team =
+                self.team(token)?.filter(|it| !it.contains(':')).ok_or_else(|| TokenError::Claim(claim.clone()))?;
+            id = format!("{team}:{id}");
+        }
+        let user = UserId::of_text(&id).map_err(|reason| TokenError::NoUser(self.user_claim.clone(), reason))?;
         // Id 0 is the app's. Reject it, because some issuers let users choose their ids.
-        if user.to_u128() == 0 { Err(TokenError::App) } else { Ok(user) }
+        if user.to_u128() == 0 || is_team_record(user) { Err(TokenError::App) } else { Ok(user) }
+    }
+
+    fn team(&self, token: &Token<'_>) -> Result<Option<String>, TokenError> {
+        let Some(claim) = &self.team_claim else { return Ok(None) };
+        let team = id_in(token, claim)?.filter(|it| !it.is_empty());
+        team.iter().try_for_each(|it| check_team(claim, it)).map_err(|_| TokenError::Claim(claim.clone()))?;
+        Ok(team)
     }
 
     /// The user's name, truncated and without NUL, which Postgres rejects. The issuer does not know these limits, so
     /// exceeding them is no error.
-    fn name(&self, token: &Token<'_>) -> Result<Option<String>, TokenError> {
-        let Some(claim) = token.claim(&self.name_claim) else { return Ok(None) };
-        let mut name = claim.as_str().ok_or_else(|| TokenError::Claim(self.name_claim.clone()))?.replace('\0', "");
+    fn name(&self, token: &Token<'_>, rules: ClaimRules) -> Result<Option<String>, TokenError> {
+        let key = self.name_claim.as_deref().or((!rules.has_locked_names).then_some("name"));
+        let Some((key, claim)) = key.and_then(|key| Some((key, token.claim(key)?))) else { return Ok(None) };
+        let mut name = claim.as_str().ok_or_else(|| TokenError::Claim(key.to_owned()))?.replace('\0', "");
         name.truncate(name.floor_char_boundary(NAME_BYTES));
         Ok(Some(name).filter(|name| !is_blank(name)))
+    }
+}
+
+fn id_in(token: &Token<'_>, claim: &str) -> Result<Option<String>, TokenError> {
+    match token.claim(claim) {
+        None => Ok(None),
+        Some(Value::String(text)) => Ok(Some(text.clone())),
+        // Reject floats, including integers beyond 64 bits: two ids could round to the same value.
+        Some(Value::Number(number)) if !number.is_f64() => Ok(Some(number.to_string())),
+        Some(_) => Err(TokenError::Claim(claim.to_owned())),
     }
 }

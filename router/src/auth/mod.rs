@@ -14,17 +14,19 @@ mod load;
 pub mod openid;
 mod sign_in;
 pub mod staff;
+mod team;
 mod token;
 mod token_key;
 
 pub use keys::{ApiKey, ApiKeys, KeyRefusal};
 pub use load::Loader;
+pub use team::TeamClaim;
 pub use token_key::InvalidKey;
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tertulia_runtime::reload::Live;
+use tertulia_runtime::{config::Teams, reload::Live};
 use tertulia_shard_map::{InvalidExternalId, UserId};
 use tertulia_wire::{
     SignIn,
@@ -51,6 +53,8 @@ pub struct Claims {
     pub sub: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<String>,
     pub iss: String,
     pub aud: String,
     /// Seconds since 1970.
@@ -67,6 +71,7 @@ pub struct Claims {
 pub struct Identity {
     pub user: UserId,
     pub name: Option<String>,
+    pub team: TeamClaim,
     /// When the session must end, leeway included; milliseconds since 1970.
     pub expires_at_ms: i64,
     pub sign_in: SignIn,
@@ -126,6 +131,14 @@ pub struct Verifier {
     issuers: Live<Vec<Issuer>>,
     /// Signalled after each fetch of a JWKS.
     fetched: watch::Sender<()>,
+    rules: ClaimRules,
+}
+
+/// What other sections of the configuration mean for a token's claims.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ClaimRules {
+    pub teams: Teams,
+    pub has_locked_names: bool,
 }
 
 impl Verifier {
@@ -135,9 +148,14 @@ impl Verifier {
         Ok(Self { issuers, ..Self::default() })
     }
 
+    #[must_use]
+    pub fn with_rules(self, rules: ClaimRules) -> Self {
+        Self { rules, ..self }
+    }
+
     pub fn verify(&self, token: &str, now_ms: i64) -> Result<Identity, TokenError> {
         let (token, issuers) = (Token::parse(token)?, self.issuers.get());
-        signer(&issuers, &token)?.identify(&token, now_ms)
+        signer(&issuers, &token)?.identify(&token, self.rules, now_ms)
     }
 
     /// Waits, for a few seconds at most, while the token would get [`TokenError::KeyPending`].

@@ -20,6 +20,7 @@ pub(super) fn recorded() -> Value {
 
 fn claims() -> Claims {
     Claims {
+        team: None,
         sub: ALICE.into(),
         name: Some("Alice".into()),
         iss: "tests".into(),

@@ -4,7 +4,7 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id};
 use tertulia_wire::{
-    Custom, MessageBody, Open,
+    MessageBody, Open,
     client::{
         Ack, BlockQuery, ClientEventKind, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
         ErrorCode, ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation,
@@ -19,7 +19,7 @@ use tertulia_wire::{
 
 use super::{
     Caller, Outcome, Planned, Routed,
-    bans::concerns_bans,
+    people::concerns_bans,
     refusal::{internal, unexpected},
     steps::{invitation_code, newcomers},
 };
@@ -160,7 +160,7 @@ pub(super) fn message(
     if silent && caller.authority != Authority::App {
         return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end sends `silent` messages"));
     }
-    allow_app_data(caller, command.app_data.as_ref())?;
+    allow_app_fields(caller, command.app_data.is_some() || command.locked)?;
     let valid = validate(caller, receipts, command)?;
     let mut terms = terms(&valid.body, valid.thread);
     if silent || if_last_message_no.is_some() {
@@ -178,7 +178,7 @@ pub(super) fn message(
 
 pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {
     let EditMessage { conversation_id, message_id: message, .. } = command;
-    allow_app_data(caller, command.app_data.as_ref())?;
+    allow_app_fields(caller, command.app_data.is_some() || command.locked)?;
     let ValidSend { body, temp_id, .. } = match (caller.authority, receipts) {
         // The app may edit any sender's message, so check each file against its uploader's receipt.
         (Authority::App, Some(receipts)) => validate_seen(receipts, command.into_message())?,
@@ -189,9 +189,9 @@ pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMe
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
-fn allow_app_data(caller: &Caller, app_data: Option<&Custom>) -> Result<(), ErrorReply> {
-    if app_data.is_some() && caller.authority != Authority::App {
-        return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end writes `app_data`"));
+fn allow_app_fields(caller: &Caller, has_any: bool) -> Result<(), ErrorReply> {
+    if has_any && caller.authority != Authority::App {
+        return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end writes `app_data` and `locked`"));
     }
     Ok(())
 }

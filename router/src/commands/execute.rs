@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::{
     Caller, Failure, Outcome, Planned, Query, ReplyContext, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected,
-    steps::Steps, strangers::strangers,
+    steps::Steps,
 };
 use crate::{
     attachments::Receipts,
@@ -60,6 +60,9 @@ pub async fn execute(
     count_command(kind, &reply);
     if let Some(receipts) = receipts {
         receipts.add_to_reply(&mut reply);
+    }
+    if let Some(screen) = screen {
+        screen.moderation.pictures().hide_in_reply(&mut reply);
     }
     (reply, left)
 }
@@ -131,6 +134,16 @@ pub async fn carry_out(
             };
             (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left)
         }
+        Work::ScreenedProfile(screened) => {
+            match admit(limits, limits.limit_key(&Call::SetProfile(screened.change.clone()))).await {
+                Ok(left) => (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left),
+                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+            }
+        }
+        Work::WithPeople(append) => {
+            let appended = Box::pin(Steps { routes, deadline, trace }.append_with_people((**append).clone())).await;
+            (appended.map(Answer::Append).into(), None)
+        }
         Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),
         Work::IdleDelivery(mark) => {
             match admit(limits, LimitKey::read(Reader::Member(mark.user)).filter(|limit_key| limits.counts(*limit_key)))
@@ -147,14 +160,14 @@ pub async fn carry_out(
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
-        Work::KnownProfiles { reader, users } => {
+        Work::KnownProfiles { reader, users, config } => {
             let left =
                 match admit(limits, LimitKey::read(Reader::Member(*reader)).filter(|it| limits.counts(*it))).await {
                     Ok(left) => left,
                     Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
                 };
             let read = StrangersRead { user: *reader, others: users.clone(), approach: Approach::LookUp };
-            let known: Vec<UserId> = match Box::pin(strangers(routes, read, deadline, trace)).await {
+            let known: Vec<UserId> = match Box::pin(Steps { routes, deadline, trace }.strangers(*config, read)).await {
                 Ok(strangers) => users.iter().copied().filter(|user| !strangers.contains(user)).collect(),
                 Err(failure) => return (Outcome::Failed(failure), left),
             };

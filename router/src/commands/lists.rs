@@ -132,14 +132,22 @@ impl Steps<'_> {
     /// The conversations among `rows` that are hidden until their first message. Those whose owner does not answer are
     /// omitted.
     pub async fn hidden(&self, user: UserId, rows: &[InboxRow]) -> Vec<ConversationId> {
-        let is_empty = |row: &&InboxRow| row.left_seq.is_none() && row.last_message_no.get() == 0;
-        let spans: Vec<_> = rows.iter().filter(is_empty).map(UnreadSpan::of).collect();
+        // `message_no` goes on after a deletion, so then the preview decides.
+        let was_deleted = |row: &InboxRow| row.fields.get().is_some_and(|it| it.deleted_seq.is_some());
+        let may_be_empty =
+            |row: &&InboxRow| row.left_seq.is_none() && (row.last_message_no.get() == 0 || was_deleted(row));
+        let spans: Vec<_> = rows.iter().filter(may_be_empty).map(UnreadSpan::of).collect();
         if spans.is_empty() || self.routes.level() < APP_DATA {
             return Vec::new();
         }
         let found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
-        let is_hidden = |it: &PreviewRecord| it.fields.get().is_some_and(|fields| fields.hidden_until_message);
-        found.into_values().filter(is_hidden).map(|it| it.conversation).collect()
+        let is_hidden = |row: &&InboxRow| {
+            found.get(&row.conversation).is_some_and(|it| {
+                it.fields.get().is_some_and(|fields| fields.hidden_until_message)
+                    && (row.last_message_no.get() == 0 || it.last_message.is_none())
+            })
+        };
+        rows.iter().filter(is_hidden).map(|it| it.conversation).collect()
     }
 
     /// The badge count for a page of conversations. `None` if it is not available in time.

@@ -6,18 +6,19 @@
 //!
 //! Not here: commands that need a session (`hello`, `ping`, subscriptions, throttles), and encoding.
 
-mod bans;
 mod event;
 mod execute;
 mod lists;
 mod live;
 mod outcome;
+mod people;
 mod plan;
 mod query;
 mod refusal;
 mod reply;
 mod schedule;
 mod screened;
+mod screened_profile;
 mod steps;
 mod strangers;
 #[cfg(test)]
@@ -38,7 +39,6 @@ pub use self::{
     schedule::listed as schedule_of,
     screened::Screened,
     steps::Steps,
-    strangers::strangers,
 };
 
 /// A typing indicator that takes longer than this to reach the owner is stale.

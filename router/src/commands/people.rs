@@ -1,80 +1,71 @@
-//! A ban is meant for a person, who after a merge has several ids. The group's owner knows only ids, so the router looks them up.
+//! Looks up the people whom a write names. A conversation's owner decides on bans and teams, but knows only ids.
 
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::cluster::{Action, Append, Appended, BANS, FORMER_IDS_MAX, MembersRead, Reader, Refusal, call};
+use tertulia_shard_map::UserId;
+use tertulia_wire::cluster::{
+    Action, Append, Appended, BANS, FORMER_IDS_MAX, MembersRead, Person, Reader, Refusal, TEAMS, call,
+};
 
 use super::{Failure, steps::Steps};
 
+/// Whether the outcome can depend on other ids of the users. A user who joins brings their own.
 pub(super) const fn concerns_bans(append: &Append) -> bool {
-    matches!(append.action, Action::Add { .. } | Action::Ban { .. } | Action::Unban { .. })
-}
-
-/// A user's present id, and those that were merged into it.
-struct Person {
-    id: UserId,
-    former_ids: Vec<UserId>,
+    matches!(append.action, Action::Add { .. } | Action::Ban { .. } | Action::Unban { .. } | Action::HandOver(_))
 }
 
 impl Steps<'_> {
-    /// A ban is stored under the present id. Lifting one lifts those of the former ids too.
-    pub(super) async fn change_bans(&self, append: &Append) -> Result<Appended, Failure> {
-        let mut append = append.clone();
-        let people = self.people(append.action.users()).await?;
-        if let Action::Ban { users } = &mut append.action {
-            *users = people.iter().map(|it| it.id).collect();
-        } else {
-            let others = people.into_iter().filter(|it| !it.former_ids.is_empty());
-            let ids: Vec<UserId> = others.flat_map(|it| it.former_ids.into_iter().chain([it.id])).collect();
-            append.terms.change(|terms| terms.former_ids = ids);
+    /// Sends an append, with its people if the owner needs them.
+    pub async fn append(&self, mut append: Append) -> Result<Appended, Failure> {
+        if concerns_bans(&append) && (matches!(append.action, Action::Ban { .. }) || self.has_bans(&append).await?) {
+            self.add_people(&mut append).await?;
         }
+        match self.ask(Key::Conversation(append.conversation), append.clone()).await {
+            Err(Failure::Refused(Refusal::NeedsPeople)) => self.append_with_people(append).await,
+            answer => answer,
+        }
+    }
+
+    /// Repeats an append that was answered with [`Refusal::NeedsPeople`].
+    pub(super) async fn append_with_people(&self, mut append: Append) -> Result<Appended, Failure> {
+        self.add_people(&mut append).await?;
+        append.terms.change(|terms| terms.level = terms.level.max(TEAMS));
         self.ask(Key::Conversation(append.conversation), append).await
     }
 
-    /// Those of the users to add who are banned under a former id.
-    pub(super) async fn banned_heirs(&self, append: &Append) -> Result<Vec<UserId>, Failure> {
-        let (group, Action::Add { users }) = (append.conversation, &append.action) else { return Ok(Vec::new()) };
-        if self.routes.level() < BANS || self.first_ban(group, None).await?.is_none() {
-            return Ok(Vec::new());
+    async fn has_bans(&self, &Append { conversation, .. }: &Append) -> Result<bool, Failure> {
+        self.routes.wait_for_map(self.deadline).await;
+        if self.routes.level() < BANS || conversation.is_direct() {
+            return Ok(false);
         }
-        let mut banned = Vec::new();
-        for Person { id, former_ids } in self.people(users).await? {
-            for former in former_ids {
-                let before = former.to_u128().checked_sub(1).map(UserId::from_u128);
-                banned.extend((self.first_ban(group, before).await? == Some(former)).then_some(id));
-            }
-        }
-        Ok(banned)
-    }
-
-    async fn first_ban(&self, conversation: ConversationId, after: Option<UserId>) -> Result<Option<UserId>, Failure> {
-        let read = MembersRead { conversation, reader: Reader::App, after, limit: 1 };
+        let read = MembersRead { conversation, reader: Reader::App, after: None, limit: 1 };
         match self.ask(Key::Conversation(conversation), call::list::Bans { read }).await {
-            Ok(page) => Ok(page.bans.first().map(|it| it.user_id)),
+            Ok(page) => Ok(!page.bans.is_empty()),
             // Ignore the refusal here: the command that follows gets the right one for its sender.
-            Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(None),
+            Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(false),
             Err(failure) => Err(failure),
         }
     }
 
-    /// Looks up each user's present and former ids, in the order of `users`.
-    async fn people(&self, users: &[UserId]) -> Result<Vec<Person>, Failure> {
-        let mut people: Vec<Person> = users.iter().map(|&id| Person { id, former_ids: Vec::new() }).collect();
-        let mut unread = users.to_vec();
-        // Follow chains of merges: the target of a merge may itself have been merged.
+    async fn add_people(&self, append: &mut Append) -> Result<(), Failure> {
+        let mut people: Vec<Person> = Vec::new();
+        // Each named id, and the profile to read for it. The target of a merge may itself have been merged.
+        let mut unread: Vec<(UserId, UserId)> = append.named_users().into_iter().map(|id| (id, id)).collect();
         for _ in 0..=FORMER_IDS_MAX {
-            for profile in self.profiles(&std::mem::take(&mut unread)).await? {
-                let fields = profile.fields.value();
-                for person in people.iter_mut().filter(|it| it.id == profile.user) {
-                    *person =
-                        Person { id: fields.merged_into.unwrap_or(person.id), former_ids: fields.former_ids.clone() };
+            let profiles = self.profiles(&Vec::from_iter(unread.iter().map(|(_, id)| *id))).await?;
+            unread.retain_mut(|(named, id)| {
+                let Some(profile) = profiles.iter().find(|it| it.user == *id) else { return false };
+                let heir = profile.fields.get().and_then(|it| it.merged_into);
+                match heir {
+                    Some(heir) => *id = heir,
+                    None => people.push(profile.person(*named)),
                 }
-                unread.extend(fields.merged_into);
-            }
+                heir.is_some()
+            });
             if unread.is_empty() {
                 break;
             }
         }
-        Ok(people)
+        append.terms.change(|terms| terms.people = Some(people));
+        Ok(())
     }
 }

@@ -1,13 +1,17 @@
 //! Validates a command, and turns it into a call and the key that selects the owner.
 
 use tertulia_cluster_client::Key;
+use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{Command, ErrorCode, ErrorReply},
-    cluster::{Call, HistoryFrom, Mark, Reader, Typing},
+    cluster::{Append, Call, HistoryFrom, Mark, Reader, Typing},
 };
 
-use super::{Caller, Ordered, ReplyContext, Screened, event, lists::ListWork, live, query, schedule};
+use super::{
+    Caller, Ordered, ReplyContext, Screened, event, lists::ListWork, live, query, schedule,
+    screened_profile::ScreenedProfile,
+};
 use crate::attachments::Receipts;
 
 /// A validated command, classified by how it must be scheduled.
@@ -46,6 +50,10 @@ pub enum Work {
     Call(Routed),
     /// A write that moderation changes, stops, or must first send to the app's hook.
     Screened(Box<Screened>),
+    /// A change of what others see of a profile.
+    ScreenedProfile(Box<ScreenedProfile>),
+    /// A write whose owner has asked for its people. It has passed its rate limit.
+    WithPeople(Box<Append>),
     /// A signal or a piece of a streamed message that a sanction forbids. No owner is called.
     Barred(Box<ErrorReply>),
     /// A list command. Its outcome holds the complete client reply.
@@ -61,6 +69,7 @@ pub enum Work {
     KnownProfiles {
         reader: UserId,
         users: Vec<UserId>,
+        config: ConversationsConfig,
     },
     /// Fetches the texts of these users' ids, for this router to remember. Answered as an empty `Answer::UserTexts`.
     Texts(Vec<UserId>),

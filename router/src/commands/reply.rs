@@ -204,20 +204,16 @@ fn history(conversation_id: ConversationId, read: &HistoryEvents) -> HistoryPage
 
 /// A profile as `reader` sees it. Privacy settings are shown only to their own user.
 pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
-    let shares_presence = (record.user == reader).then_some(record.shares_presence);
-    let ProfileFields { who_adds_me, custom, merged_into, former_ids, sign_outs: _, sanctions: _, first_seen_ms: _ } =
-        record.fields.value();
-    let who_adds_me = Some(who_adds_me).filter(|who| record.user == reader && *who != WhoAddsMe::Everybody);
-    let custom = Some(custom).filter(|custom| !custom.is_empty());
+    if record.user != reader {
+        return record.public();
+    }
+    let ProfileFields { who_adds_me, former_ids, team, .. } = record.fields.value();
     Profile {
-        user_id: record.user,
-        name: record.name,
-        avatar_url: record.avatar_url,
-        shares_presence,
-        who_adds_me,
-        custom,
-        merged_into,
-        former_ids: if record.user == reader { former_ids } else { Vec::new() },
+        shares_presence: Some(record.shares_presence),
+        who_adds_me: Some(who_adds_me).filter(|who| *who != WhoAddsMe::Everybody),
+        former_ids,
+        team: Some(team).filter(|team| !team.is_empty()),
+        ..record.public()
     }
 }
 

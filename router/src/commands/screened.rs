@@ -8,7 +8,7 @@ use tertulia_cluster_client::Key;
 use tertulia_shard_map::EventId;
 use tertulia_wire::{
     MessageBody, ScreenedMessage, WebhookJob,
-    client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
+    client::{ErrorReply, Moderation, ModerationKind},
     cluster::{
         Action, Answer, Append, Approach, Call, Refusal, SAFETY, ScheduleChange, StrangersRead, Treatment, call,
     },
@@ -16,18 +16,12 @@ use tertulia_wire::{
     reports::ReportOutcome,
 };
 
-use super::{
-    Failure, Outcome, Routed, Work,
-    steps::{Steps, newcomers},
-    strangers::strangers,
-};
+use super::{Failure, Outcome, Routed, Work, screened_profile::ScreenedProfile, steps::Steps};
 use crate::{
     limits::{self, LimitKey},
     metrics::SCREENED,
-    moderation::{Finding, HookInput, HookVerdict, Masked, Screen, Stop},
+    moderation::{Finding, HOOK_RULE, HookInput, HookVerdict, Masked, Names, Screen, Stop, cannot_check},
 };
-
-const HOOK: &str = "hook";
 
 /// A write, and what moderation has found.
 #[derive(Debug, Clone, PartialEq)]
@@ -54,6 +48,9 @@ impl Work {
                 ScheduleChange::Set { append, send_at_ms } => (append, Some(*send_at_ms)),
                 ScheduleChange::Cancel { .. } => return self,
             },
+            Self::Call(Routed { call: Call::SetProfile(change), .. }) => {
+                return ScreenedProfile::of(change, screen).map(Box::new).map_or(self, Self::ScreenedProfile);
+            }
             _ => return self,
         };
         match screen.examine(append) {
@@ -80,10 +77,14 @@ impl Screened {
         if !self.finding.former_ids.is_empty() {
             append.terms.change(|terms| terms.former_ids.clone_from(&self.finding.former_ids));
         }
-        if !self.finding.moderation.conversations().users_open_direct && !newcomers(&append).is_empty() {
-            let read =
-                StrangersRead { user: append.sender, others: newcomers(&append).to_vec(), approach: Approach::Reach };
-            match strangers(steps.routes, read, steps.deadline, steps.trace).await {
+        let approach = match append.action {
+            Action::Create { .. } | Action::Add { .. } => Some(Approach::Reach),
+            Action::Ban { .. } | Action::Unban { .. } => Some(Approach::LookUp),
+            _ => None,
+        };
+        if let Some(approach) = approach {
+            let read = StrangersRead { user: append.sender, others: append.action.users().to_vec(), approach };
+            match steps.strangers(self.finding.moderation.conversations(), read).await {
                 Ok(strangers) => append.terms.change(|terms| terms.unwilling = strangers),
                 Err(failure) => return Outcome::Failed(failure),
             }
@@ -108,13 +109,20 @@ impl Screened {
     /// Decides whether to stop or mask the write, calling the app's hook if necessary.
     async fn verdict(&self, steps: &Steps<'_>) -> (Option<Stop>, Option<Masked>) {
         let Finding { stop, masked, is_new_user, asks_hook, .. } = &*self.finding;
-        let (true, Action::Message { body } | Action::Edit { body, .. }) = (*asks_hook, &self.append.action) else {
+        if !asks_hook {
             return (stop.clone(), masked.clone());
+        }
+        let (Action::Message { body } | Action::Edit { body, .. }) = &self.append.action else {
+            let names = Names::of_conversation(&self.append);
+            return (
+                self.finding.moderation.ask_hook_about(steps.routes, &self.key(), &names, steps.trace).await,
+                None,
+            );
         };
         let body = masked.as_ref().map_or_else(|| decode_message(body).unwrap_or_default(), |it| it.body.clone());
         let (key, send_at_ms, is_new_user) = (self.key(), self.send_at_ms, *is_new_user);
         let question = HookInput { key: &key, append: &self.append, body: &body, send_at_ms, is_new_user };
-        let (verdict, rule) = (self.finding.ask_hook(steps.routes, &question, steps.trace).await, HOOK.to_owned());
+        let (verdict, rule) = (self.finding.ask_hook(steps.routes, &question, steps.trace).await, HOOK_RULE.to_owned());
         let stop = match verdict {
             HookVerdict::Allow => None,
             HookVerdict::Mask { content } => {
@@ -164,6 +172,7 @@ impl Screened {
             }
         }
         let error = match stop {
+            Stop::Forbidden(error) => error,
             Stop::Barred(error) if error.retryable => error,
             Stop::Barred(error) => {
                 count("refused", "sanction");
@@ -215,11 +224,12 @@ impl Screened {
 
     /// An idempotency key, which is the same for all retries of this write.
     fn key(&self) -> String {
-        let Append { conversation, sender, temp_id, action, .. } = &self.append;
+        let Append { conversation, sender, temp_id, action, terms, .. } = &self.append;
         let mut hash = Sha256::new().chain_update(conversation.to_bytes()).chain_update(sender.to_bytes());
         hash.update(temp_id);
         hash.update([0]);
         action.payload(|piece| hash.update(piece));
+        hash.update(terms.get().and_then(|it| it.settings.bytes()).unwrap_or_default());
         hash.finalize()[..16].iter().map(|byte| format!("{byte:02x}")).collect()
     }
 }
@@ -244,10 +254,6 @@ fn prove_own_files(append: &mut Append) {
     append.mask(encode_message(&message));
 }
 
-fn cannot_check() -> ErrorReply {
-    ErrorReply::new(ErrorCode::Unavailable, "moderation is temporarily unavailable; try again")
-}
-
-fn count(action: &'static str, rule: &str) {
+pub(super) fn count(action: &'static str, rule: &str) {
     metrics::counter!(SCREENED, "action" => action, "rule" => rule.to_owned()).increment(1);
 }

@@ -19,7 +19,7 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Failure, Outcome, bans::concerns_bans};
+use super::{Failure, Outcome};
 
 /// Owners that one command asks at the same time.
 const OWNERS_AT_ONCE: usize = 16;
@@ -48,15 +48,13 @@ impl Steps<'_> {
     pub async fn take(&self, key: Key, call: &Call) -> Outcome {
         // Boxed: the size of this future is paid for every read.
         let answer = match call {
-            Call::Append(append) if !newcomers(append).is_empty() || matches!(append.action, Action::Add { .. }) => {
+            Call::Append(append) if !newcomers(append).is_empty() => {
                 Box::pin(self.add(append)).await.map(Answer::Append)
-            }
-            Call::Append(append) if concerns_bans(append) => {
-                Box::pin(self.change_bans(append)).await.map(Answer::Append)
             }
             Call::Append(append) if invitation_code(append).is_some() => {
                 Box::pin(self.join(append)).await.map(Answer::Append)
             }
+            Call::Append(append) => Box::pin(self.append((**append).clone())).await.map(Answer::Append),
             Call::Keep(keep) => Box::pin(self.keep((**keep).clone())).await.map(Answer::Keep),
             Call::Threads(read) => Box::pin(self.threads(read)).await.map(Answer::Threads),
             Call::SetNotifications(change) => {
@@ -93,15 +91,11 @@ impl Steps<'_> {
         let mut append = append.clone();
         self.routes.wait_for_map(self.deadline).await;
         // The action's own level counts too, because the command is held until the cluster reaches it.
-        if !newcomers(&append).is_empty() && self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
+        if self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
             let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
             append.terms.change(|terms| terms.unwilling.extend(unwilling));
         }
-        let banned = self.banned_heirs(&append).await?;
-        if !banned.is_empty() {
-            append.terms.change(|terms| terms.unwilling.extend(banned));
-        }
-        self.ask(Key::Conversation(append.conversation), append).await
+        self.append(append).await
     }
 
     /// An invitation does not work while its creator could not add members.
@@ -115,7 +109,7 @@ impl Steps<'_> {
         {
             append.terms.change(|terms| terms.inviter_is_barred = true);
         }
-        self.ask(key, append).await
+        self.append(append).await
     }
 
     async fn is_barred(&self, user: UserId, conversation: ConversationId) -> Result<bool, Failure> {

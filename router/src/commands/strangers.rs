@@ -1,47 +1,53 @@
-//! Hides strangers from a user if `conversations.users_open_direct` is off (ADR 41).
+//! Hides strangers from a user, if `conversations.users_open_direct` is off (ADR 41) or there are teams (ADR 63).
 
-use tertulia_cluster_client::{Key, Routes};
+use tertulia_cluster_client::Key;
+use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    Trace,
-    cluster::{Approach, StrangersRead},
+    cluster::{Approach, ProfileRecord, StrangersRead},
+    teams::is_same_team,
 };
-use tokio::time::Instant;
 
-use super::{Failure, ReplyContext, Work};
+use super::{Failure, ReplyContext, Steps, Work};
 use crate::{metrics::STRANGERS, moderation::Screen};
 
 impl Work {
     /// The same work, without the profiles of strangers if they are hidden.
     #[must_use]
     pub fn without_strangers(self, asked: &ReplyContext, screen: Option<Screen<'_>>) -> Self {
-        match (self, asked) {
-            (Self::Profiles(users), &ReplyContext::Profiles { reader })
-                if screen.is_some_and(|it| it.hides_strangers()) =>
-            {
-                Self::KnownProfiles { reader, users }
+        match (self, asked, screen.map(|it| it.moderation.conversations())) {
+            (Self::Profiles(users), &ReplyContext::Profiles { reader }, Some(config)) if config.has_strangers() => {
+                Self::KnownProfiles { reader, users, config }
             }
-            (work, _) => work,
+            (work, ..) => work,
         }
     }
 }
 
-/// Those of `read.others` whom the user may not contact or look up.
-pub async fn strangers(
-    routes: &Routes,
-    mut read: StrangersRead,
-    deadline: Instant,
-    trace: Option<Trace>,
-) -> Result<Vec<UserId>, Failure> {
-    // The app, whose id is 0, is a stranger to nobody.
-    read.others.retain(|other| *other != read.user && other.to_u128() != 0);
-    read.others.sort_unstable();
-    read.others.dedup();
-    if read.others.is_empty() {
-        return Ok(Vec::new());
+impl Steps<'_> {
+    /// Those of `read.others` whom the user may not contact or look up.
+    pub async fn strangers(
+        &self,
+        config: ConversationsConfig,
+        mut read: StrangersRead,
+    ) -> Result<Vec<UserId>, Failure> {
+        // The app, whose id is 0, is a stranger to nobody.
+        read.others.retain(|other| config.has_strangers() && *other != read.user && other.to_u128() != 0);
+        read.others.sort_unstable();
+        read.others.dedup();
+        if config.users_open_direct && !read.others.is_empty() {
+            let profiles = self.profiles(&[&read.others[..], &[read.user]].concat()).await?;
+            let team_of =
+                |user| profiles.iter().find(|it| it.user == user).and_then(ProfileRecord::team).unwrap_or_default();
+            let own = team_of(read.user);
+            read.others.retain(|other| !is_same_team(own, team_of(*other)));
+        }
+        if read.others.is_empty() {
+            return Ok(Vec::new());
+        }
+        let approach = if read.approach == Approach::Reach { "reach" } else { "look_up" };
+        let found = self.ask(Key::User(read.user), read).await?;
+        metrics::counter!(STRANGERS, "approach" => approach).increment(found.len() as u64);
+        Ok(found)
     }
-    let approach = if read.approach == Approach::Reach { "reach" } else { "look_up" };
-    let found = routes.ask(Key::User(read.user), read, deadline, trace).await?;
-    metrics::counter!(STRANGERS, "approach" => approach).increment(found.len() as u64);
-    Ok(found)
 }

@@ -118,6 +118,7 @@ fn warnings(health: &tertulia_cluster_client::Health) -> Vec<String> {
 #[serde(deny_unknown_fields)]
 struct Login {
     name: String,
+    team: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -152,7 +153,7 @@ async fn login(State(web): State<Web>, body: Result<Json<Login>, JsonRejection>)
         Ok(name) => name,
         Err(error) => return problem(StatusCode::BAD_REQUEST, error),
     };
-    match signer.sign(&name, unix_ms()) {
+    match signer.sign_in_team(&name, login.team, unix_ms()) {
         Ok(signed) => {
             let user = DevUser { user_id: name.user_id(), name: name.as_str().to_owned() };
             let body = LoggedIn { token: signed.token, user, expires_at_ms: signed.expires_at_ms };

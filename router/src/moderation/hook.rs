@@ -1,4 +1,4 @@
-//! Asks the app's back end about a message. The request is signed like a webhook (Standard Webhooks, version 1).
+//! Asks the app's back end about a message or a name. The request is signed like a webhook (Standard Webhooks, version 1).
 //!
 //! Invariants: every call has a verdict within the hook's timeout. The message, the answer, the URL and the secret are
 //! never logged.
@@ -39,6 +39,7 @@ pub(super) struct Hook {
     calls: Semaphore,
     unanswered: Unanswered,
     trouble: Recurring,
+    pub wants_names: bool,
 }
 
 /// A message or an edit that is not committed yet.
@@ -72,15 +73,15 @@ pub enum HookVerdict {
 }
 
 #[derive(Serialize)]
-struct Request {
+struct Request<D> {
     #[serde(rename = "type")]
     kind: &'static str,
     timestamp: i64,
-    data: Data,
+    data: D,
 }
 
 #[derive(Serialize)]
-struct Data {
+pub(super) struct Data {
     conversation_id: ConversationId,
     sender_id: UserId,
     #[serde(flatten)]
@@ -109,14 +110,25 @@ impl Hook {
             calls: Semaphore::new(config.calls_max),
             unanswered: config.unanswered,
             trouble: Recurring::default(),
+            wants_names: config.names,
         }))
     }
 
-    pub async fn ask(&self, routes: &Routes, input: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
+    /// Posts `data` under a type and an idempotency key. Only a `message` can be masked or held.
+    pub async fn ask(
+        &self,
+        routes: &Routes,
+        (kind, key): (&'static str, &str),
+        data: &impl Serialize,
+        message: Option<&MessageBody>,
+        trace: Option<Trace>,
+    ) -> HookVerdict {
         let began = Instant::now();
         let deadline = began + self.timeout;
         let answer = match timeout_at(deadline, self.calls.acquire()).await {
-            Ok(_place) => timeout_at(deadline, self.call(routes, input, trace)).await.unwrap_or(Err("timeout")),
+            Ok(_place) => timeout_at(deadline, self.call(routes, (kind, key), data, message, trace))
+                .await
+                .unwrap_or(Err("timeout")),
             Err(_) => Err("busy"),
         };
         metrics::histogram!(HOOK_LATENCY).record(began.elapsed().as_secs_f64());
@@ -134,8 +146,8 @@ impl Hook {
                 }
                 match self.unanswered {
                     Unanswered::Allow => HookVerdict::Allow,
-                    Unanswered::Hold => HookVerdict::Hold { reason: None },
-                    Unanswered::Retry => HookVerdict::Retry,
+                    Unanswered::Hold if message.is_some() => HookVerdict::Hold { reason: None },
+                    Unanswered::Hold | Unanswered::Retry => HookVerdict::Retry,
                 }
             }
         }
@@ -145,13 +157,15 @@ impl Hook {
     async fn call(
         &self,
         routes: &Routes,
-        input: &HookInput<'_>,
+        (kind, key): (&'static str, &str),
+        data: &impl Serialize,
+        message: Option<&MessageBody>,
         trace: Option<Trace>,
     ) -> Result<HookVerdict, &'static str> {
-        let request = Request { kind: "message.check", timestamp: unix_ms(), data: input.data() };
+        let request = Request { kind, timestamp: unix_ms(), data };
         let body = routes.with_texts(|| serde_json::to_vec(&request), trace).await;
         let body = body.ok().and_then(Result::ok).ok_or("failed")?;
-        let (id, seconds) = (format!("check_{}", input.key), request.timestamp / 1000);
+        let (id, seconds) = (format!("check_{key}"), request.timestamp / 1000);
         let signed = hmac::sign(&self.key, &[format!("{id}.{seconds}.").as_bytes(), &body].concat());
         let mut post = self
             .http
@@ -171,12 +185,12 @@ impl Hook {
             }
             answer.extend_from_slice(&chunk);
         }
-        read(&answer, input.body).ok_or("invalid")
+        read(&answer, message).ok_or("invalid")
     }
 }
 
 impl HookInput<'_> {
-    fn data(&self) -> Data {
+    pub(super) fn data(&self) -> Data {
         let Self { append, send_at_ms, is_new_user: new_user, .. } = *self;
         let (to, thread, temp_id) = (append.direct_peer, append.thread(), append.temp_id.clone());
         let message = SendMessage { to, thread, temp_id, ..self.body.clone().into() };
@@ -193,7 +207,7 @@ impl HookInput<'_> {
 }
 
 /// Parses the hook's response. An invalid reason is dropped, but the verdict still applies.
-fn read(answer: &[u8], body: &MessageBody) -> Option<HookVerdict> {
+fn read(answer: &[u8], message: Option<&MessageBody>) -> Option<HookVerdict> {
     let mut verdict = serde_json::from_slice(answer).ok()?;
     match &mut verdict {
         HookVerdict::Hold { reason } | HookVerdict::Refuse { reason } => {
@@ -201,6 +215,7 @@ fn read(answer: &[u8], body: &MessageBody) -> Option<HookVerdict> {
         }
         // Masked content must pass the same validation as a sender's.
         HookVerdict::Mask { content } => {
+            let Some(body) = message else { return Some(verdict) };
             let (conversation_id, content) = (Some(ConversationId::from_u128(0)), Some(content.clone()));
             SendMessage { conversation_id, content, temp_id: "-".to_owned(), ..body.clone().into() }.validate().ok()?;
         }
@@ -216,7 +231,7 @@ mod tests {
     #[test]
     fn only_an_answer_that_can_be_carried_out_is_a_verdict() {
         let body = MessageBody { content: Some("hi".into()), ..MessageBody::default() };
-        let verdict = |answer: &str| read(answer.as_bytes(), &body);
+        let verdict = |answer: &str| read(answer.as_bytes(), Some(&body));
         assert_eq!(verdict(r#"{"action":"allow","score":1}"#), Some(HookVerdict::Allow));
         assert_eq!(verdict(r#"{"action":"refuse","reason":"a\nb"}"#), Some(HookVerdict::Refuse { reason: None }));
         assert_eq!(verdict(r#"{"action":"mask","content":"h*"}"#), Some(HookVerdict::Mask { content: "h*".into() }));

@@ -59,7 +59,13 @@ impl Rules {
 pub fn start(config: &Config, redis: RedisClient, supervisor: &Supervisor) -> Result<Screener, Unusable> {
     config.require_secrets("moderation")?;
     let webhooks = BestEffort::start(WebhookQueues::new(config, &redis), supervisor);
-    let moderation = Screener(Arc::new(Inner { webhooks, conversations: config.conversations, ..Inner::default() }));
+    let moderation = Screener(Arc::new(Inner {
+        webhooks,
+        conversations: config.conversations,
+        profiles: config.profiles.clone(),
+        pictures: super::Pictures::new(config),
+        ..Inner::default()
+    }));
     let mut loader = Loader { moderation: moderation.clone(), loaded: ModerationConfig::default() };
     loader.load(&config.moderation)?;
     reload::follow(config, "moderation", supervisor, move |config| loader.load(&config.moderation));

@@ -2,6 +2,7 @@
 //!
 //! - [`Restraints`]: the sanctions and account age in a user's profile
 //! - `screen`: the decision on one write, as far as it needs no IO
+//! - `names`, `pictures`: what describes a user or a conversation
 //! - `lists`, `text`: finding and masking words and patterns
 //! - `hook`: asking the app's back end
 //! - `load`, `list_file`: the rules from `[moderation]`, again at each change
@@ -15,6 +16,8 @@ mod hook;
 mod list_file;
 mod lists;
 mod load;
+mod names;
+mod pictures;
 mod restraints;
 mod screen;
 mod text;
@@ -28,16 +31,31 @@ use std::{
 };
 
 use tertulia_queue::BestEffort;
-use tertulia_runtime::{config::ConversationsConfig, reload::Live};
-use tertulia_wire::WebhookJob;
+use tertulia_runtime::{
+    config::{ConversationsConfig, ProfilesConfig},
+    reload::Live,
+};
+use tertulia_wire::{
+    WebhookJob,
+    client::{ErrorCode, ErrorReply, PublicField},
+};
 
 use self::load::Rules;
 pub use self::{
     hook::{HookInput, HookVerdict},
     load::start,
+    names::Names,
+    pictures::Pictures,
     restraints::Restraints,
     screen::{Finding, Masked, Screen, Stop},
 };
+
+/// The rule's name if the hook has decided.
+pub const HOOK_RULE: &str = "hook";
+
+pub fn cannot_check() -> ErrorReply {
+    ErrorReply::new(ErrorCode::Unavailable, "moderation is temporarily unavailable; try again")
+}
 
 /// The rules of one router. Cheap to clone; the default has none.
 #[derive(Clone, Default)]
@@ -49,6 +67,8 @@ struct Inner {
     has_rules: AtomicBool,
     rules: Live<Rules>,
     conversations: ConversationsConfig,
+    profiles: ProfilesConfig,
+    pictures: Pictures,
     webhooks: BestEffort,
 }
 
@@ -67,6 +87,15 @@ impl Screener {
 
     pub fn conversations(&self) -> ConversationsConfig {
         self.0.conversations
+    }
+
+    pub fn pictures(&self) -> &Pictures {
+        &self.0.pictures
+    }
+
+    /// The fields of their profile that users cannot change.
+    pub fn locked_fields(&self) -> impl Iterator<Item = PublicField> {
+        PublicField::ALL.iter().copied().filter(|it| self.0.profiles.is_locked(*it))
     }
 
     fn has_rules(&self) -> bool {

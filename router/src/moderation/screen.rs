@@ -15,7 +15,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    HookInput, HookVerdict, Restraints, Screener,
+    HookInput, HookVerdict, Names, Restraints, Screener,
     load::{NamedList, Rules},
     text::Folded,
 };
@@ -33,7 +33,7 @@ static LINK: LazyLock<Regex> = LazyLock::new(|| {
 /// Moderation, for one user at one time.
 #[derive(Clone, Copy)]
 pub struct Screen<'a> {
-    pub(super) moderation: &'a Screener,
+    pub moderation: &'a Screener,
     pub(super) restraints: &'a Restraints,
     pub(super) now_ms: i64,
 }
@@ -56,6 +56,8 @@ pub struct Finding {
 pub enum Stop {
     /// The sender may not write, whatever the content.
     Barred(ErrorReply),
+    /// The operator does not let users write this.
+    Forbidden(ErrorReply),
     Refuse {
         rule: String,
         for_sender: Moderation,
@@ -92,12 +94,10 @@ impl Screen<'_> {
         }
     }
 
-    pub fn hides_strangers(&self) -> bool {
-        !self.moderation.conversations().users_open_direct
-    }
-
-    fn may_add_strangers(&self, append: &Append) -> bool {
-        self.hides_strangers() && matches!(append.action, Action::Create { .. } | Action::Add { .. })
+    /// Whether the write names users who must be checked for being strangers.
+    fn may_name_strangers(&self, append: &Append) -> bool {
+        matches!(append.action, Action::Create { .. } | Action::Add { .. } | Action::Ban { .. } | Action::Unban { .. })
+            && self.moderation.conversations().has_strangers()
     }
 
     /// Checks a write. Returns `None` if moderation has nothing to do.
@@ -105,7 +105,8 @@ impl Screen<'_> {
     pub fn examine(&self, append: &Append) -> Option<Box<Finding>> {
         let is_special = self.moderation.has_rules()
             || self.restraints.has_sanctions()
-            || self.may_add_strangers(append)
+            || matches!(append.action, Action::Create { .. } | Action::Update(_))
+            || self.may_name_strangers(append)
             || !self.restraints.former_ids(&append.action).is_empty();
         if is_special { self.examine_closely(append) } else { None }
     }
@@ -142,21 +143,14 @@ impl Screen<'_> {
             }
             (Action::React { emoji, .. }, _) => finding.stop = refuse_any(&rules, [emoji]),
             // A change of a group is the same for all members, so it cannot be hidden.
-            (_, Writing::Shadowed) => {
-                finding.stop =
-                    Some(Stop::Barred(ErrorReply::new(ErrorCode::Forbidden, "this action is currently not allowed")));
-            }
+            (_, Writing::Shadowed) => finding.stop = Some(shadowed()),
             (Action::Create { .. } | Action::Add { .. }, _) if new_until_ms.is_some() && !rules.new_users.groups => {
                 finding.stop = Some(refuse_new_user(new_until_ms));
             }
-            (Action::Create { name, .. } | Action::Rename { name }, _) => {
-                let description = append.first_settings().and_then(|it| it.description.as_ref());
-                finding.stop = refuse_any(&rules, [name].into_iter().chain(description));
-            }
-            (Action::Update(change), _) => {
-                let change = change.value();
-                let description = change.settings.as_ref().and_then(|it| it.description.as_ref());
-                finding.stop = refuse_any(&rules, change.name.iter().chain(description));
+            (Action::Create { .. } | Action::Rename { .. } | Action::Update(_), _) => {
+                let names = Names::of_conversation(append);
+                finding.stop = self.examine_names(&names);
+                finding.asks_hook = finding.stop.is_none() && !names.is_empty() && self.moderation.hook_wants_names();
             }
             (
                 Action::Add { .. }
@@ -178,7 +172,7 @@ impl Screen<'_> {
             || *is_new_user
             || *asks_hook
             || !former_ids.is_empty()
-            || self.may_add_strangers(append))
+            || self.may_name_strangers(append))
         .then(|| Box::new(finding))
     }
 }
@@ -228,16 +222,21 @@ impl Finding {
     pub async fn ask_hook(&self, routes: &Routes, input: &HookInput<'_>, trace: Option<Trace>) -> HookVerdict {
         let hook = self.moderation.0.rules.get().hook.clone();
         match hook {
-            Some(hook) => hook.ask(routes, input, trace).await,
+            Some(hook) => hook.ask(routes, ("message.check", input.key), &input.data(), Some(input.body), trace).await,
             None => HookVerdict::Allow,
         }
     }
 }
 
 /// Refuses if any list matches, because names and reactions can be neither masked nor held.
-fn refuse_any<'a>(rules: &Rules, texts: impl IntoIterator<Item = &'a String>) -> Option<Stop> {
+pub(super) fn refuse_any<'a>(rules: &Rules, texts: impl IntoIterator<Item = &'a String>) -> Option<Stop> {
     let texts: Vec<Folded<'_>> = texts.into_iter().map(|text| Folded::new(text)).collect();
     rules.lists.iter().find(|it| texts.iter().any(|text| it.list.is_in(text))).map(refuse)
+}
+
+/// For what cannot be shown to its sender alone.
+pub(super) fn shadowed() -> Stop {
+    Stop::Barred(ErrorReply::new(ErrorCode::Forbidden, "this action is currently not allowed"))
 }
 
 fn refuse(list: &NamedList) -> Stop {

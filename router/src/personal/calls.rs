@@ -9,12 +9,14 @@ use tertulia_wire::{
     EventRecord,
     client::ProfileFields,
     cluster::{
-        Answer, Call, InboxPosition, InboxRead, InboxRow, Involvement, PersonalJob, PersonalJobKind, ProfileRecord,
-        Refusal,
+        Answer, Append, Call, InboxPosition, InboxRead, InboxRow, Involvement, PersonalJob, PersonalJobKind,
+        ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
 use tokio::time::{Instant, sleep};
+
+use crate::commands::{Failure, Steps, error_of};
 
 /// After this time without an answer the attempt ends, and the job is begun again later.
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -35,6 +37,22 @@ impl Calls {
     /// A final refusal is an error of the type [`Refusal`]. Stores no text of a user's id.
     pub async fn ask<R: Request>(&self, key: Key, request: R) -> anyhow::Result<R::Answer> {
         Ok(R::read_answer(self.call(key, request.into_call()).await?)?)
+    }
+
+    /// Appends what may depend on bans or teams.
+    pub async fn append(&self, append: Append) -> anyhow::Result<()> {
+        match (Steps { routes: &self.0, deadline: Instant::now() + CALL_TIMEOUT, trace: None }).append(append).await {
+            Ok(_) => Ok(()),
+            Err(Failure::Refused(refusal)) => Err(refusal.into()),
+            Err(failure) => bail!(error_of(failure).message),
+        }
+    }
+
+    pub async fn is_deleted(&self, conversation: ConversationId) -> anyhow::Result<bool> {
+        match self.0.label(conversation, Instant::now() + CALL_TIMEOUT, None).await {
+            Ok(label) => Ok(label.is_some_and(|it| it.is_deleted)),
+            Err(unanswered) => bail!(error_of(unanswered.into()).message),
+        }
     }
 
     async fn call(&self, key: Key, call: Call) -> anyhow::Result<Answer> {

@@ -135,7 +135,8 @@ impl Attempt {
 
     /// Erases the user from one conversation. Returns the settings that the user set there, which are erased later.
     async fn erase_from(&self, involvement: Involvement) -> anyhow::Result<Vec<OwnSetting>> {
-        let (Involvement { conversation, has_events, joined_seq, blocks }, user) = (involvement, self.user);
+        let (Involvement { conversation, has_events, joined_seq, blocks, banned_at_ms: _ }, user) =
+            (involvement, self.user);
         let key = Key::Conversation(conversation);
         let (mut next, mut stretches, mut settings) = (has_events.then_some(Seq::ZERO), Vec::new(), Vec::new());
         while let Some(after) = next {

@@ -240,6 +240,10 @@ impl Export<'_> {
         let slots: Vec<_> = calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
             for involvement in calls.involvements(slot, user).await? {
+                if let Some(at_ms) = involvement.banned_at_ms {
+                    self.line("ban", || json!({ "conversation_id": involvement.conversation, "created_at_ms": at_ms }))
+                        .await?;
+                }
                 let mut next = involvement.has_events.then_some(Seq::ZERO);
                 while let Some(after) = next {
                     let (events, up_to, has_more) = calls.log_page(involvement.conversation, user, after).await?;

@@ -62,7 +62,7 @@ struct JobContext {
     /// How long a command can still arrive after its user was disabled.
     commands_linger: Duration,
     export_ttl: Duration,
-    users_open_direct: bool,
+    conversations: tertulia_runtime::config::ConversationsConfig,
     exports: Semaphore,
     queues: Vec<QueueName>,
     moderation: Screener,
@@ -94,7 +94,7 @@ pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> a
         auditor: sessions.routes.auditor(supervisor),
         redis,
         bucket: sessions.shared.attachments.clone(),
-        users_open_direct: config.conversations.users_open_direct,
+        conversations: config.conversations,
         // The extra 2 s cover REST's one-second cache of profiles, and a margin.
         commands_linger: Duration::from_millis(config.router.hold_ms) + Duration::from_secs(2),
         export_ttl: Duration::from_millis(config.attachments.export_ttl_ms),

@@ -1,14 +1,20 @@
 //! Bans from a group, for its admins and for the app's back end.
 
-use tertulia_wire::client::{Ack, BanPage, Command, MembersChange, MembersQuery};
+use tertulia_runtime::config::Resource;
+use tertulia_wire::{
+    client::{Ack, BanPage, Command, MembersChange, MembersQuery},
+    cluster::{APP_OWNERSHIP, Answer},
+};
 
 use super::{
     Json, Problem,
     bodies::MemberIds,
     caller::{AsApp, AsUser},
+    cluster::data_of,
     extract::{Body, Path, Query},
-    params::{ActingOnceParams, ActingParams, ConversationPath, MemberPath, MembersParams, OnceParams},
+    params::{ActingOnceParams, BanParams, ConversationPath, MemberPath, MembersParams, OnceParams},
 };
+use crate::commands::{Ordered, Planned, plan};
 
 fn list(path: &ConversationPath, MembersParams { after, limit }: MembersParams) -> Command {
     Command::Bans(MembersQuery { conversation_id: path.conversation_id, after, limit })
@@ -73,15 +79,28 @@ pub async fn list_bans_as_app(
 ///
 /// Removes those who are members. Until the ban is lifted they can neither join nor be added, not even by the back end.
 #[utoipa::path(post, path = "/v1/app/conversations/{conversation_id}/bans", tag = "App: conversations",
-    params(ConversationPath, ActingParams), request_body = MemberIds,
+    params(ConversationPath, BanParams), request_body = MemberIds,
     responses((status = 200, description = "The event", body = Ack)))]
 pub async fn ban_users_as_app(
     app: AsApp,
     Path(path): Path<ConversationPath>,
-    Query(acting): Query<ActingParams>,
+    Query(BanParams { as_user, locked }): Query<BanParams>,
     Body(body): Body<MemberIds>,
 ) -> Result<Json<Ack>, Problem> {
-    app.command(acting.as_user, Command::Ban(body.change(path.conversation_id))).await.map(Json)
+    let command = Command::Ban(body.change(path.conversation_id));
+    if !locked {
+        return app.command(as_user, command).await.map(Json);
+    }
+    app.allow(Resource::Ownership, &[("locked", true)])?;
+    let (kind, unreadable) = (command.type_name(), app.unreadable_in_ack(&command));
+    let Planned::Ordered(Ordered::Event { mut append, body }) = plan(&app.caller(as_user), None, command)? else {
+        return Err(Problem::internal());
+    };
+    append.terms.change(|terms| (terms.locks_ban, terms.level) = (true, APP_OWNERSHIP));
+    let outcome = app.ask().steps().append(append.clone()).await.map(Answer::Append).into();
+    let mut ack: Ack = data_of(kind, Ordered::Event { append, body }.reply(outcome))?;
+    unreadable.remove_from(&mut ack.message);
+    Ok(Json(ack))
 }
 
 /// Lift a ban

@@ -1,6 +1,8 @@
 //! Authenticates the caller: a user by token, the app's back end by API key, or staff by their token. This runs first,
 //! so an unauthenticated request always gets 401.
 
+use std::{net::IpAddr, sync::Arc};
+
 use axum::{
     extract::{FromRequestParts, MatchedPath},
     http::{HeaderMap, header, request::Parts},
@@ -15,7 +17,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     audit::Actor,
-    client::{Command, ErrorCode, ErrorReply, Relayed, ReplyData, SettingsChange},
+    client::{Command, ErrorCode, ErrorReply, Relayed, Reply, ReplyData},
     cluster::{Authority, RelayOrigin},
 };
 
@@ -23,7 +25,7 @@ use super::{
     AllowanceCell, Api, Problem,
     admission::{Account, Admitted, PermitCell},
     audit::PendingAudit,
-    cluster::ClusterAccess,
+    cluster::{ClusterAccess, data_of},
     desk, scopes,
 };
 use crate::{
@@ -50,9 +52,7 @@ pub struct AsUser {
 /// The app's back end, or one of the desk's staff on a route that their role may call.
 pub struct AsApp {
     staff: Option<StaffRole>,
-    reads_messages: bool,
-    writes_app_data: bool,
-    writes_encryption: bool,
+    key: Option<(Arc<ApiKey>, IpAddr)>,
     pending_audit: PendingAudit,
     api: Api,
     trace: Option<Trace>,
@@ -92,33 +92,11 @@ impl AsApp {
         self.api.ask(self.trace, self.left.as_ref())
     }
 
-    /// Whether the caller is an API key with the scope `messages:read`.
-    pub const fn reads_messages(&self) -> bool {
-        self.reads_messages
-    }
-
-    /// For fields that need the scope `app-data:write`, beside that of their route.
-    pub fn require_app_data(&self) -> Result<(), Problem> {
-        if self.writes_app_data {
-            return Ok(());
-        }
-        let detail = "`app_data`, `title`, `locked`, `hidden_until_message` and a direct conversation's `picture_url` \
-                      need an API key with the scope `app-data:write`";
-        Err(Problem::new(ErrorCode::Forbidden, detail))
-    }
-
-    /// The settings of encryption need the scope `encryption:write`, beside that of their route. For `encrypted`,
-    /// `app-data:write` is enough.
-    pub fn allow_encryption_settings(&self, change: &SettingsChange) -> Result<(), Problem> {
-        let needs_scope = change.encryption.is_some()
-            || change.encryption_on.is_some()
-            || change.encrypted == Some(true) && !self.writes_app_data;
-        if needs_scope && !self.writes_encryption {
-            let detail =
-                "`encryption`, `encryption_on` and `encrypted` need an API key with the scope `encryption:write`";
-            return Err(Problem::new(ErrorCode::Forbidden, detail));
-        }
-        Ok(())
+    /// Whether the caller is an API key with this scope.
+    pub fn has(&self, resource: Resource, access: Access) -> bool {
+        self.key
+            .as_ref()
+            .is_some_and(|(key, address)| key.permits(Scope { resource, access }, *address, unix_ms()).is_ok())
     }
 
     /// The caller's role at the desk. `None` for an API key.
@@ -128,18 +106,22 @@ impl AsApp {
 
     /// Runs a command with the app's rights, as a user or as the app itself.
     pub async fn command<T: ReplyData>(&self, sender: Option<UserId>, command: Command) -> Result<T, Problem> {
-        if scopes::writes_app_data(&command) {
-            self.require_app_data()?;
+        self.allow_command(&command)?;
+        let (kind, unreadable) = (command.type_name(), self.unreadable_in_ack(&command));
+        let mut reply = self.ask().execute(&self.caller(sender), command).await;
+        if let Reply::Ack(ack) = &mut reply {
+            unreadable.remove_from(&mut ack.message);
         }
-        if let Some(change) = scopes::settings_of(&command) {
-            self.allow_encryption_settings(change)?;
-        }
+        data_of(kind, reply)
+    }
+
+    /// Acts with the app's rights, as a user or as the app itself.
+    pub fn caller(&self, sender: Option<UserId>) -> Caller {
         if let Some(user) = sender {
             self.pending_audit.on_behalf_of(user);
         }
         let origin = RelayOrigin { at_ms: unix_ms(), sign_in: None };
-        let caller = Caller { user: sender.unwrap_or(APP), session: None, authority: Authority::App, origin };
-        self.ask().command(&caller, command).await
+        Caller { user: sender.unwrap_or(APP), session: None, authority: Authority::App, origin }
     }
 
     /// Gives the audit log a conversation that the path does not name.
@@ -196,16 +178,8 @@ impl AsApp {
         let admitted = api.admission.admit()?;
         let shown = bearer(&parts.headers)?;
         let key = api.keys.find(shown);
-        let from = key.as_ref().zip(parts.extensions.get::<ClientAddress>());
-        let [reads_messages, writes_app_data, writes_encryption] = [
-            (Resource::Messages, Access::Read),
-            (Resource::AppData, Access::Write),
-            (Resource::Encryption, Access::Write),
-        ]
-        .map(|(resource, access)| Scope { resource, access })
-        .map(|scope| from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok()));
-        let (pending_audit, account, staff) = if let Some(key) = key {
-            (authorise(&key, parts).await?, Account::ApiKey(key.hash()), None)
+        let (pending_audit, account, staff) = if let Some(key) = &key {
+            (authorise(key, parts).await?, Account::ApiKey(key.hash()), None)
         } else if let Some(staff) = api.desk.verify(shown, unix_ms()).transpose()? {
             let account = Account::Staff(Sha256::digest(&staff.id).into());
             (desk::authorise(&staff, parts).await?, account, Some(staff.role))
@@ -217,9 +191,7 @@ impl AsApp {
             (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<AllowanceCell>().cloned());
         Ok(Self {
             staff,
-            reads_messages,
-            writes_app_data,
-            writes_encryption,
+            key: key.zip(parts.extensions.get::<ClientAddress>().map(|it| it.0)),
             pending_audit,
             api: api.clone(),
             trace,
@@ -231,15 +203,14 @@ impl AsApp {
 /// Verifies a user's token. If its key is being fetched, the request waits, and releases its admission permit
 /// meanwhile.
 async fn identify(api: &Api, headers: &HeaderMap) -> Result<(Admitted, Identity), Problem> {
-    let verifier = &api.shared.verifier;
     let mut admitted = api.admission.admit()?;
     let token = bearer(headers)?;
-    let mut verified = verifier.verify(token, unix_ms());
+    let mut verified = api.shared.identify(token, unix_ms());
     if verified == Err(TokenError::KeyPending) {
         drop(admitted);
-        verifier.wait_for_key(token).await;
+        api.shared.verifier.wait_for_key(token).await;
         admitted = api.admission.admit()?;
-        verified = verifier.verify(token, unix_ms());
+        verified = api.shared.identify(token, unix_ms());
     }
     Ok((admitted, verified.map_err(ErrorReply::from)?))
 }

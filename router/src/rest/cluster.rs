@@ -5,13 +5,14 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::{FutureExt as _, future::BoxFuture};
 use tertulia_cluster_client::{Key, Routes, Unanswered, read_answer};
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{DeviceId, SessionId, UserId};
 use tertulia_wire::{
     Trace,
     client::{Command, ErrorCode, Reply, ReplyData},
     cluster::{
         Attach, DeviceChange, DeviceRecord, DeviceWork, InboxPosition, InboxRead, InboxRows, NotificationSettings,
-        ProfileRecord, SetNotifications, SetProfile,
+        ProfileRecord, SessionDetails, SetNotifications, SetProfile,
         call::{self, Request},
     },
 };
@@ -20,8 +21,8 @@ use tokio::time::Instant;
 use super::{AllowanceCell, Problem};
 use crate::{
     attachments::Attachments,
-    auth::Identity,
-    commands::{self, Caller, Checks, Outcome, Routed, Work},
+    auth::{Identity, TeamClaim},
+    commands::{self, Caller, Checks, Failure, Outcome, Routed, Steps, Work},
     limits::{Allowance, LimitKey, Limits},
     moderation::Screen,
 };
@@ -56,18 +57,11 @@ impl ReplyData for Done {
 
 impl ClusterAccess<'_> {
     pub async fn command<T: ReplyData>(&self, caller: &Caller, command: Command) -> Result<T, Problem> {
-        let what = command.type_name();
-        match self.execute(caller, command).await {
-            Reply::Error(error) => Err(error.into()),
-            reply => T::of(reply).ok_or_else(|| {
-                tracing::error!(what, "unexpected reply type for a command");
-                Problem::internal()
-            }),
-        }
+        data_of(command.type_name(), self.execute(caller, command).await)
     }
 
     /// Boxed, like the other deep calls that many handlers await: the compiler would prove each `Send` for every handler.
-    fn execute<'a>(&'a self, caller: &'a Caller, command: Command) -> BoxFuture<'a, Reply> {
+    pub(super) fn execute<'a>(&'a self, caller: &'a Caller, command: Command) -> BoxFuture<'a, Reply> {
         Box::pin(async move {
             let checks = Checks { receipts: self.attachments.map(Attachments::receipts), screen: self.screen };
             let (reply, left) =
@@ -83,6 +77,10 @@ impl ClusterAccess<'_> {
             self.record_allowance(left);
             outcome
         })
+    }
+
+    pub fn steps(&self) -> Steps<'_> {
+        Steps { routes: self.routes, deadline: self.deadline, trace: self.trace }
     }
 
     /// Applies a rate limit to an action that the router performs itself.
@@ -142,15 +140,31 @@ impl ClusterAccess<'_> {
     pub async fn profile_for_sign_in(&self, identity: &Identity) -> Result<ProfileRecord, Problem> {
         match self.profile(identity.user).await? {
             Some(profile) if profile.disabled || profile.has_signed_out(&identity.sign_in) => Ok(profile),
+            Some(profile) if identity.team != TeamClaim::NotNeeded && profile.team().is_none() => {
+                self.sign_in(identity).await
+            }
             Some(profile) if profile.name.is_some() || identity.name.is_none() => Ok(profile),
             _ => self.sign_in(identity).await,
         }
     }
 
-    /// Attaches and detaches a session, so that the cluster learns the user and the token's name.
+    /// Attaches and detaches a session, so that the cluster learns the user and the token's name and team.
     async fn sign_in(&self, identity: &Identity) -> Result<ProfileRecord, Problem> {
         let (user, session) = (identity.user, SessionId::from_u128(rand::random()));
-        let attach = Attach { user, session, name: identity.name.clone(), details: None };
+        if let Some(refusal) = identity.team.look_up_refusal(self.routes, user, self.deadline, self.trace).await? {
+            return Err(refusal.into());
+        }
+        let details = identity.team.named().map(|team| {
+            let (platform, version) = ("rest".to_owned(), "1".to_owned());
+            Box::new(SessionDetails {
+                sign_in: identity.sign_in,
+                platform,
+                version,
+                since_ms: unix_ms(),
+                team: Some(team),
+            })
+        });
+        let attach = Attach { user, session, name: identity.name.clone(), details };
         let attached = self.call(Key::User(user), attach).await?;
         // If the detach is lost, the mailbox drops the session when this router disconnects.
         let _ = self.call(Key::User(user), call::Detach { user, session }).await;
@@ -174,6 +188,23 @@ impl ClusterAccess<'_> {
 
     pub(super) async fn call<R: Request>(&self, key: Key, request: R) -> Result<R::Answer, Problem> {
         Ok(self.routes.ask(key, request, self.deadline, self.trace).await?)
+    }
+}
+
+/// The data of the reply to a command of the type `what`.
+pub(super) fn data_of<T: ReplyData>(what: &str, reply: Reply) -> Result<T, Problem> {
+    match reply {
+        Reply::Error(error) => Err(error.into()),
+        reply => T::of(reply).ok_or_else(|| {
+            tracing::error!(what, "unexpected reply type for a command");
+            Problem::internal()
+        }),
+    }
+}
+
+impl From<Failure> for Problem {
+    fn from(failure: Failure) -> Self {
+        commands::error_of(failure).into()
     }
 }
 

@@ -38,12 +38,8 @@ impl ClusterAccess<'_> {
 
     /// Those of `others` who are to be treated as if they had no devices.
     pub async fn strangers(&self, user: UserId, others: &[UserId], approach: Approach) -> Result<Vec<UserId>, Problem> {
-        if !self.screen.is_some_and(|it| it.hides_strangers()) {
-            return Ok(Vec::new());
-        }
-        let read = StrangersRead { user, others: others.to_vec(), approach };
-        let found = commands::strangers(self.routes, read, self.deadline, self.trace).await;
-        found.map_err(|failure| commands::error_of(failure).into())
+        let config = self.screen.map(|it| it.moderation.conversations()).unwrap_or_default();
+        Ok(self.steps().strangers(config, StrangersRead { user, others: others.to_vec(), approach }).await?)
     }
 
     /// Reads key data of one user.

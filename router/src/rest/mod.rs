@@ -18,6 +18,7 @@ mod cursor;
 mod desk;
 mod document;
 mod extract;
+mod field_scopes;
 mod json;
 mod keys;
 mod limits;

@@ -100,7 +100,23 @@ pub struct MembersParams {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
+pub struct BanParams {
+    pub as_user: Option<UserId>,
+    #[serde(default)]
+    pub locked: bool,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Path)]
+pub struct TeamPath {
+    #[param(schema_with = schemas::team)]
+    pub team: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct UserDirectoryParams {
+    pub team: Option<String>,
     pub cursor: Option<String>,
     pub limit: Option<u32>,
 }
@@ -108,6 +124,7 @@ pub struct UserDirectoryParams {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ConversationDirectoryParams {
+    pub team: Option<String>,
     pub r#type: Option<String>,
     pub cursor: Option<String>,
     pub limit: Option<u32>,
@@ -205,11 +222,15 @@ described! {
         optional("limit", schemas::sync_limit()),
         optional("cursor", cursor::schema()).description(Some("`next_cursor` from the previous page."));
     MembersParams: after(), optional("limit", schemas::members_limit());
-    UserDirectoryParams: optional("cursor", schemas::directory_cursor()), optional("limit", schemas::members_limit());
+    UserDirectoryParams:
+        optional("cursor", schemas::directory_cursor()),
+        optional("limit", schemas::members_limit()),
+        optional("team", schemas::team()).description(Some("Returns only this team's users."));
     ConversationDirectoryParams:
         optional("type", schemas::conversation_type()).description(Some("Returns only conversations of this type.")),
         optional("cursor", schemas::directory_cursor()),
-        optional("limit", schemas::members_limit());
+        optional("limit", schemas::members_limit()),
+        optional("team", schemas::team()).description(Some("Returns only this team's conversations."));
     ReactionsParams:
         optional("emoji", schemas::emoji()).description(Some("Returns only users who reacted with this.")),
         after(),
@@ -242,6 +263,10 @@ described! {
         optional("seen_seq", schemas::seq())
             .description(Some("The last event that the user has seen. Later messages stay unread."));
     ActingParams: acting();
+    BanParams:
+        acting(),
+        optional("locked", <bool as utoipa::PartialSchema>::schema())
+            .description(Some("Only the back end can lift these bans. Needs the scope `ownership:write`."));
     ActingOnceParams: acting(), once();
 }
 

@@ -264,6 +264,10 @@ pub fn conversation_type() -> ObjectBuilder {
     ObjectBuilder::new().schema_type(Type::String).min_length(Some(1)).max_length(Some(limits::CONVERSATION_TYPE_BYTES))
 }
 
+pub fn team() -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String).min_length(Some(1)).max_length(Some(limits::TEAM_BYTES))
+}
+
 pub fn members_limit() -> ObjectBuilder {
     page_limit(limits::MEMBERS_PAGE_MAX, limits::MEMBERS_PAGE_DEFAULT)
 }

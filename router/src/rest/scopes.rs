@@ -3,8 +3,6 @@
 //! A route without a scope refuses every key, and fails a test of the document.
 
 use tertulia_runtime::config::{Access, Resource, Scope};
-use tertulia_shard_map::ConversationId;
-use tertulia_wire::client::{Command, SettingsChange};
 
 /// `route` is a template, as `/v1/app/users/{user_id}`.
 pub fn required(route: &str, access: Access) -> Option<Scope> {
@@ -24,6 +22,7 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
         ["conversations", _, "signals" | "streams", ..] => Resource::Messages,
         ["conversations", _, "bans", ..] => Resource::Bans,
         ["directory", _] => Resource::Directory,
+        ["teams", _] => Resource::Teams,
         ["feed"] => Resource::Feed,
         ["direct", _, _] => Resource::Conversations,
         ["audit"] => Resource::Audit,
@@ -31,30 +30,4 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
         _ => return None,
     };
     Some(Scope { resource, access })
-}
-
-/// Whether a command has fields that need `app-data:write`, beside the scope of its route.
-pub fn writes_app_data(command: &Command) -> bool {
-    match command {
-        Command::Send(it) => it.app_data.is_some(),
-        Command::Edit(it) => it.app_data.is_some(),
-        Command::Create(it) => it.settings.as_ref().is_some_and(SettingsChange::has_app_data),
-        Command::Update(it) => {
-            it.change.settings.as_ref().is_some_and(|change| sets_app_data(it.conversation_id, change))
-        }
-        _ => false,
-    }
-}
-
-pub fn sets_app_data(conversation: ConversationId, change: &SettingsChange) -> bool {
-    change.has_app_data() || conversation.is_direct() && change.picture_url.is_some()
-}
-
-/// The settings that a command gives or changes.
-pub fn settings_of(command: &Command) -> Option<&SettingsChange> {
-    match command {
-        Command::Create(it) => it.settings.as_ref(),
-        Command::Update(it) => it.change.settings.as_ref(),
-        _ => None,
-    }
 }

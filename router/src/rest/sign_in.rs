@@ -13,13 +13,16 @@ use parking_lot::Mutex;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    SignIn, SignOuts,
+    SignOuts,
     client::{ErrorCode, ErrorReply},
     cluster::ProfileRecord,
 };
 
 use super::{Problem, cluster::ClusterAccess};
-use crate::{auth::Identity, moderation::Restraints};
+use crate::{
+    auth::{Identity, TeamClaim},
+    moderation::Restraints,
+};
 
 /// How long an answer is used, counted from the request. Disabling or signing out can take this long to have an effect.
 const CACHE_TTL: Duration = Duration::from_secs(1);
@@ -30,6 +33,7 @@ const CACHE_ENTRIES_MAX: usize = 16 * 1024;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Access {
     disabled: bool,
+    team: Option<Arc<str>>,
     sign_outs: Option<Arc<SignOuts>>,
     restraints: Restraints,
 }
@@ -38,18 +42,23 @@ impl Access {
     fn of(profile: &ProfileRecord) -> Self {
         let sign_outs = profile.fields.get().map(|fields| &fields.sign_outs).filter(|it| !it.is_empty());
         let restraints = Restraints::of(profile, unix_ms());
-        Self { disabled: profile.disabled, sign_outs: sign_outs.cloned().map(Arc::new), restraints }
+        Self {
+            disabled: profile.disabled,
+            team: profile.team().map(Arc::from),
+            sign_outs: sign_outs.cloned().map(Arc::new),
+            restraints,
+        }
     }
 
-    fn admit(self, sign_in: &SignIn) -> Result<Restraints, Problem> {
+    fn admit(self, identity: &Identity) -> Result<Restraints, Problem> {
         if self.disabled {
             return Err(Problem::new(ErrorCode::Forbidden, "this user is disabled"));
         }
-        if self.sign_outs.as_ref().is_some_and(|it| it.refuses(sign_in)) {
+        if self.sign_outs.as_ref().is_some_and(|it| it.refuses(&identity.sign_in)) {
             return Err(ErrorReply::signed_out().into());
         }
-        match self.restraints.ban() {
-            Some(ban) => Err(ban.into()),
+        match identity.team.refusal(self.team.as_deref()).or_else(|| self.restraints.ban()) {
+            Some(refusal) => Err(refusal.into()),
             None => Ok(self.restraints),
         }
     }
@@ -64,7 +73,9 @@ pub struct SignIns {
 impl SignIns {
     pub async fn check(&self, ask: &ClusterAccess<'_>, identity: &Identity) -> Result<Restraints, Problem> {
         let now = Instant::now();
-        let access = match self.recall(identity.user, now) {
+        // A token must give an account its team before it is used.
+        let is_enough = |it: &Access| it.team.is_some() || identity.team == TeamClaim::NotNeeded;
+        let access = match self.recall(identity.user, now).filter(is_enough) {
             Some(access) => access,
             None => {
                 let access = Access::of(&ask.profile_for_sign_in(identity).await?);
@@ -72,7 +83,7 @@ impl SignIns {
                 access
             }
         };
-        access.admit(&identity.sign_in)
+        access.admit(identity)
     }
 
     /// Drops the cached result for a user whom this router has just changed.

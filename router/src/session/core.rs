@@ -45,7 +45,7 @@ use super::{
 };
 use crate::{
     attachments::Attachments,
-    auth::{Identity, Verifier},
+    auth::{Identity, TeamClaim, TokenError, Verifier},
     commands::{Caller, ReplyContext, Routed, Work, overloaded},
     device_owners::DeviceOwners,
     limits::Limits,
@@ -91,6 +91,15 @@ pub struct Shared {
     pub meter: Meter,
     pub delay_policy: DelayPolicy,
     pub traces: Traces,
+}
+
+impl Shared {
+    /// Verifies a user's token. Its name is ignored if a word list has it.
+    pub fn identify(&self, token: &str, now_ms: i64) -> Result<Identity, TokenError> {
+        let mut identity = self.verifier.verify(token, now_ms)?;
+        identity.name.take_if(|name| self.moderation.lists_word_of(name));
+        Ok(identity)
+    }
 }
 
 /// The session's running and queued calls that store delivered and read watermarks.
@@ -155,6 +164,7 @@ pub enum Job {
     Attach {
         user: UserId,
         name: Option<String>,
+        team: TeamClaim,
         details: Box<SessionDetails>,
     },
     /// Attaches again with the claims of a new token.
@@ -439,6 +449,7 @@ impl Core {
         if let Some(attachments) = &self.shared.attachments {
             attachments.receipts().add_to_reply(&mut reply);
         }
+        self.shared.moderation.pictures().hide_in_reply(&mut reply);
         let is_delayable = matches!(reply, Reply::Marked(_)) || matches!(reply, Reply::Ok) && kind == "dm:typing";
         effects.push(if is_delayable { Effect::DelayableReply { id, reply } } else { Effect::Reply { id, reply } });
     }

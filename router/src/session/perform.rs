@@ -87,6 +87,8 @@ fn name(job: &Job) -> &'static str {
         Job::Unwatch(_) => "presence:unsubscribe",
         Job::Hold(Work::Profiles(_) | Work::KnownProfiles { .. }) => "profile:get",
         Job::Hold(Work::Screened(screened)) => screened.append.action.command(),
+        Job::Hold(Work::ScreenedProfile(_)) => CallKind::SetProfile.as_str(),
+        Job::Hold(Work::WithPeople(append)) => append.action.command(),
         Job::Hold(Work::IdleDelivery(_)) => "dm:delivered",
         Job::Hold(Work::Barred(_)) => CallKind::Live.as_str(),
         Job::Hold(Work::List { work, .. }) => work.command(),
@@ -108,7 +110,12 @@ async fn held(
     trace: Option<Trace>,
 ) -> Outcome {
     match job {
-        Job::Attach { user, name, details } => {
+        Job::Attach { user, name, team, details } => {
+            match team.look_up_refusal(&routes, user, deadline, trace).await {
+                Ok(None) => {}
+                Ok(Some(refusal)) => return Outcome::Failed(Failure::Stopped(Box::new(refusal))),
+                Err(unanswered) => return Outcome::Failed(unanswered.into()),
+            }
             push_queue.describe(*details);
             attach(&routes, &push_queue, user, name, deadline, trace).await
         }

@@ -16,6 +16,7 @@ use crate::{
     attachments::Receipts,
     commands::{presence_state, profile},
     metrics::PUSHES_UNREADABLE,
+    moderation::Pictures,
 };
 
 /// An item that is decoded and encoded when first needed.
@@ -23,6 +24,7 @@ pub(super) struct LazyPush<'a> {
     pub item: &'a PushItem,
     pub trace: Option<Trace>,
     receipts: Option<&'a Receipts>,
+    pictures: &'a Pictures,
     push: Option<Push>,
     json: Option<Bytes>,
     message_pack: Option<Bytes>,
@@ -33,11 +35,17 @@ pub(super) struct LazyPush<'a> {
 }
 
 impl<'a> LazyPush<'a> {
-    pub fn new(item: &'a PushItem, trace: Option<Trace>, receipts: Option<&'a Receipts>) -> Self {
+    pub fn new(
+        item: &'a PushItem,
+        trace: Option<Trace>,
+        receipts: Option<&'a Receipts>,
+        pictures: &'a Pictures,
+    ) -> Self {
         Self {
             item,
             trace,
             receipts,
+            pictures,
             push: None,
             json: None,
             message_pack: None,
@@ -56,6 +64,7 @@ impl<'a> LazyPush<'a> {
     pub fn take(&mut self, format: Format) -> Bytes {
         self.kept(format).take().unwrap_or_else(|| {
             let push = self.push.get_or_insert_with(|| push_of(self.item, self.receipts));
+            self.pictures.hide_in_push(push);
             let (envelope, missing) = with_missing_texts(|| encoded_push(format, push));
             if !self.accepts_stand_ins {
                 self.missing.extend(missing);

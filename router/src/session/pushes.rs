@@ -31,6 +31,7 @@ use super::{
 use crate::{
     attachments::Receipts,
     metrics::{EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED},
+    moderation::Pictures,
 };
 
 /// The router's end of every connection to a node.
@@ -42,6 +43,7 @@ pub struct RouterInbox {
     ephemeral_dropped: metrics::Counter,
     traces: Traces,
     receipts: Option<Receipts>,
+    pictures: Pictures,
     deferred: mpsc::Sender<DeferredPush>,
     crowds: mpsc::Sender<Arrival>,
 }
@@ -53,6 +55,7 @@ impl RouterInbox {
         offers: Offers,
         traces: Traces,
         receipts: Option<Receipts>,
+        pictures: Pictures,
     ) -> (Self, DeferredPushes, CrowdPushes) {
         let ((deferred, deferred_task), (crowds, crowds_task)) = (DeferredPushes::new(), CrowdPushes::new());
         let inbox = Self {
@@ -63,6 +66,7 @@ impl RouterInbox {
             ephemeral_dropped: metrics::counter!(EPHEMERAL_DROPPED, "what" => "push"),
             traces,
             receipts,
+            pictures,
             deferred,
             crowds,
         };
@@ -85,7 +89,7 @@ impl RouterInbox {
     }
 
     pub(super) fn lazy<'a>(&'a self, item: &'a PushItem, trace: Option<Trace>) -> LazyPush<'a> {
-        LazyPush::new(item, trace, self.receipts.as_ref())
+        LazyPush::new(item, trace, self.receipts.as_ref(), &self.pictures)
     }
 
     /// A session that is not found has just ended, which the node will learn.

@@ -142,8 +142,7 @@ fn expires_in(message: &EventRecord) -> Option<Duration> {
 
 /// Whether a picture's URL uses HTTPS and an allowed host, so that devices may fetch it.
 fn is_shown(picture: &str, hosts: &[Domain]) -> bool {
-    let url = Url::parse(picture).ok().filter(|url| url.scheme() == "https");
-    url.is_some_and(|url| url.host_str().is_some_and(|host| hosts.iter().any(|it| it.contains(host))))
+    Url::parse(picture).is_ok_and(|url| url.scheme() == "https") && hosts.iter().any(|it| it.serves(picture))
 }
 
 #[cfg(test)]

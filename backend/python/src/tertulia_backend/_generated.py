@@ -22,6 +22,10 @@ class AppUser(_AppUser, total=False):
     """The account that this one was merged into."""
     former_ids: list[str]
     """The accounts that were merged into this one."""
+    app_data: dict[str, Any]
+    team: str
+    teamless: bool
+    """Whether the account is declared to belong to no team."""
 
 
 class _AttachmentLink(TypedDict):
@@ -63,13 +67,18 @@ class AuditList(_AuditList, total=False):
     """Absent at the beginning of the log. With a filter, a page before that can be short or empty."""
 
 
-class Ban(TypedDict):
-    """A user who can neither join a group nor be added to it."""
-
+class _Ban(TypedDict):
     user_id: str
     created_by: str
     """An id of 26 zeros means the app."""
     created_at_ms: int
+
+
+class Ban(_Ban, total=False):
+    """A user who can neither join a group nor be added to it."""
+
+    locked: bool
+    """Whether only the back end can lift it."""
 
 
 class Continuation(TypedDict):
@@ -139,6 +148,7 @@ class ConversationSummary(_ConversationSummary, total=False):
     """The conversation's `type` setting: the app's category for it, such as `match` or `order`."""
     key: str
     """The app's key that distinguishes this direct conversation from others between the same two users."""
+    team: str
 
 
 DevicePlatform: TypeAlias = Literal["ios", "android", "web"]
@@ -312,6 +322,10 @@ class Profile(_Profile, total=False):
     """The account that this one was merged into. This user's messages count as that one's."""
     former_ids: list[str]
     """The accounts that were merged into this one. Only in the user's own profile."""
+    app_data: dict[str, Any]
+    """Data that only the app's back end can write, such as a badge. Everybody can read it."""
+    team: str
+    """The user's team. Only in the user's own profile."""
 
 
 PushProvider: TypeAlias = Literal["fcm", "apns", "expo", "webhook", "webpush"]
@@ -490,7 +504,7 @@ class _ConversationSettings(TypedDict):
     who_mentions_all: RoleName
     """The lowest role that may use `mentions_all`."""
     open: bool
-    """Whether anybody who knows the group's id may join, including removed members."""
+    """Whether every user may join, or with teams everybody in the group's team, including removed members. A group's id is no secret."""
     custom: dict[str, Any]
     """The app's own data."""
     disappear_after_s: int
@@ -529,13 +543,17 @@ class ConversationSettings(_ConversationSettings, total=False):
     locked: bool
     """Whether users can change no setting and no name. They can still pin. Only the back end sets it."""
     hidden_until_message: bool
-    """Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it."""
+    """Whether lists leave the conversation out while it has no message. Only the back end sets it."""
     encrypted: bool
     """Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group."""
     encryption: EncryptionPolicy
     """The policy for end-to-end encryption, in place of the cluster's. `required` also sets `encrypted`. Only the back end sets it."""
     encryption_on: bool
     """Whether the members' devices are asked to encrypt. The server still takes plain text. Only the back end turns it off."""
+    app_owned: bool
+    """Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off."""
+    team: str
+    """The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once."""
 
 
 class _Device(TypedDict):
@@ -755,6 +773,8 @@ class Event(_Event, total=False):
     """For each attachment, what a player needs to know about it, or null. Not with `ciphertext`."""
     link: Link
     """A card for a link. The server never fetches the page. Not with `ciphertext`."""
+    locked: bool
+    """Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it."""
     edited_at_ms: int
     """In `history`: when the message was last edited. It has its newest content."""
     deleted_at_ms: int

@@ -166,6 +166,12 @@ pub struct Profile {
     /// The accounts that were merged into this one, whose messages the user may edit and delete. Only in the user's own profile.
     #[uniffi(default = [])]
     pub former_ids: Vec<String>,
+    /// A JSON object that only the app's back end writes, as text.
+    #[uniffi(default = None)]
+    pub app_data: Option<String>,
+    /// Only in the user's own profile.
+    #[uniffi(default = None)]
+    pub team: Option<String>,
 }
 
 impl From<tertulia_client::Profile> for Profile {
@@ -179,11 +185,13 @@ impl From<tertulia_client::Profile> for Profile {
             custom,
             merged_into,
             former_ids,
+            app_data,
+            team,
         } = it;
-        let custom = custom.map(|custom| custom.as_json().to_owned());
+        let [custom, app_data] = [custom, app_data].map(|data| data.map(|it| it.as_json().to_owned()));
         let (merged_into, former_ids) =
             (merged_into.map(|id| id.text()), former_ids.iter().map(|id| id.text()).collect());
-        Self { name, avatar_url, shares_presence, who_adds_me, custom, merged_into, former_ids }
+        Self { name, avatar_url, shares_presence, who_adds_me, custom, merged_into, former_ids, app_data, team }
     }
 }
 

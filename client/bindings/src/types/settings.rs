@@ -82,6 +82,12 @@ pub struct ConversationSettings {
     /// Somebody has turned encryption on for all members.
     #[uniffi(default = false)]
     pub encryption_on: bool,
+    /// The group belongs to the app, and nobody becomes its owner.
+    #[uniffi(default = false)]
+    pub app_owned: bool,
+    /// Empty if it has none.
+    #[uniffi(default = "")]
+    pub team: String,
 }
 
 /// A message pinned for all members.
@@ -132,6 +138,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             encrypted,
             encryption,
             encryption_on,
+            app_owned,
+            team,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -170,6 +178,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             encrypted,
             encryption: encryption.as_str().to_owned(),
             encryption_on,
+            app_owned,
+            team,
         }
     }
 }
@@ -245,6 +255,8 @@ impl ConversationChange {
             history: self.history_all.map(|all| if all { HistoryAccess::All } else { HistoryAccess::Joined }),
             encrypted: self.encrypted,
             encryption_on: self.encryption_on,
+            app_owned: None,
+            team: None,
             // Only the back end sets these.
             r#type: None,
             closed: None,

@@ -26,6 +26,7 @@ pub fn welcome(user: UserId, rev: u64) -> Reply {
         #[cfg(feature = "v0_5")]
         encryption: None,
         users_open_direct: None,
+        locked_profile_fields: Vec::new(),
         users_create_groups: None,
         slots: Some(SlotCount::DEFAULT),
         limits,

@@ -123,8 +123,8 @@ impl Client {
     pub fn edit(&self, id: MessageId, text: &str) -> Result<(), ClientError> {
         let (conversation, message_id) = self.sent(id)?;
         let mut content = self.content(id)?;
-        // The server keeps `app_data`, and refuses it from a user.
-        (content.content, content.app_data) = (Some(text.to_owned()), None);
+        // The server keeps `app_data` and `locked`, and refuses them from a user.
+        (content.content, content.app_data, content.locked) = (Some(text.to_owned()), None, false);
         let edit = EditMessage::to(conversation, message_id, SendMessage::default().with_content(content));
         self.enqueue(conversation, Command::Edit(edit)).map(|_| ())
     }

@@ -156,6 +156,7 @@ fn welcome() -> Welcome {
         #[cfg(feature = "v0_5")]
         encryption: None,
         users_open_direct: None,
+        locked_profile_fields: Vec::new(),
         users_create_groups: None,
         slots: None,
         limits,

@@ -19,6 +19,7 @@ export class Features {
     uploads: import("../protocol.js").UploadRules | undefined;
     load(): Promise<void>;
     welcomed(welcome: import("../protocol.js").Welcome): void;
+    upgraded(level: number): void;
     /** Throws unless `hasAppRules`. */
     require(what: string): void;
     #private;

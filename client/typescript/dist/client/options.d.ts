@@ -58,6 +58,8 @@
  * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
  * @property {(event: Event) => Promise<unknown>} [decrypted] resolves once it has tried to decrypt a message
  * @property {(event: Event) => boolean} [lacksKey]
+ * @property {(event: Event) => boolean} [isUnreadable] whether any member cannot read this message of the user's
+ * @property {() => void} [upgraded] the cluster's level has risen
  * @property {(event: Event) => boolean | Promise<unknown>} [awaitsBackup] whether a message lacks its key, and the user has
  *   a backup that this device has not opened. A promise means: not known until it resolves
  * @property {(conversation: Conversation, event: Event) => Promise<object>} [forwarded] the content to forward
@@ -243,6 +245,14 @@ export type EncryptionHook = {
      */
     decrypted?: ((event: Event) => Promise<unknown>) | undefined;
     lacksKey?: ((event: Event) => boolean) | undefined;
+    /**
+     * whether any member cannot read this message of the user's
+     */
+    isUnreadable?: ((event: Event) => boolean) | undefined;
+    /**
+     * the cluster's level has risen
+     */
+    upgraded?: (() => void) | undefined;
     /**
      * whether a message lacks its key, and the user has
      * a backup that this device has not opened. A promise means: not known until it resolves

@@ -28,6 +28,7 @@ export class Uploader {
         custom?: import("../schemas.generated.js").Custom | undefined;
         app_data?: import("../schemas.generated.js").Custom | undefined;
         media?: (import("../schemas.generated.js").Media | null)[] | undefined;
+        locked?: boolean | undefined;
         thread?: string | undefined;
         payload?: import("../protocol.js").Custom;
         temp_id: string;

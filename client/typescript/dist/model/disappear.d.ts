@@ -15,6 +15,13 @@ export function timed(event: Event, { me, readNo, readSeq, nowMs }: {
     readSeq?: number;
     nowMs: number;
 }): Event;
+/**
+ * What stays of a message whose time is over. Its session and index show its sender who could not read it.
+ * @param {Event} event
+ * @param {number} atMs
+ * @returns {Event}
+ */
+export function disappeared(event: Event, atMs: number): Event;
 /** Whether nothing is shown of it any more. The first message of a thread keeps its place. */
 export function hasDisappeared(event: Event): boolean;
 /** Whether it changed the timer of new messages. */

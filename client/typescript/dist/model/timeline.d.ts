@@ -1,16 +1,17 @@
 /**
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing the conversation's items of the outbox
- * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, unreadFromNo?: number | null }} options
- *   `formerIds` are the accounts that were
- *   merged into `me`; `dayOf` gives a number that is the same for times of one day
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, unreadFromNo?: number | null,
+ *   isUnreadable?: (event: Event) => boolean | undefined }} options `formerIds` are the accounts that were merged into `me`;
+ *   `dayOf` gives a number that is the same for times of one day
  * @returns {TimelineItem[]}
  */
-export function timeline(conversation: Conversation, outgoing: Outgoing[], { me, formerIds, dayOf, unreadFromNo }: {
+export function timeline(conversation: Conversation, outgoing: Outgoing[], { me, formerIds, dayOf, unreadFromNo, isUnreadable }: {
     me: string;
     formerIds?: string[];
     dayOf: (ms: number) => number;
     unreadFromNo?: number | null;
+    isUnreadable?: (event: Event) => boolean | undefined;
 }): TimelineItem[];
 /**
  * Some of a conversation's events as items. Of the outbox it has changes to them, and replies in `thread`.

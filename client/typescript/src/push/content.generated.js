@@ -20,4 +20,5 @@ export const CONTENT_SHAPE = {
   app_data: checks.optional(checks.shaped({})),
   media: checks.optional(checks.listOf(checks.nullable(checks.shaped({waveform: checks.optional(checks.isText), thumbnail_of: checks.optional(checks.isCount)})))),
   link: checks.optional(checks.shaped({url: checks.isText, title: checks.isText, description: checks.optional(checks.isText), picture: checks.optional(checks.isCount)})),
+  locked: checks.optional(checks.isFlag),
 };

@@ -58,7 +58,8 @@ impl Config {
         self.check_cache(&check)?;
         self.check_traces(&check)?;
         self.check_log(&check)?;
-        auth::check(&self.auth, &check)
+        auth::check(&self.auth, &check)?;
+        auth::check_trusted_claims(self, &check)
     }
 
     /// Rejects a word that is not a log level. It would be read as a module name, which silences all other logs.

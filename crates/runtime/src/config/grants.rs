@@ -21,6 +21,9 @@ pub enum Resource {
     AppData,
     /// It has no routes, and guards only settings.
     Encryption,
+    /// It has no routes, and guards what users cannot undo: locked messages and bans, the app's groups, profiles' `app_data`.
+    Ownership,
+    Teams,
 }
 
 /// Writing does not include reading.
@@ -58,11 +61,13 @@ impl Scope {
             Directory,
             AppData,
             Encryption,
+            Ownership,
+            Teams,
         ]
         .into_iter()
         .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
         .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
-        .filter(|scope| !matches!((scope.resource, scope.access), (Encryption, Access::Read)))
+        .filter(|scope| !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams, Access::Read)))
     }
 }
 
@@ -81,6 +86,8 @@ impl fmt::Display for Scope {
             Resource::Directory => "directory",
             Resource::AppData => "app-data",
             Resource::Encryption => "encryption",
+            Resource::Ownership => "ownership",
+            Resource::Teams => "teams",
         };
         let access = match self.access {
             Access::Read => "read",

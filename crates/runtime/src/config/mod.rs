@@ -44,7 +44,7 @@ pub use sections::{
     StoreConfig, TlsConfig, TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
 };
 pub use sections::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
-pub use sections::{ConversationsConfig, DeskConfig, JoinConfig, RoleHolders};
+pub use sections::{ConversationsConfig, DeskConfig, JoinConfig, ProfilesConfig, RoleHolders, Teams};
 pub use sections::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use sections::{KindRetention, RetentionConfig};
 pub use sections::{ReceiverConfig, WebhookReceiver};
@@ -134,6 +134,8 @@ pub struct Config {
     pub search: SearchConfig,
     #[serde(default)]
     pub conversations: ConversationsConfig,
+    #[serde(default)]
+    pub profiles: ProfilesConfig,
     #[serde(default)]
     pub retention: RetentionConfig,
     #[serde(default)]

@@ -10,13 +10,14 @@ mod features;
 mod join;
 mod moderation;
 mod processes;
+mod profiles;
 mod push_apps;
 mod retention;
 mod telemetry;
 mod webhooks;
 
 pub use auth::{ApiKeyConfig, AuthConfig, IssuerConfig, TokenKeyConfig};
-pub use conversations::ConversationsConfig;
+pub use conversations::{ConversationsConfig, Teams};
 pub use desk::{DeskConfig, RoleHolders};
 pub use features::{
     AndroidMessages, AttachmentsConfig, BucketCredentials, BucketUrlStyle, CacheConfig, LimitsConfig, PushConfig,
@@ -28,6 +29,7 @@ pub use processes::{
     ClusterConfig, NodeConfig, NodeTuning, RedisConfig, RouterConfig, RouterTuning, StoreConfig, TlsConfig,
     WorkerConfig, WorkerTuning,
 };
+pub use profiles::ProfilesConfig;
 pub use push_apps::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
 pub use retention::{KindRetention, RetentionConfig};
 pub use telemetry::{LogConfig, LogFormat, MetricsConfig, TracesConfig};

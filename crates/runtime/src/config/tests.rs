@@ -35,8 +35,10 @@ fn fuzz_configuration() {
     let bare = |text: &str| text.lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n");
     tertulia_test_fuzz::run("configuration", [SMALLEST, REPOSITORY_FILE, JOINING].map(bare), |bytes| {
         // Drop the keys that name a file, so that fuzzing reads no files.
-        let text: String =
-            String::from_utf8_lossy(bytes).split_inclusive('\n').filter(|it| !it.contains("file")).collect();
+        let text: String = String::from_utf8_lossy(bytes)
+            .split_inclusive('\n')
+            .filter(|it| !it.replace("[profiles]", "").contains("file"))
+            .collect();
         read(&text, &[], &[]).map_err(|error| error.to_string()).is_ok()
     });
 }
@@ -161,7 +163,7 @@ fn what_is_wrong_in_the_file_is_refused_with_its_line_and_what_is_allowed() {
         (
             "[clutser]",
             0,
-            "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, join, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, conversations, retention, log, metrics, traces",
+            "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, join, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, conversations, profiles, retention, log, metrics, traces",
         ),
         ("[cluster]\nslots = 3", 1, "cluster.slots: slots = 3 is not allowed: expected a power of two from 1 to 16384"),
         ("[node]\n\npool_size = 'four'", 2, "node.pool_size = \"four\" has the wrong type; expected a whole number"),

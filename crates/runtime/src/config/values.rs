@@ -166,6 +166,15 @@ impl Domain {
         Self(text.to_owned())
     }
 
+    /// Whether an http or https URL is on this domain. Only a plain host and port count, on which all parsers agree.
+    pub fn serves(&self, url: &str) -> bool {
+        let Some((_, rest)) = url.split_once("://") else { return false };
+        let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+        let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
+        port.bytes().all(|byte| byte.is_ascii_digit())
+            && Self::try_from(host.to_owned()).is_ok_and(|it| self.contains(&it.0))
+    }
+
     /// Whether this includes `host`, which must be in lower case, as in a parsed URL.
     pub fn contains(&self, host: &str) -> bool {
         host.strip_suffix(self.0.as_str()).is_some_and(|below| below.is_empty() || below.ends_with('.'))

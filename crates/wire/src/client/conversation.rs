@@ -234,11 +234,14 @@ pub struct Ban {
     /// An id of 26 zeros means the app.
     pub created_by: UserId,
     pub created_at_ms: i64,
+    /// Whether only the back end can lift it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub locked: bool,
 }
 
 impl Ban {
     pub const fn new(user_id: UserId, created_by: UserId, created_at_ms: i64) -> Self {
-        Self { user_id, created_by, created_at_ms }
+        Self { user_id, created_by, created_at_ms, locked: false }
     }
 }
 

@@ -291,6 +291,9 @@ commands! {
         CreateReport = "report:create" -> Reported {
             summary: "Report a message, a user or a conversation", tag: "Reports", level: SAFETY, rate: RateClass::Report,
         }
+        BrowseGroups = "group:browse" in "v0_5" -> OpenGroupPage {
+            summary: "List the team's open groups", tag: "Conversations", level: crate::level::TEAMS, rate: RateClass::Search,
+        }
     }
 }
 
@@ -333,6 +336,7 @@ replies! {
         Reported(Reported) = "reported",
         Renewed(Renewed) = "renewed",
         Streams(StreamList) = "streams",
+        OpenGroups(OpenGroupPage) = "group:page" in "v0_5",
         /// The reply to any command that failed.
         Error(ErrorReply) = "error",
     }

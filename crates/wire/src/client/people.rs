@@ -43,6 +43,36 @@ pub struct Profile {
     /// The accounts that were merged into this one. Only in the user's own profile.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<UserId>,
+    /// Data that only the app's back end can write, such as a badge. Everybody can read it.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub app_data: Option<Custom>,
+    /// The user's team. Only in the user's own profile.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<String>,
+}
+
+/// A field of a profile that others see.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum PublicField {
+    Name,
+    AvatarUrl,
+    Custom,
+}
+
+impl PublicField {
+    pub const ALL: &[Self] = &[Self::Name, Self::AvatarUrl, Self::Custom];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Name => "name",
+            Self::AvatarUrl => "avatar_url",
+            Self::Custom => "custom",
+        }
+    }
 }
 
 impl Profile {
@@ -57,6 +87,10 @@ impl Profile {
             custom: None,
             merged_into: None,
             former_ids: Vec::new(),
+            #[cfg(feature = "v0_5")]
+            app_data: None,
+            #[cfg(feature = "v0_5")]
+            team: None,
         }
     }
 }
@@ -86,7 +120,9 @@ pub struct ProfileChange {
 
 impl ProfileChange {
     pub fn fields(&self) -> ProfileFieldsChange {
-        ProfileFieldsChange { who_adds_me: self.who_adds_me, custom: self.custom.clone() }
+        let mut fields = ProfileFieldsChange::default();
+        (fields.who_adds_me, fields.custom) = (self.who_adds_me, self.custom.clone());
+        fields
     }
 }
 
@@ -115,6 +151,12 @@ fields! {
 
     who_adds_me: WhoAddsMe = WhoAddsMe::Everybody, since OPEN_FIELDS;
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
+    app_data: Custom = Custom::default(), since crate::level::APP_OWNERSHIP, in "v0_5", checked by check_custom,
+        omitted if "Custom::is_empty";
+    team: String = String::new(), since crate::level::TEAMS, in "v0_5", checked by crate::teams::check_team,
+        omitted if "String::is_empty";
+    /// Whether the back end has declared that the account belongs to no team, as a bot or staff.
+    teamless: bool = false, since crate::level::TEAMS, in "v0_5", omitted if "std::ops::Not::not";
 }
 
 /// Who may add a user to groups. Blocked users never may, and the app's back end always may.

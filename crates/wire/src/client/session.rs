@@ -74,6 +74,10 @@ pub struct Welcome {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub encryption: Option<EncryptionPolicy>,
+    /// The fields of their profile that users cannot change: any of `name`, `avatar_url` and `custom`.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub locked_profile_fields: Vec<String>,
 }
 
 impl Welcome {

@@ -107,7 +107,7 @@ pub struct ImportEntry {
 }
 
 /// Fields that the owner sets for a live event, but that the file supplies for an imported one. Since level 7.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ImportedEventFields {
     pub timer: Option<Timer>,
@@ -121,6 +121,9 @@ pub struct ImportedEventFields {
     /// The event does not move its sender's read mark. Since level 18.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keeps_unread: bool,
+    /// `team` and `app_owned`, which count if the conversation begins with this event. Since level 18.
+    #[serde(skip_serializing_if = "Open::is_empty")]
+    pub first_settings: Open<crate::settings::SettingsChange>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -198,6 +201,7 @@ impl ImportEntry {
             Imported::Mark { .. } | Imported::Block { .. } => APP_USERS,
         };
         let of_fields = match self.fields.get() {
+            Some(it) if !it.first_settings.is_empty() => super::TEAMS,
             Some(it) if it.keeps_unread => SEEN_POSITION,
             Some(it) if it.clears || it.silent => APP_RULES,
             None if !self.is_of_start() => APP_USERS,
@@ -274,8 +278,8 @@ pub struct ImportProfile {
 
 impl ImportProfile {
     /// The lowest cluster level that accepts this import.
-    pub const fn level(&self) -> Level {
-        if self.fields.is_empty() { APP_USERS } else { ON_BEHALF }
+    pub fn level(&self) -> Level {
+        self.change.fields.value().level().max(if self.fields.is_empty() { APP_USERS } else { ON_BEHALF })
     }
 }
 

@@ -25,6 +25,16 @@ pub enum ListAnswer {
     Bans(BanPage),
     Users(DirectoryPage<ProfileRecord>),
     Conversations(DirectoryPage<ListedConversation>),
+    Labels(Vec<ConversationLabel>),
+}
+
+/// What can be read of a conversation even after its deletion.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConversationLabel {
+    pub conversation: ConversationId,
+    pub created_by: UserId,
+    pub team: String,
+    pub is_deleted: bool,
 }
 
 /// The part of a conversation's log that an inbox row counts as unread.

@@ -28,6 +28,9 @@ pub struct SessionDetails {
     pub version: String,
     /// When it connected, on its router's clock.
     pub since_ms: i64,
+    /// The token's team, which an account gets if its own is undecided. Since level 18.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -213,6 +216,35 @@ pub struct ProfileRecord {
 impl ProfileRecord {
     pub fn has_signed_out(&self, sign_in: &SignIn) -> bool {
         self.fields.get().is_some_and(|fields| fields.sign_outs.refuses(sign_in))
+    }
+}
+
+#[cfg(feature = "v0_5")]
+impl ProfileRecord {
+    /// The user's team, which is empty for a bot or staff. `None` while it is undecided.
+    pub fn team(&self) -> Option<&str> {
+        self.fields.get().filter(|it| it.teamless || !it.team.is_empty()).map(|it| it.team.as_str())
+    }
+
+    /// What other users see of it.
+    pub fn public(&self) -> crate::client::Profile {
+        let ProfileFields { custom, app_data, merged_into, .. } = self.fields.value();
+        let [custom, app_data] = [custom, app_data].map(|data| Some(data).filter(|it| !it.is_empty()));
+        let (name, avatar_url) = (self.name.clone(), self.avatar_url.clone());
+        crate::client::Profile {
+            name,
+            avatar_url,
+            custom,
+            app_data,
+            merged_into,
+            ..crate::client::Profile::bare(self.user)
+        }
+    }
+
+    /// What a conversation's owner needs to know of the user, who was named by this id or a former one.
+    pub fn person(&self, named: UserId) -> super::Person {
+        let ProfileFields { former_ids, team, .. } = self.fields.value();
+        super::Person { named, id: self.user, former_ids, team }
     }
 }
 

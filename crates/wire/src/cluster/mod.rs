@@ -73,6 +73,6 @@ pub use version::{ALPN, Dismissal, Introduction, Outdated, Version};
 pub use written_setting::*;
 
 pub use crate::{
-    append::{Action, Append, Authority, HandOver, OPENED, OpenDirect, Terms, Treatment, server_temp_id},
+    append::{Action, Append, Authority, HandOver, OPENED, OpenDirect, Person, Terms, Treatment, server_temp_id},
     level::*,
 };

@@ -185,4 +185,7 @@ pub struct Involvement {
     pub joined_seq: Option<Seq>,
     /// The other user of a direct conversation, if this one blocks them.
     pub blocks: Option<UserId>,
+    /// Since when the user is banned from the group. Since level 18.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub banned_at_ms: Option<i64>,
 }

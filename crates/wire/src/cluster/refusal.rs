@@ -52,6 +52,9 @@ pub enum Refusal {
     ConditionFailed { message_no: MessageNo },
     #[error("the stream lacks the text before this offset")]
     StreamGap,
+    /// The decision depends on users' teams. Repeat the append with `Terms::people`. Since level 18.
+    #[error("the profiles of the command's users are needed")]
+    NeedsPeople,
 }
 
 impl Refusal {
@@ -82,7 +85,7 @@ impl Refusal {
             | Self::StoreUnavailable
             | Self::NotLeader { .. }
             | Self::NotInitialised => ErrorCode::Unavailable,
-            Self::Forbidden | Self::Internal => ErrorCode::Internal,
+            Self::Forbidden | Self::Internal | Self::NeedsPeople => ErrorCode::Internal,
         }
     }
 

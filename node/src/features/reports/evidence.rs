@@ -61,7 +61,7 @@ pub async fn of_report(
             };
             // Require a profile only if users may contact strangers anyway. Otherwise the refusal would reveal who has
             // an account.
-            must_have_profile = config.users_open_direct && !found.iter().flatten().any(|it| it.sender == user);
+            must_have_profile = !config.has_strangers() && !found.iter().flatten().any(|it| it.sender == user);
             (ReportKind::User, Some(user), found.is_some().then_some(conversation), found.unwrap_or_default())
         }
         ReportTarget::Conversation(conversation) => {

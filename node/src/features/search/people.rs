@@ -3,8 +3,7 @@
 use futures_util::future::try_join_all;
 use tertulia_shard_map::{ShardMap, StoreId, UserId};
 use tertulia_wire::{
-    client::{Profile, ProfileList, SearchPeople},
-    cluster::ProfileRecord,
+    client::{ProfileList, SearchPeople},
     limits::SEARCH_PAGE_DEFAULT,
     words::Folding,
 };
@@ -18,6 +17,7 @@ impl Search {
         &self,
         map: &ShardMap,
         user: UserId,
+        team: Option<&str>,
         command: &SearchPeople,
     ) -> Result<ProfileList, StoreError> {
         let folding = Folding::at(map.level());
@@ -27,18 +27,13 @@ impl Search {
         let in_store = |id| async move {
             let store = &self.indexes.get(&id).ok_or(StoreError::Unavailable(None))?.store;
             while !store.index_names(Some(user), folding, text::endings).await? && Instant::now() < index_until {}
-            store.find_people(user, beginning, limit).await
+            store.find_people(user, team, beginning, limit).await
         };
         let stores: Vec<StoreId> = map.stores().map(|(id, _)| id).collect();
         let mut found = try_join_all(stores.into_iter().map(in_store)).await?.concat();
         found.sort_by_cached_key(|(ending, profile)| (ending.clone(), profile.user));
         // A user can be found twice if their slot moved between the two stores' queries.
         found.dedup_by_key(|(_, profile)| profile.user);
-        Ok(ProfileList { users: found.into_iter().take(limit as usize).map(|(_, it)| public(it)).collect() })
+        Ok(ProfileList { users: found.into_iter().take(limit as usize).map(|(_, it)| it.public()).collect() })
     }
-}
-
-fn public(ProfileRecord { user, name, avatar_url, fields, .. }: ProfileRecord) -> Profile {
-    let custom = Some(fields.value().custom).filter(|custom| !custom.is_empty());
-    Profile { name, avatar_url, custom, ..Profile::bare(user) }
 }

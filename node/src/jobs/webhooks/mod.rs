@@ -149,7 +149,16 @@ impl WebhooksHandle {
 
     /// Reports a new user. Best effort.
     pub fn first_seen(&self, user: UserId) {
-        if !self.best_effort.send(WebhookJob::UserFirstSeen { user }) {
+        self.send_of_user(WebhookJob::UserFirstSeen { user });
+    }
+
+    /// Reports a change of what others see of a profile. Best effort.
+    pub fn updated(&self, user: UserId) {
+        self.send_of_user(WebhookJob::UserUpdated { user, change: rand::random() });
+    }
+
+    fn send_of_user(&self, job: WebhookJob) {
+        if !self.best_effort.send(job) {
             metrics::counter!(names::WEBHOOK_USERS_FORGOTTEN_TOTAL).increment(1);
         }
     }

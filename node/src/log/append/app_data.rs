@@ -1,16 +1,35 @@
-//! Combines a message's content with its `app_data`, because every edit replaces the whole stored body.
+//! Protects what the back end has set on a message, `app_data` and `locked`: every edit replaces the whole stored body.
 
 use bytes::Bytes;
 use tertulia_shard_map::UserId;
-use tertulia_wire::{Custom, MessageBody, cluster::Refusal, decode_message, encode_message};
+use tertulia_wire::{
+    Custom, MessageBody,
+    cluster::{Append, Authority, Refusal},
+    decode_message, encode_message,
+};
 
-/// The body to store for an edit. It keeps the message's current `app_data` unless the edit sets its own.
-pub(super) fn kept(current: &[u8], edit: &Bytes) -> Bytes {
-    let Some(app_data) = decode_message(current).ok().and_then(|it| it.app_data) else { return edit.clone() };
-    match decode_message(edit) {
-        Ok(body) if body.app_data.is_none() => encode_message(&MessageBody { app_data: Some(app_data), ..body }),
-        _ => edit.clone(),
+/// Refuses a user's edit or deletion of a message that the back end has locked.
+pub(super) fn require_unlocked(current: &[u8], append: &Append) -> Result<(), Refusal> {
+    if append.authority == Authority::Member && decode_message(current).is_ok_and(|it| it.locked) {
+        return Err(Refusal::NotAllowed("the app has locked the message".into()));
     }
+    Ok(())
+}
+
+/// The body to store for an edit. It keeps the message's lock, and its `app_data` unless the edit sets its own.
+pub(super) fn edited(current: &[u8], append: &Append, edit: &Bytes) -> Result<Bytes, Refusal> {
+    require_unlocked(current, append)?;
+    let current = decode_message(current).ok().filter(|it| it.locked || it.app_data.is_some());
+    let Some((current, body)) = current.and_then(|it| Some((it, decode_message(edit).ok()?))) else {
+        return Ok(edit.clone());
+    };
+    // The back end could no longer change the data.
+    if current.app_data.is_some() && body.app_data.is_none() && current.encrypted.is_none() && body.encrypted.is_some()
+    {
+        return Err(Refusal::NotAllowed("a message with `app_data` cannot become encrypted".into()));
+    }
+    let (app_data, locked) = (body.app_data.or(current.app_data), body.locked || current.locked);
+    Ok(encode_message(&MessageBody { app_data, locked, ..body }))
 }
 
 /// The body of an edit by the app that changes only `app_data` in a message of `sender`.

@@ -1,11 +1,13 @@
 //! Decides bans from groups. A ban is no part of any event, because only admins may list them.
+//!
+//! A ban is stored under the id that it names, and holds for all ids of that person.
 
 use std::collections::BTreeSet;
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     EventKind, GroupBody, Role,
-    cluster::{Append, Authority, Refusal},
+    cluster::{Append, Authority, Person, Refusal},
     limits::BANS_MAX,
 };
 
@@ -18,9 +20,27 @@ use super::{
 };
 use crate::store::PastChange;
 
-/// Valid only for commands whose bans were loaded; see [`Log::wanted_bans`](super::Log::wanted_bans).
-pub(super) fn is_banned(context: &CommandContext<'_, '_>, user: UserId) -> bool {
-    context.details.bans.get(&context.id).is_some_and(|banned| banned.contains(&user))
+/// Decides for every way into a group. Valid only for commands whose bans were loaded; see
+/// [`Log::wanted_bans`](super::Log::wanted_bans).
+pub(super) fn is_banned(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
+    context.details.bans.get(&context.id).is_some_and(|bans| ids_of(append, user).any(|id| bans.contains_key(&id)))
+}
+
+/// The person whom the command names. A stranger's other ids do not count, so that no answer reveals them.
+fn person(append: &Append, user: UserId) -> Option<&Person> {
+    append.person(user).filter(|_| group::is_willing(append, user))
+}
+
+fn ids_of(append: &Append, user: UserId) -> impl Iterator<Item = UserId> {
+    let named = person(append, user).into_iter().flat_map(|it| it.former_ids.iter().chain([&it.id]));
+    // A session knows its own user's. Routers up to 0.4.0 also put there those of a user whose ban is lifted.
+    let own = append.terms.get().into_iter().flat_map(|terms| &terms.former_ids);
+    named.chain(own).copied().chain([user])
+}
+
+/// These users, and the accounts that they were merged into.
+pub(super) fn with_heirs(append: &Append, users: &[UserId]) -> Vec<UserId> {
+    users.iter().copied().chain(users.iter().filter_map(|user| Some(person(append, *user)?.id))).collect()
 }
 
 pub(super) fn ban(
@@ -29,24 +49,25 @@ pub(super) fn ban(
     users: &[UserId],
 ) -> Result<NewEvent, NotApplied> {
     context.conversation.require(append, Role::Admin)?;
-    if users.contains(&APP) || append.authority == Authority::Member && users.contains(&append.sender) {
+    let (everybody, is_locked) = (with_heirs(append, users), append.locks_ban());
+    if users.contains(&APP) || append.authority == Authority::Member && everybody.contains(&append.sender) {
         return Err(Refusal::Invalid("you cannot ban yourself or the app".into()).into());
     }
-    let new: BTreeSet<UserId> = users.iter().copied().filter(|user| !is_banned(context, *user)).collect();
-    if new.is_empty() {
+    let removes = everybody.iter().any(|user| context.conversation.member(*user).is_some());
+    let bans = context.details.bans.entry(context.id).or_default();
+    let is_new = |user: &UserId| bans.get(user).is_none_or(|was_locked| is_locked && !was_locked);
+    let new: BTreeSet<UserId> = users.iter().copied().filter(is_new).collect();
+    if new.is_empty() && !removes {
         return Err(Refusal::NoChange("all of these users are already banned".into()).into());
     }
-    if context.details.bans.get(&context.id).map_or(0, BTreeSet::len) + new.len() > BANS_MAX {
+    if bans.len() + new.iter().filter(|user| !bans.contains_key(user)).count() > BANS_MAX {
         return Err(Refusal::LimitReached(format!("a group can have at most {BANS_MAX} bans; lift some first")).into());
     }
-    let event = match users.iter().any(|user| context.conversation.member(*user).is_some()) {
-        true => group::remove(context, append, users)?,
-        false => updated(context),
-    };
-    for &user in &new {
-        past::write(context, PastChange::Banned { user, by: append.sender, at_ms: context.at_ms });
+    let event = if removes { group::remove(context, append, &everybody)? } else { updated(context) };
+    for user in new {
+        past::write(context, PastChange::Banned { user, by: append.sender, at_ms: context.at_ms, is_locked });
+        context.details.bans.entry(context.id).or_default().insert(user, is_locked);
     }
-    context.details.bans.entry(context.id).or_default().extend(new);
     Ok(event)
 }
 
@@ -56,12 +77,16 @@ pub(super) fn unban(
     users: &[UserId],
 ) -> Result<NewEvent, Refusal> {
     context.conversation.require(append, Role::Admin)?;
-    let banned = context.details.bans.entry(context.id).or_default();
-    let former_ids = append.terms.get().map_or(&[][..], |terms| &terms.former_ids);
-    let lifted: Vec<UserId> = users.iter().chain(former_ids).copied().filter(|user| banned.remove(user)).collect();
+    let bans = context.details.bans.entry(context.id).or_default();
+    let ids = users.iter().flat_map(|user| ids_of(append, *user));
+    let lifted: BTreeSet<UserId> = ids.filter(|id| bans.contains_key(id)).collect();
     if lifted.is_empty() {
         return Err(Refusal::NoChange("none of these users is banned".into()));
     }
+    if append.authority == Authority::Member && lifted.iter().any(|id| bans[id]) {
+        return Err(Refusal::NotAllowed("only the app's back end can lift this ban".into()));
+    }
+    bans.retain(|id, _| !lifted.contains(id));
     lifted.into_iter().for_each(|user| past::write(context, PastChange::Unbanned(user)));
     Ok(updated(context))
 }

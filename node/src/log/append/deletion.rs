@@ -78,9 +78,10 @@ pub(super) fn decide(
     }
     if !conversation.settings.is_empty() {
         // The new `seq` makes clients replace their cached settings. A conversation that an account merge has closed
-        // stays closed, and the policy for encryption stays.
-        let ConversationSettings { continued_in, encrypted, encryption, .. } = conversation.settings.value();
-        let kept = ConversationSettings { seq, continued_in, encrypted, encryption, ..ConversationSettings::default() };
+        // stays closed, and its team and its policy for encryption stay.
+        let ConversationSettings { continued_in, encrypted, encryption, team, .. } = conversation.settings.value();
+        let kept =
+            ConversationSettings { seq, continued_in, encrypted, encryption, team, ..ConversationSettings::default() };
         conversation.settings = Open::new(kept);
     }
     context.draft.conversation(conversation.written(id));

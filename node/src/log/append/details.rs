@@ -63,7 +63,7 @@ pub struct Details {
     /// The present and former members of the conversations that the batch deletes.
     pub(super) members_ever: HashMap<ConversationId, Vec<UserId>>,
     /// The banned users of each group in which the batch adds a member or changes a ban.
-    pub(super) bans: HashMap<ConversationId, BTreeSet<UserId>>,
+    pub(super) bans: HashMap<ConversationId, crate::store::Bans>,
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     bodies: HashMap<(ConversationId, EventId), Bytes>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,

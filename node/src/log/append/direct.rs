@@ -8,7 +8,7 @@ use super::{
     conversation::Conversation,
     deletion,
     log::{CommandContext, Decision},
-    update,
+    teams, update,
 };
 
 /// Checks that users may start this kind of conversation. The refusal does not reveal whether the other user exists,
@@ -48,12 +48,15 @@ pub(super) fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> boo
     if has_begun(context.conversation) {
         return false;
     }
+    if it.settings.get().is_none_or(|it| it.team.is_none()) {
+        teams::assign(context.conversation, append);
+    }
     begin(context);
     deletion::reopen(context, append.sender);
     context.conversation.settings.change(|settings| settings.key.clone_from(&it.key));
     true
 }
 
-fn has_begun(conversation: &Conversation) -> bool {
+pub(super) fn has_begun(conversation: &Conversation) -> bool {
     conversation.last_seq.get() > 0 && !conversation.is_deleted()
 }

@@ -16,8 +16,10 @@ use super::{
     commit::{Audience, NewEvent, commit},
     deletion,
     details::TargetMessage,
+    direct::has_begun,
     log::{CommandContext, Decision},
     rights::Right,
+    teams,
 };
 use crate::store::WrittenReaction;
 
@@ -59,8 +61,8 @@ pub(super) fn decide(
         Action::Edit { message, body } => {
             let author = context.details.target(context.id, *message).map_or(append.sender, |it| it.sender);
             context.allow_body(append, author, body)?;
-            let body = app_data::kept(context.details.body(context.id, *message), body);
-            edit(context, append, *message, body)?
+            let new = edit(context, append, *message, body.clone())?;
+            NewEvent { body: app_data::edited(context.details.body(context.id, *message), append, body)?, ..new }
         }
         Action::SetAppData { message, app_data } => {
             let sender = target(context, append, *message)?.sender;
@@ -70,6 +72,7 @@ pub(super) fn decide(
         Action::Delete { message } => {
             let is_admin = role(context, append.sender) >= Role::Admin && !append.is(Treatment::Shadowed);
             let may_delete_others = append.authority == Authority::App || is_admin;
+            let unlocked = app_data::require_unlocked(context.details.body(context.id, *message), append);
             let target = found(context, append, *message)?;
             if target.deleted {
                 return Err(Refusal::NoChange("the message is already deleted".into()));
@@ -77,6 +80,7 @@ pub(super) fn decide(
             if !append.is_by(target.sender) && !may_delete_others {
                 return Err(Refusal::NotAllowed("the message was sent by another user".into()));
             }
+            unlocked?;
             target.deleted = true;
             target.reactions.clear();
             target.emojis.clear();
@@ -112,6 +116,9 @@ pub(super) fn decide(
     }
     if is_shadowed {
         new.kind = new.kind.shadowed();
+    }
+    if !has_begun(context.conversation) {
+        teams::assign(context.conversation, append);
     }
     deletion::reopen(context, append.sender);
     Ok(commit(context, append, payload_hash, new))

@@ -18,7 +18,7 @@ use super::{
     log::{CommandContext, Decision},
     past,
     rights::{APP, Right},
-    update,
+    teams, update,
 };
 use crate::store::{MemberPast, MemberSeniority, WrittenMember};
 
@@ -82,16 +82,20 @@ fn create(
     let everybody: Vec<UserId> = creator
         .into_iter()
         .chain(users.iter().copied())
-        .filter(|user| is_willing(append, *user) && listed.insert(*user))
+        .filter(|user| may_add(context, append, *user) && listed.insert(*user))
         .collect();
+    let has_owner = append.first_settings().and_then(|it| it.app_owned) != Some(true);
     let members: Vec<GroupMember> = everybody
         .into_iter()
         .enumerate()
         // The first member becomes the owner, also when the app creates the group.
-        .map(|(index, user)| GroupMember { user, role: if index == 0 { Role::Owner } else { Role::Member } })
+        .map(|(index, user)| GroupMember {
+            user,
+            role: if index == 0 && has_owner { Role::Owner } else { Role::Member },
+        })
         .collect();
-    if members.is_empty() {
-        return Err(Refusal::Invalid("a group needs at least one member".into()));
+    if members.is_empty() && has_owner {
+        return Err(Refusal::Invalid("a group needs at least one member, unless it has `app_owned`".into()));
     }
     let first = update::begin(context, append, members.len() as u64)?;
     let body = GroupBody { name: Some(name.to_owned()), members, ..first };
@@ -121,18 +125,24 @@ fn add(context: &mut CommandContext<'_, '_>, append: &Append, users: &[UserId]) 
     if members.is_empty() {
         return Err(Refusal::NoChange("all of these users are already members".into()));
     }
-    members.retain(|member| !bans::is_banned(context, member.user));
-    if members.is_empty() {
+    // Only admins may know of bans.
+    let shows_bans = context.conversation.require(append, Role::Admin).is_ok();
+    members.retain(|member| !bans::is_banned(context, append, member.user));
+    if members.is_empty() && shows_bans {
         return Err(Refusal::NotAllowed("these users are banned from the group; lift their bans first".into()));
     }
-    members.retain(|member| is_willing(append, member.user));
+    members.retain(|member| may_add(context, append, member.user));
     if members.is_empty() {
         return Err(Refusal::NotAllowed("these users do not allow you to add them to groups".into()));
     }
     grow(context, members)
 }
 
-fn is_willing(append: &Append, user: UserId) -> bool {
+fn may_add(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
+    is_willing(append, user) && teams::lets_add(context, append, user)
+}
+
+pub(super) fn is_willing(append: &Append, user: UserId) -> bool {
     append.terms.get().is_none_or(|terms| !terms.unwilling.contains(&user))
 }
 
@@ -141,8 +151,7 @@ fn enter(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<NewEve
     if context.conversation.member(append.sender).is_some() {
         return Err(Refusal::NoChange("you are already a member".into()));
     }
-    let former_ids = append.terms.get().map_or(&[][..], |terms| &terms.former_ids);
-    if former_ids.iter().chain([&append.sender]).any(|user| bans::is_banned(context, *user)) {
+    if bans::is_banned(context, append, append.sender) {
         return Err(Refusal::NotAllowed("you are banned from this group".into()));
     }
     grow(context, vec![GroupMember { user: append.sender, role: Role::Member }])
@@ -230,9 +239,10 @@ fn part(context: &mut CommandContext<'_, '_>, gone: &[(UserId, Member)]) -> Resu
     Ok(change(EventKind::Left, &GroupBody { members, ..GroupBody::default() }, leaving, Audience::Usual))
 }
 
-/// The member who becomes owner when the members in `gone` leave. `None` if another owner stays, or nobody does.
+/// The member who becomes owner when the members in `gone` leave. `None` if another owner stays, nobody does, or the
+/// app owns the group.
 fn successor(context: &CommandContext<'_, '_>, gone: &[(UserId, Member)]) -> Result<Option<(UserId, Seq)>, NotApplied> {
-    if gone.iter().all(|(_, member)| member.role != Role::Owner) {
+    if context.conversation.is_app_owned() || gone.iter().all(|(_, member)| member.role != Role::Owner) {
         return Ok(None);
     }
     let stays = |user: UserId| !gone.iter().any(|(it, _)| *it == user);
@@ -263,6 +273,9 @@ fn set_role(
     if member.role == role && !append.is_imported() {
         return Err(Refusal::NoChange("the member already has this role".into()).into());
     }
+    if role == Role::Owner && context.conversation.is_app_owned() {
+        return Err(Refusal::NotAllowed("the app owns this group; the highest role is `admin`".into()).into());
+    }
     if member.role == Role::Owner && role != Role::Owner && !has_another_owner(context, append, user)? {
         return Err(Refusal::NotAllowed("a group must have an owner; make another member an owner first".into()).into());
     }
@@ -274,7 +287,7 @@ fn set_role(
 
 fn has_another_owner(context: &CommandContext<'_, '_>, append: &Append, than: UserId) -> Result<bool, NotApplied> {
     // Only owners may assign roles, so the sender is another owner.
-    if append.authority == Authority::Member && append.sender != than {
+    if append.authority == Authority::Member && append.sender != than || context.conversation.is_app_owned() {
         return Ok(true);
     }
     if context.conversation.is_complete() {

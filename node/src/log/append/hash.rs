@@ -1,6 +1,7 @@
 //! Hashes a payload to recognise retries, and detects content that a store cannot hold.
 
-use tertulia_shard_map::DirectPair;
+use bytes::Bytes;
+use tertulia_shard_map::{DirectPair, is_reserved_group_id};
 use tertulia_wire::{
     EventKind,
     cluster::{Action, Append, Authority, Refusal},
@@ -12,15 +13,7 @@ use xxhash_rust::xxh3::Xxh3;
 /// The hash that distinguishes a retry from a reused `temp_id`. It is stored with the event, so it must never change.
 pub fn payload_hash(append: &Append) -> i64 {
     let mut hash = Xxh3::new();
-    // Placeholders, media and link cards are not hashed: they are dropped while the cluster's level is too low, and the
-    // level can rise between two attempts. A message that has them always has `terms`, so others need no decoding.
-    let bare = match &append.action {
-        Action::Message { body } | Action::Edit { body, .. } if append.terms.get().is_some() => {
-            without_hints(append.written().unwrap_or(body))
-        }
-        _ => None,
-    };
-    let as_written = bare.or_else(|| append.written().cloned()).map(|body| match append.action {
+    let as_written = bare_body(append).or_else(|| append.written().cloned()).map(|body| match append.action {
         Action::Edit { message, .. } => Action::Edit { message, body },
         _ => Action::Message { body },
     });
@@ -36,7 +29,22 @@ pub fn payload_hash(append: &Append) -> i64 {
     if append.is_silent() {
         hash.update(b"silent");
     }
+    if append.locks_ban() {
+        hash.update(b"locked");
+    }
     hash.digest() as i64
+}
+
+/// A message's body without placeholders, media and link card, if it has any. These hints are not hashed: they are dropped
+/// while the cluster's level is too low, and the level can rise between two attempts.
+pub fn bare_body(append: &Append) -> Option<Bytes> {
+    match &append.action {
+        // A message with hints always has `terms`, so others need no decoding.
+        Action::Message { body } | Action::Edit { body, .. } if append.terms.get().is_some() => {
+            without_hints(append.written().unwrap_or(body))
+        }
+        _ => None,
+    }
 }
 
 /// Refuses a command that is malformed or that the store cannot hold, before it can fail a whole batch.
@@ -59,6 +67,9 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
     match &append.action {
         Action::Create { .. } if append.conversation.is_direct() => {
             invalid("a group cannot use a direct conversation's id")
+        }
+        Action::Create { .. } if append.authority == Authority::Member && is_reserved_group_id(append.conversation) => {
+            invalid("this id is reserved for the groups of the app's back end")
         }
         Action::Create { name, .. } | Action::Rename { name } if name.contains('\0') => {
             invalid("a name must not contain a NUL character")

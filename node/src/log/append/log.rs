@@ -25,10 +25,10 @@ use super::{
     direct,
     draft::Draft,
     event, group, hand_over,
-    hash::{check, payload_hash},
+    hash::{bare_body, check, payload_hash},
     live, standing,
     streams::Streams,
-    update,
+    teams, update,
 };
 use crate::store::{AppendBatch, ConversationKey, StoredConversation, StoredEvent, TakenSlot};
 
@@ -354,13 +354,19 @@ impl CommandContext<'_, '_> {
     fn append(&mut self, append: &Append) -> Result<Decision, Refusal> {
         let payload_hash = payload_hash(append);
         if let Some(recent) = self.conversation.recent(append.sender, &append.temp_id) {
-            return if recent.payload_hash == payload_hash {
+            // A retry may have other hints than were stored. After a refusal it is answered from the store.
+            return if recent.payload_hash == payload_hash && bare_body(append).is_none() {
                 Ok(Decision::Known(Answer::Append(recent.appended.clone())))
             } else {
                 Err(Refusal::Conflict)
             };
         }
         direct::allow_start(self.config, self.conversation, append)?;
+        match teams::guard(self, append) {
+            // The caller repeats the command, so the store need not be asked whether this is a retry.
+            Err(refusal @ Refusal::NeedsPeople) => return Ok(Decision::Reject(refusal)),
+            other => other?,
+        }
         let may_create = self.conversation.existence == Existence::Provisional && self.conversation.last_seq.get() == 0;
         match &append.action {
             // The conversation exists. That is a conflict, unless the store shows that this command is a retry.
@@ -390,7 +396,7 @@ impl CommandContext<'_, '_> {
             Action::OpenDirect(it) => direct::decide(self, append, it, payload_hash),
             Action::DeleteConversation => deletion::decide(self, append, payload_hash),
             // Drop the membership instead of transferring it, so that an account merge cannot evade a ban.
-            Action::HandOver(it) if bans::is_banned(self, it.into) => group::decide(self, append, payload_hash),
+            Action::HandOver(it) if bans::is_banned(self, append, it.into) => group::decide(self, append, payload_hash),
             Action::HandOver(it) => hand_over::decide(self, append, it, payload_hash),
             Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
             Action::Unban { .. } => group::decide(self, append, payload_hash),

@@ -37,6 +37,7 @@ mod settle;
 mod slow_mode;
 mod standing;
 mod streams;
+mod teams;
 #[cfg(test)]
 mod tests;
 mod update;

@@ -38,6 +38,10 @@ impl Conversation {
         }
     }
 
+    pub fn is_app_owned(&self) -> bool {
+        self.settings.get().is_some_and(|settings| settings.app_owned)
+    }
+
     /// Checks a right of a sender who is known to be a member or the app.
     pub fn allow(&self, append: &Append, right: Right) -> Result<(), Refusal> {
         match self.lowest_role(right) {
@@ -81,7 +85,8 @@ impl Conversation {
         let is_invited = self
             .invitation(append.conversation, code)
             .is_some_and(|it| it.expires_at_ms > now_ms && may_add(it.created_by));
-        // Nobody may join an empty group, because it would have no owner.
-        self.member_count > 0 && (is_invited || self.settings.get().is_some_and(|settings| settings.open))
+        // Nobody may join an empty group, because it would have no owner, unless the app is that.
+        (self.member_count > 0 || self.is_app_owned())
+            && (is_invited || self.settings.get().is_some_and(|settings| settings.open))
     }
 }

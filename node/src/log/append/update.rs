@@ -16,6 +16,7 @@ use super::{
     group,
     log::{CommandContext, Decision},
     rights::{APP, Right},
+    teams,
 };
 
 pub(super) fn decide(
@@ -24,7 +25,7 @@ pub(super) fn decide(
     change: &ConversationChange,
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
-    change.settings.iter().try_for_each(|settings| allow_settings(append, settings))?;
+    change.settings.iter().try_for_each(|settings| allow_settings(context.conversation, append, settings))?;
     if change.name.is_some() || change.settings.is_some() {
         context.conversation.require_unlocked(append)?;
     }
@@ -76,18 +77,21 @@ pub(super) fn decide(
     Ok(commit(context, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)))
 }
 
-fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
+fn allow_settings(conversation: &Conversation, append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
     if append.authority == Authority::Member && change.needs_back_end() {
         return Err(Refusal::NotAllowed(
             "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked`, \
-             `hidden_until_message` and `encryption`, and `encrypted` after a group's creation"
+             `hidden_until_message`, `encryption`, `app_owned` and `team`, and `encrypted` after a group's creation"
                 .into(),
         ));
     }
     if !append.conversation.is_direct() && change.title.as_ref().is_some_and(|title| !title.is_empty()) {
         return Err(Refusal::Invalid("`title` is for direct conversations; give a group a `name`".into()));
     }
-    Ok(())
+    if change.app_owned == Some(false) && conversation.is_app_owned() {
+        return Err(Refusal::NotAllowed("`app_owned` cannot be turned off".into()));
+    }
+    teams::allow_change(conversation, change)
 }
 
 fn allow_in_direct(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
@@ -101,7 +105,7 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
         (others.r#type, others.closed, others.closed_reason) = (None, None, None);
         (others.title, others.picture_url, others.app_data) = (None, None, None);
         (others.locked, others.hidden_until_message) = (None, None);
-        (others.encrypted, others.encryption) = (None, None);
+        (others.encrypted, others.encryption, others.team) = (None, None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
         return Err(Refusal::NotAllowed(
@@ -137,7 +141,7 @@ pub(super) fn begin(
     member_count: u64,
 ) -> Result<GroupBody, Refusal> {
     let change = append.first_settings().cloned().unwrap_or_default();
-    allow_settings(append, &SettingsChange { encrypted: None, ..change.clone() })?;
+    allow_settings(context.conversation, append, &SettingsChange { encrypted: None, ..change.clone() })?;
     if change.encrypted == Some(true)
         && append.authority == Authority::Member
         && !context.config.users_require_encryption
@@ -145,6 +149,7 @@ pub(super) fn begin(
         return Err(Refusal::NotAllowed("only the app's back end can require encryption".into()));
     }
     let mut change = encryption::checked(context, append, &change, member_count)?;
+    change.team = teams::of_new(append);
     change.history = change.history.or(append.terms.get().map(|terms| terms.default_history));
     let mut settings = context.conversation.settings.value();
     let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));

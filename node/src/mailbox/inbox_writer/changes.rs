@@ -47,6 +47,8 @@ pub(super) struct BlockSeen {
 pub(super) enum ProfileOrigin {
     /// The user had no stored profile.
     New,
+    /// What others see of it has changed.
+    Updated,
     Known,
 }
 

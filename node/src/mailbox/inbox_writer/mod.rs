@@ -286,8 +286,10 @@ impl InboxWriter {
             }
         }
         for (_, (slot, changed)) in changes.profiles {
-            if changed.standing == ProfileOrigin::New {
-                self.webhooks.first_seen(changed.profile.record.user);
+            match changed.standing {
+                ProfileOrigin::New => self.webhooks.first_seen(changed.profile.record.user),
+                ProfileOrigin::Updated => self.webhooks.updated(changed.profile.record.user),
+                ProfileOrigin::Known => {}
             }
             if changed.before_shared != changed.profile.record.shares_presence {
                 self.presence.user_changed(changed.profile.record.user);

@@ -6,6 +6,7 @@ use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     client::ProfileFields,
     cluster::{Answer, Attached, ImportProfile, MergedProfile, ProfileRecord, Refusal, SetProfile},
+    teams::is_team_record,
 };
 
 use super::{
@@ -40,7 +41,15 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
         {
             return true;
         }
-        PersonWork::Attach { session, name, .. } => (named(known.clone(), job.user, name.as_deref()), Some(*session)),
+        // Nothing changes, and the answer is a refusal.
+        work if is_of_another_team(work, known.as_ref()) => return true,
+        PersonWork::Attach { session, name, team, .. } => {
+            let mut profile = named(known.clone(), job.user, name.as_deref());
+            if let Some(team) = team.as_ref().filter(|_| profile.record.team().is_none()) {
+                profile.record.fields.change(|fields| fields.team.clone_from(team));
+            }
+            (profile, Some(*session))
+        }
         PersonWork::SetProfile(change) => (set(known.clone(), change), change.origin),
         PersonWork::SignOut(sign_out) => {
             let mut profile = known.clone().unwrap_or_else(|| new_profile(job.user));
@@ -68,13 +77,29 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
             Some((_, earlier)) if earlier.origin != origin => None,
             _ => origin,
         };
-        let is_new =
-            committed.is_none() && !matches!(job.what, PersonWork::ImportProfile(_) | PersonWork::Erase { .. });
-        let standing = if is_new { ProfileOrigin::New } else { ProfileOrigin::Known };
+        let standing = match &committed {
+            _ if matches!(job.what, PersonWork::ImportProfile(_) | PersonWork::Erase { .. }) => ProfileOrigin::Known,
+            _ if is_team_record(job.user) => ProfileOrigin::Known,
+            None => ProfileOrigin::New,
+            Some(before) if before.record.public() != next.record.public() => ProfileOrigin::Updated,
+            Some(_) => ProfileOrigin::Known,
+        };
         let changed = ChangedProfile { profile: next, standing, before_shared, origin };
         changes.profiles.insert(job.user, (job.slot, changed));
     }
     true
+}
+
+/// Whether the work names another team than the account has. An account's team never changes.
+fn is_of_another_team(work: &PersonWork, known: Option<&StoredProfile>) -> bool {
+    let Some(own) = known.and_then(|it| it.record.team()) else { return false };
+    let change = match work {
+        PersonWork::Attach { team, .. } => return team.as_ref().is_some_and(|team| team != own),
+        PersonWork::SetProfile(change) => change.fields.value(),
+        PersonWork::ImportProfile(import) => import.change.fields.value(),
+        _ => return false,
+    };
+    change.team.is_some_and(|team| team != own) || change.teamless.is_some_and(|it| it != own.is_empty())
 }
 
 /// The profile of a new user.
@@ -91,17 +116,16 @@ fn new_profile(user: UserId) -> StoredProfile {
 }
 
 /// The profile of an erased user. It keeps the sign-outs, so that old tokens stay invalid if the user is enabled again,
-/// and the ids of merged accounts, which must be erased too.
+/// the ids of merged accounts, which must be erased too, and the team, so that no other can take the id.
 fn erased(known: Option<&StoredProfile>, user: UserId, at_ms: i64) -> StoredProfile {
-    let ProfileFields { mut sign_outs, merged_into, former_ids, .. } =
+    let ProfileFields { mut sign_outs, merged_into, former_ids, team, teamless, .. } =
         known.map(|it| it.record.fields.value()).unwrap_or_default();
     sign_outs.cut_off(at_ms, None, &[]);
     let mut profile = new_profile(user);
     (profile.record.disabled, profile.record.shares_presence) = (true, false);
-    profile
-        .record
-        .fields
-        .change(|fields| *fields = ProfileFields { sign_outs, merged_into, former_ids, ..ProfileFields::default() });
+    profile.record.fields.change(|fields| {
+        *fields = ProfileFields { sign_outs, merged_into, former_ids, team, teamless, ..ProfileFields::default() }
+    });
     profile
 }
 
@@ -163,13 +187,20 @@ fn imported(known: Option<StoredProfile>, import: &ImportProfile) -> StoredProfi
 
 impl InboxWriter {
     pub(super) async fn refuse(&self, job: PersonJob) {
+        self.refuse_because(job, "this user is disabled").await;
+    }
+
+    async fn refuse_because(&self, job: PersonJob, reason: &str) {
         if let PersonWork::Attach { session, .. } = job.what {
             self.send(SessionUpdate::Refused { slot: job.slot, user: job.user, session }).await;
         }
-        job.reply.refuse(Refusal::NotAllowed("this user is disabled".to_owned()));
+        job.reply.refuse(Refusal::NotAllowed(reason.to_owned()));
     }
 
     pub(super) async fn answer(&mut self, job: PersonJob, changes: &Changes, failed: &HashSet<Slot>) {
+        if is_of_another_team(&job.what, self.memory.profile(job.user).flatten()) {
+            return self.refuse_because(job, "an account's team cannot change; use another user id").await;
+        }
         let PersonJob { slot, epoch, user, what, reply } = job;
         let profile = match self.memory.profile(user) {
             Some(Some(profile)) if !failed.contains(&slot) => profile.record.clone(),

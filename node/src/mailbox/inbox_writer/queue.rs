@@ -146,6 +146,7 @@ pub enum PersonWork {
         session: SessionId,
         name: Option<String>,
         sign_in: Option<SignIn>,
+        team: Option<String>,
     },
     SetProfile(SetProfile),
     ImportProfile(Box<ImportProfile>),

@@ -77,6 +77,7 @@ impl Sessions {
         }
         let Attach { user, session, name, details } = attach;
         let sign_in = details.as_ref().map(|it| it.sign_in);
+        let team = details.as_ref().and_then(|it| it.team.clone());
         // Ignore a name that the store would reject, because it would fail the whole batch.
         let name = name.filter(|name| name.len() <= NAME_BYTES && !name.contains('\0'));
         let attached = mailboxes.users.entry(user).or_default();
@@ -95,7 +96,7 @@ impl Sessions {
         let router =
             self.routers.entry(connection.id()).or_insert_with(|| Router { connection, sessions: HashMap::new() });
         router.sessions.insert(session, (slot, user));
-        let what = PersonWork::Attach { session, name, sign_in };
+        let what = PersonWork::Attach { session, name, sign_in, team };
         inbox_writer.person(PersonJob { slot, epoch: mailboxes.epoch, user, what, reply: PersonReply::Router(reply) });
         self.count();
     }

@@ -27,7 +27,7 @@ pub struct WrittenPast {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PastChange {
     Member { user: UserId, joined_seq: Seq, past: MemberPast },
-    Banned { user: UserId, by: UserId, at_ms: i64 },
+    Banned { user: UserId, by: UserId, at_ms: i64, is_locked: bool },
     Unbanned(UserId),
     Deleted(Seq),
 }
@@ -50,19 +50,20 @@ impl LaneConnection {
                     let joined = past.reads_all.then_some(column(joined_seq.get()));
                     members.push((slot, conversation, user_column(user), joined, column(past.cleared_seq.get())));
                 }
-                PastChange::Banned { user, by, at_ms } => {
-                    bans.push((slot, conversation, user_column(user), Some(user_column(by)), Some(at_ms)));
+                PastChange::Banned { user, by, at_ms, is_locked } => {
+                    bans.push((slot, conversation, user_column(user), Some(user_column(by)), Some(at_ms), is_locked));
                 }
-                PastChange::Unbanned(user) => bans.push((slot, conversation, user_column(user), None, None)),
+                PastChange::Unbanned(user) => bans.push((slot, conversation, user_column(user), None, None, false)),
                 PastChange::Deleted(seq) => deletions.push((slot, conversation, column(seq.get()))),
             }
         }
-        let params: [&(dyn ToSql + Sync); 13] = [
+        let params: [&(dyn ToSql + Sync); 14] = [
             &collect(&bans, |it| it.0),
             &collect(&bans, |it| it.1),
             &collect(&bans, |it| it.2),
             &collect(&bans, |it| it.3),
             &collect(&bans, |it| it.4),
+            &collect(&bans, |it| it.5),
             &collect(&members, |it| it.0),
             &collect(&members, |it| it.1),
             &collect(&members, |it| it.2),
@@ -75,8 +76,8 @@ impl LaneConnection {
         let whole = WHOLE.get_or_init(|| {
             let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
             // Bans are written first, because deleting a conversation must lift all of them.
-            let (of_bans, of_past) = places.split_at(5);
-            format!("{statement}, commit_bans({}), commit_past({})", of_bans.join(","), of_past.join(","))
+            let (of_bans, of_past) = places.split_at(6);
+            format!("{statement}, commit_lockable_bans({}), commit_past({})", of_bans.join(","), of_past.join(","))
         });
         self.ask(whole, &[of_batch, &params].concat()).await.map(drop)
     }

@@ -143,7 +143,7 @@ fn a_key_counts_only_for_its_own_issuer_and_audience() {
 
 #[test]
 fn the_user_and_the_name_are_in_the_configured_claims() {
-    let (user_claim, name_claim) = ("user.id".to_owned(), "https://app.example/name".to_owned());
+    let (user_claim, name_claim) = ("user.id".to_owned(), Some("https://app.example/name".to_owned()));
     let verifier = verifier([IssuerConfig { user_claim, name_claim, ..with_secret(SECRET) }]).unwrap();
     let token =
         |id: Value| hs256(None, json!({"sub": "x", "user": {"id": id}, "https://app.example/name": "Ana"}), SECRET);

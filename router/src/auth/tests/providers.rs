@@ -90,7 +90,7 @@ fn the_setup_for_entra_id_works_with_200_groups() {
 fn the_setup_for_supabase_works() {
     let claims = json!({
         "iss": "https://PROJECT_REF.supabase.co/auth/v1", "aud": "authenticated", "sub": "u-1", "session_id": "s",
-        "role": "authenticated", "user_metadata": { "name": "Ana" },
+        "role": "authenticated", "app_metadata": { "name": "Ana" },
     });
     check("Supabase", &claims, Some("Ana"), "session_id", "aud");
 }

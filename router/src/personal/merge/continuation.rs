@@ -5,6 +5,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, UserId};
 use tertulia_wire::{
     client::SettingsChange,
     cluster::{Action, Append, ConversationRead, ConversationRecord, OpenDirect, Reader, Refusal, server_temp_id},
+    teams::is_same_team,
 };
 
 use super::{Merge, conversations::found};
@@ -37,7 +38,7 @@ impl Merge<'_> {
             ..SettingsChange::default()
         };
         let has_apps_settings = was.closed || !was.r#type.is_empty() || !given.is_empty();
-        let is_the_apps = is_opened_by_app || has_apps_settings || !context.users_open_direct;
+        let is_the_apps = is_opened_by_app || has_apps_settings || !self.can_open_with(peer).await?;
         if !is_the_apps || was.continued_in.is_some() {
             return Ok(());
         }
@@ -49,6 +50,7 @@ impl Merge<'_> {
             disappear_from: Some(was.disappear_from),
             retention_days: Some(was.retention_days),
             retention_messages: Some(was.retention_messages),
+            team: Some(was.team).filter(|it| !it.is_empty()),
             ..given
         };
         // Either user may be merged meanwhile, by a job that has already passed this slot.
@@ -66,6 +68,15 @@ impl Merge<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Whether the two could open their conversation themselves.
+    async fn can_open_with(&self, peer: UserId) -> anyhow::Result<bool> {
+        let (config, calls) = (self.attempt.context.conversations, &self.attempt.context.calls);
+        if !config.users_open_direct || !config.teams.are_on() || peer == APP {
+            return Ok(config.users_open_direct);
+        }
+        Ok(is_same_team(&calls.profile_fields(self.into).await?.team, &calls.profile_fields(peer).await?.team))
     }
 
     /// Continues a deleted conversation that required encryption. Its continuation is opened with that setting and then
@@ -91,7 +102,7 @@ impl Merge<'_> {
     }
 
     async fn append_unless_done(&self, append: Append) -> anyhow::Result<()> {
-        if let Err(error) = self.ask(Key::Conversation(append.conversation), append).await
+        if let Err(error) = self.attempt.context.calls.append(append).await
             && !matches!(error.downcast_ref(), Some(Refusal::NoChange(_)))
         {
             return Err(error);

@@ -69,8 +69,8 @@ impl Merge<'_> {
         // Use a random `temp_id`: a repeated hand-over is harmless, and a user who was added again needs a new one.
         let temp_id = server_temp_id(format_args!("merged:{:016x}", rand::random::<u64>()));
         let append = as_app(conversation, APP, temp_id, Action::HandOver(Box::new(step)));
-        match self.ask(Key::Conversation(conversation), append).await {
-            Ok(_) => self.count(if conversation.is_direct() { "direct_conversations" } else { "groups" }),
+        match self.attempt.context.calls.append(append).await {
+            Ok(()) => self.count(if conversation.is_direct() { "direct_conversations" } else { "groups" }),
             // The conversation was already handed over.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_))) => {}
             // The conversation exists only to hold a block.

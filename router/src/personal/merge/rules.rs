@@ -44,6 +44,7 @@ pub(super) fn refusal_reason(from: &Account, into: &Account, now_ms: i64) -> Opt
     let scheduled = from.scheduled.iter().filter(|it| it.failed.is_none()).chain(&into.scheduled);
     let bytes: usize = scheduled.clone().map(|it| it.append.action.payload_bytes()).sum();
     let is_into_merging = into.merge.as_ref().is_some_and(|job| job.ended_at_ms.is_none());
+    let teams = [from, into].map(|it| it.profile.as_ref().and_then(ProfileRecord::team));
     let obstacles = [
         (from.profile.is_none(), "the user has no profile"),
         (into.profile.is_none(), "`into` has no profile"),
@@ -52,6 +53,7 @@ pub(super) fn refusal_reason(from: &Account, into: &Account, now_ms: i64) -> Opt
         (from.is_erased(), "the user is erased, or being erased"),
         (into.is_erased(), "`into` is erased, or being erased"),
         (into.is_disabled(), "`into` is disabled"),
+        (teams[0].is_some() && teams[0] != teams[1], "the two users are not in the same team"),
         (former_ids >= FORMER_IDS_MAX, "too many accounts would be merged into one"),
         (sanctions > SANCTIONS_MAX, "the merged user would have too many sanctions; lift some first"),
         (

@@ -60,7 +60,10 @@ impl Merge<'_> {
             bucket.add_receipts(self.from, &mut message.attachments);
             *body = encode_message(&message);
         }
-        if append.conversation.is_direct() {
+        if append.conversation.is_direct() && self.attempt.context.calls.is_deleted(append.conversation).await? {
+            // It fails when it is due, as it would have without the merge.
+            append.direct_peer = None;
+        } else if append.conversation.is_direct() {
             let peer = match append.direct_peer {
                 Some(peer) => peer,
                 None => self.peer_in(append.conversation).await?,

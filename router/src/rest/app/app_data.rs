@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use tertulia_cluster_client::Key;
+use tertulia_runtime::config::{Access, Resource};
 use tertulia_shard_map::Seq;
 use tertulia_wire::{
     Custom, Open,
@@ -78,7 +79,7 @@ pub async fn set_app_data_as_app(
 }
 
 fn readable(app: &AsApp, mut event: Event) -> Event {
-    if app.reads_messages() {
+    if app.has(Resource::Messages, Access::Read) {
         return event;
     }
     let app_data = event.app_data.take();

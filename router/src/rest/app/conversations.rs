@@ -1,21 +1,22 @@
 //! Group and member routes for the app's back end.
 
 use axum::http::StatusCode;
+use tertulia_shard_map::{ConversationId, UserId, derived_group_id, reserved_group_id};
 use tertulia_wire::client::{
-    Ack, Command, ConversationInfo, ConversationQuery, MemberPage, MembersChange, MembersQuery,
+    Ack, Command, ConversationInfo, ConversationQuery, CreateConversation, MemberPage, MembersChange, MembersQuery,
 };
 
 use crate::rest::{
     Json, Problem,
     bodies::{ConversationUpdate, MemberIds, NewConversation, NewName, NewRole},
-    caller::AsApp,
+    caller::{APP, AsApp},
     extract::{Body, Path, Query},
     params::{ActingOnceParams, ActingParams, ConversationPath, MemberPath, MembersParams},
 };
 
 /// Create a group
 ///
-/// `as_user` becomes the owner. Without it, the first of `user_ids` does.
+/// `as_user` becomes the owner. Without it, the first of `user_ids` does. With the setting `app_owned`, nobody does.
 #[utoipa::path(post, path = "/v1/app/conversations", tag = "App: conversations", params(ActingParams),
     request_body = NewConversation, responses((status = 201, description = "The event that created the group", body = Ack)))]
 pub async fn create_conversation_as_app(
@@ -23,7 +24,24 @@ pub async fn create_conversation_as_app(
     Query(acting): Query<ActingParams>,
     Body(body): Body<NewConversation>,
 ) -> Result<(StatusCode, Json<Ack>), Problem> {
-    Ok((StatusCode::CREATED, Json(app.command(acting.as_user, body.command()).await?)))
+    let mut command = body.command();
+    if let Command::Create(create @ CreateConversation { conversation_id: None, .. }) = &mut command {
+        create.conversation_id = reserved_id(&app, acting.as_user.unwrap_or(APP), create).await?;
+    }
+    Ok((StatusCode::CREATED, Json(app.command(acting.as_user, command).await?)))
+}
+
+/// An id that users cannot take, for a team's group, or if somebody else has taken the usual one. A deletion keeps a
+/// conversation's creator, so a retry gets the same id.
+async fn reserved_id(
+    app: &AsApp,
+    creator: UserId,
+    create: &CreateConversation,
+) -> Result<Option<ConversationId>, Problem> {
+    let (ask, team) = (app.ask(), create.settings.as_ref().and_then(|it| it.team.as_deref()));
+    let usual = ask.routes.label(derived_group_id(creator, &create.temp_id), ask.deadline, ask.trace);
+    let is_reserved = team.is_some() || usual.await?.is_some_and(|it| it.created_by != creator);
+    Ok(is_reserved.then(|| reserved_group_id(creator, team.unwrap_or_default(), &create.temp_id)))
 }
 
 /// Get a conversation

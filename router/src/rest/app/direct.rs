@@ -1,7 +1,7 @@
 //! The route by which the app's back end opens direct conversations.
 
 use serde::Deserialize;
-use tertulia_cluster_client::Key;
+use tertulia_runtime::config::{Access, Resource};
 use tertulia_shard_map::{DirectPair, UserId};
 use tertulia_wire::{
     client::{Command, ConversationInfo, ConversationQuery, ErrorCode, SettingsChange},
@@ -13,7 +13,7 @@ use crate::rest::{
     Json, Problem,
     caller::{APP, AsApp},
     extract::{Body, Path},
-    schemas, scopes,
+    schemas,
 };
 
 #[derive(Deserialize, IntoParams)]
@@ -52,11 +52,8 @@ pub async fn open_direct_as_app(
         error.message = error.message.replace("`data.change.", "`data.");
         error
     })?;
-    if opening.settings.get().is_some_and(|change| scopes::sets_app_data(opening.conversation(), change)) {
-        app.require_app_data()?;
-    }
     if let Some(change) = opening.settings.get() {
-        app.allow_encryption_settings(change)?;
+        app.allow_direct_settings(change)?;
     }
     let (ask, append) = (app.ask(), opening.into_append(rand::random()));
     let conversation_id = append.conversation;
@@ -66,8 +63,13 @@ pub async fn open_direct_as_app(
         let detail = "one of the users was merged into another account; use the id of that account";
         return Err(Problem::new(ErrorCode::Forbidden, detail));
     }
-    match ask.call(Key::Conversation(conversation_id), append).await {
-        Err(problem) if problem.code() != ErrorCode::NoChange => Err(problem),
-        _ => app.command(None, Command::Conversation(ConversationQuery { conversation_id })).await.map(Json),
+    if let Err(problem) = ask.steps().append(append).await.map_err(Problem::from)
+        && problem.code() != ErrorCode::NoChange
+    {
+        return Err(problem);
     }
+    let mut info: ConversationInfo =
+        app.command(None, Command::Conversation(ConversationQuery { conversation_id })).await?;
+    info.settings.take_if(|_| !app.has(Resource::Conversations, Access::Read));
+    Ok(Json(info))
 }

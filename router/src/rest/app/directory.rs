@@ -7,6 +7,7 @@ use tertulia_wire::{
     client::{ConversationKind, ConversationSettings, ErrorCode},
     cluster::{ConversationView, DirectoryPosition, GroupSize, ListedConversation, call},
     limits::{CONVERSATION_TYPE_BYTES, MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX},
+    teams::check_team,
 };
 use utoipa::ToSchema;
 
@@ -57,6 +58,8 @@ pub struct ConversationSummary {
     /// The app's key that distinguishes this direct conversation from others between the same two users.
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    team: Option<String>,
     /// Whether the conversation is closed (its `closed` setting).
     closed: bool,
     /// The number of members.
@@ -78,7 +81,7 @@ impl From<ListedConversation> for ConversationSummary {
                 (ConversationKind::LargeGroup, Some(name), None)
             }
         };
-        let ConversationSettings { r#type, key, closed, .. } = record.settings.value();
+        let ConversationSettings { r#type, key, closed, team, .. } = record.settings.value();
         Self {
             conversation_id: id,
             kind,
@@ -86,6 +89,7 @@ impl From<ListedConversation> for ConversationSummary {
             user_ids,
             r#type: Some(r#type).filter(|it| !it.is_empty()),
             key,
+            team: Some(team).filter(|it| !it.is_empty()),
             closed,
             members: record.members,
             created_by: record.created_by,
@@ -106,14 +110,17 @@ pub async fn list_all_users_as_app(
     Query(params): Query<UserDirectoryParams>,
 ) -> Result<Json<UserDirectory>, Problem> {
     let (from, limit) = (start(&app, USERS, params.cursor.as_deref())?, limit(params.limit)?);
-    let page = app.ask().call(Key::Slot(from.slot), call::list::Users { from, limit }).await?;
+    let page = match checked(params.team)? {
+        None => app.ask().call(Key::Slot(from.slot), call::list::Users { from, limit }).await?,
+        Some(team) => app.ask().call(Key::Slot(from.slot), call::list::TeamUsers { from, limit, team }).await?,
+    };
     let users = page.items.into_iter().map(AppUser::from).collect();
     Ok(Json(UserDirectory { users, next_cursor: page.next.map(|next| cursor_of(USERS, next)) }))
 }
 
 /// List all conversations
 ///
-/// Returns all that are not deleted, or those of one `type`, in no useful order. Each is listed once.
+/// Returns all that are not deleted, or those of one `type` or `team`, in no useful order. Each is listed once.
 #[utoipa::path(get, path = "/v1/app/directory/conversations", tag = "App: conversations",
     params(ConversationDirectoryParams),
     responses((status = 200, description = "A page of results", body = ConversationDirectory)))]
@@ -126,9 +133,18 @@ pub async fn list_all_conversations_as_app(
     if of_type.as_ref().is_some_and(|it| !(1..=CONVERSATION_TYPE_BYTES).contains(&it.len())) {
         return Err(bad(format!("`type`: expected 1 to {CONVERSATION_TYPE_BYTES} bytes")));
     }
-    let page = app.ask().call(Key::Slot(from.slot), call::list::Conversations { from, limit, of_type }).await?;
+    let (ask, key) = (app.ask(), Key::Slot(from.slot));
+    let page = match checked(params.team)? {
+        None => ask.call(key, call::list::Conversations { from, limit, of_type }).await?,
+        Some(team) => ask.call(key, call::list::TeamConversations { from, limit, of_type, team }).await?,
+    };
     let conversations = page.items.into_iter().map(ConversationSummary::from).collect();
     Ok(Json(ConversationDirectory { conversations, next_cursor: page.next.map(|next| cursor_of(CONVERSATIONS, next)) }))
+}
+
+fn checked(team: Option<String>) -> Result<Option<String>, Problem> {
+    team.iter().try_for_each(|team| check_team("team", team))?;
+    Ok(team)
 }
 
 fn limit(limit: Option<u32>) -> Result<u32, Problem> {

@@ -1,6 +1,7 @@
 //! What the app's back end and the desk look up about users: names, devices and conversations.
 
 use tertulia_cluster_client::Key;
+use tertulia_runtime::config::{Access, Resource};
 use tertulia_wire::client::{Command, ErrorCode, ProfileList, ProfileQuery};
 
 use crate::rest::{
@@ -43,7 +44,7 @@ pub async fn list_conversations_as_app(
     Path(path): Path<UserPath>,
     Query(params): Query<ListParams>,
 ) -> Result<Json<ConversationList>, Problem> {
-    if params.previews && !app.reads_messages() {
+    if params.previews && !app.has(Resource::Messages, Access::Read) {
         return Err(Problem::new(ErrorCode::Forbidden, "`previews` needs an API key with the scope `messages:read`"));
     }
     let (ask, read) = (app.ask(), read_of(path.user_id, &params)?);

@@ -17,4 +17,5 @@ pub mod personal;
 pub mod reports;
 pub mod sanctions;
 pub mod sessions;
+pub mod teams;
 pub mod users;

@@ -1,10 +1,11 @@
 //! User routes for the app's back end: profiles, and disabling users.
 
 use serde::{Deserialize, Serialize};
+use tertulia_runtime::config::{Access, Resource};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Custom, Open,
-    client::{ErrorCode, Profile, ProfileChange, WhoAddsMe},
+    client::{ErrorCode, Profile, ProfileChange, ProfileFieldsChange, WhoAddsMe},
     cluster::{ProfileRecord, SetProfile},
 };
 use utoipa::ToSchema;
@@ -42,6 +43,13 @@ pub struct AppUser {
     /// The accounts that were merged into this one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_ids: Vec<UserId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    app_data: Option<Custom>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    team: Option<String>,
+    /// Whether the account is declared to belong to no team.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    teamless: bool,
 }
 
 /// Changes to a user. Omitted fields keep their values.
@@ -59,14 +67,44 @@ pub struct UserChange {
     who_adds_me: Option<WhoAddsMe>,
     /// The app's own data. An empty object removes it.
     custom: Option<Custom>,
+    /// Data that others see and the user cannot change. An empty object removes it. Needs the scope `ownership:write`.
+    app_data: Option<Custom>,
+    /// The user's team: 1 to 128 bytes. It can be set only once. Needs the scope `teams:write`.
+    team: Option<String>,
+    /// Declares for good that the account belongs to no team, as a bot or staff. Needs the scope `teams:write`.
+    teamless: Option<bool>,
 }
 
 impl From<ProfileRecord> for AppUser {
     fn from(record: ProfileRecord) -> Self {
         let ProfileRecord { user, shares_presence, disabled, .. } = record;
-        let Profile { user_id, name, avatar_url, who_adds_me, custom, merged_into, former_ids, shares_presence: _ } =
-            profile(record, user);
-        Self { user_id, name, avatar_url, shares_presence, disabled, who_adds_me, custom, merged_into, former_ids }
+        let teamless = record.team() == Some("");
+        let Profile {
+            user_id,
+            name,
+            avatar_url,
+            who_adds_me,
+            custom,
+            merged_into,
+            former_ids,
+            app_data,
+            team,
+            shares_presence: _,
+        } = profile(record, user);
+        Self {
+            user_id,
+            name,
+            avatar_url,
+            shares_presence,
+            disabled,
+            who_adds_me,
+            custom,
+            merged_into,
+            former_ids,
+            app_data,
+            team,
+            teamless,
+        }
     }
 }
 
@@ -83,7 +121,8 @@ pub async fn get_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<J
 
 /// Change a user
 ///
-/// Also works for a user who has never signed in.
+/// Also works for a user who has never signed in. Without the scope `users:read`, the response has of the optional fields
+/// only those of the request.
 #[utoipa::path(patch, path = "/v1/app/users/{user_id}", tag = "App: users", params(UserPath),
     request_body = UserChange, responses((status = 200, description = "The updated user", body = AppUser)))]
 pub async fn change_user_as_app(
@@ -91,10 +130,18 @@ pub async fn change_user_as_app(
     Path(path): Path<UserPath>,
     Body(body): Body<UserChange>,
 ) -> Result<Json<AppUser>, Problem> {
-    let UserChange { name, avatar_url, shares_presence, disabled, who_adds_me, custom } = body;
+    let UserChange { name, avatar_url, shares_presence, disabled, who_adds_me, custom, app_data, team, teamless } =
+        body;
+    app.allow(Resource::Ownership, &[("app_data", app_data.is_some())])?;
+    app.allow(Resource::Teams, &[("team", team.is_some()), ("teamless", teamless.is_some())])?;
+    if team.is_some() && teamless == Some(true) {
+        return Err(Problem::new(ErrorCode::BadRequest, "expected `team` or `teamless`, not both"));
+    }
     let profile = ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom };
     profile.validate()?;
-    let fields = Open::new(profile.fields());
+    app.moderation().pictures().check(profile.avatar_url.as_ref())?;
+    let fields = Open::new(ProfileFieldsChange { app_data, team, teamless, ..profile.fields() });
+    fields.value().validate()?;
     let ProfileChange { name, avatar_url, shares_presence, .. } = profile;
     let user = path.user_id;
     let change = SetProfile { user, origin: None, name, avatar_url, shares_presence, disabled, fields };
@@ -105,5 +152,12 @@ pub async fn change_user_as_app(
         app.ask().set_profile(&change).await?;
     }
     app.changed(user);
-    Ok(Json(record.into()))
+    Ok(Json(if app.has(Resource::Users, Access::Read) { record } else { as_written(record, change) }.into()))
+}
+
+/// A profile without the optional fields that the change has not set.
+fn as_written(record: ProfileRecord, change: SetProfile) -> ProfileRecord {
+    let mut fields = Open::default();
+    fields.change(|fields| change.fields.value().apply(fields));
+    ProfileRecord { name: change.name, avatar_url: change.avatar_url.and(record.avatar_url), fields, ..record }
 }

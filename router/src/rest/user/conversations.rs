@@ -12,7 +12,7 @@ use tertulia_wire::{
 use utoipa::ToSchema;
 
 use crate::{
-    commands::{Steps, conversation_row},
+    commands::conversation_row,
     rest::{
         Json, Problem,
         bodies::{IdempotencyKey, NewConversation, NewName},
@@ -60,7 +60,7 @@ pub async fn list_conversations(
 ) -> Result<Json<ConversationList>, Problem> {
     let (ask, read) = (user.ask(), read_of(user.id(), &params)?);
     let page = ask.inbox(read.user, read.before, read.limit).await?;
-    let steps = Steps { routes: ask.routes, deadline: ask.deadline, trace: ask.trace };
+    let steps = ask.steps();
     let hidden = steps.hidden(read.user, &page.rows).await;
     let mut list = list_of(&ask, &read, &params, page).await;
     list.conversations.retain(|row| !hidden.contains(&row.conversation_id));
@@ -88,7 +88,7 @@ pub async fn list_of(
     let end = last.map(|row| Cursor(InboxPosition { last_at_ms: row.last_at_ms, conversation: row.conversation }));
     let pagination = Pagination { has_more: end.is_some(), next_cursor: end.map(|cursor| cursor.to_string()), limit };
     let (mut conversations, badge) = if params.previews {
-        let steps = Steps { routes: ask.routes, deadline: ask.deadline, trace: ask.trace };
+        let steps = ask.steps();
         let badge = OptionFuture::from(before.is_none().then(|| steps.badge_of_page(user)));
         tokio::join!(steps.previewed(user, page.rows), badge)
     } else {
@@ -96,6 +96,9 @@ pub async fn list_of(
     };
     if let Some(attachments) = ask.attachments {
         attachments.receipts().add_to_previews(&mut conversations);
+    }
+    if let Some(screen) = ask.screen {
+        screen.moderation.pictures().hide_in_rows(&mut conversations);
     }
     ConversationList { conversations, pagination, unread_total: page.unread_total, badge: badge.flatten() }
 }

@@ -276,6 +276,16 @@ impl Core {
                 }
                 End::GivenUp
             }
+            // It runs again, alone. A write that is behind it will find that the conversation has begun.
+            Outcome::Failed(Failure::Refused(Refusal::NeedsPeople)) => {
+                if let Some(&Pending { ordered: Ordered::Event { ref append, .. }, deadline, trace, .. }) =
+                    self.write_order.hold(ticket)
+                {
+                    let job = Job::Hold(Work::WithPeople(Box::new(append.clone())));
+                    effects.push(Effect::Start { ticket, job, deadline, trace });
+                }
+                return;
+            }
             _ => End::Answered,
         };
         let mut release = Vec::new();

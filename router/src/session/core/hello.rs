@@ -41,21 +41,32 @@ impl Core {
             Err(error) if error.retryable => return self.answer(id, HELLO, Reply::Error(error), effects),
             Err(error) => return self.refuse_hello(id, error, effects),
         };
-        let (user, name) = (identity.user, identity.name.clone());
+        let (user, name, team) = (identity.user, identity.name.clone(), identity.team.clone());
         if let Phase::AwaitHello { user: Some(first), .. } = self.phase
             && first != user
         {
             return self.refuse_hello(id, another_user(), effects);
         }
         let ClientInfo { platform, version } = hello.client.clone();
-        let details = Box::new(SessionDetails { sign_in: identity.sign_in, platform, version, since_ms: now.unix_ms });
+        let details = Box::new(SessionDetails {
+            sign_in: identity.sign_in,
+            platform,
+            version,
+            since_ms: now.unix_ms,
+            team: team.named(),
+        });
         let ticket = self.ticket();
         let received = now.instant;
         self.phase = Phase::Attaching { hello: id, received, ticket, identity, waiting: Vec::new(), flags: None };
         // Register for pushes before the mailbox is read, so that an event in between is seen twice instead of missed.
         effects.push(Effect::SignIn(user));
         let deadline = now.instant + self.shared.policy.hold;
-        effects.push(Effect::Start { ticket, job: Job::Attach { user, name, details }, deadline, trace: self.trace });
+        effects.push(Effect::Start {
+            ticket,
+            job: Job::Attach { user, name, team, details },
+            deadline,
+            trace: self.trace,
+        });
     }
 
     fn check_version(&self, client: &ClientInfo) -> Result<(), ErrorReply> {
@@ -74,7 +85,7 @@ impl Core {
     fn identify(&self, hello: &Hello, now: Now) -> Result<Identity, ErrorReply> {
         let token = hello.token.as_deref().or(self.bearer.as_deref());
         let token = token.ok_or_else(|| ErrorReply::new(ErrorCode::Unauthorized, "a token is required"))?;
-        Ok(self.shared.verifier.verify(token, now.unix_ms)?)
+        Ok(self.shared.identify(token, now.unix_ms)?)
     }
 
     pub(super) fn wait_for_welcome(&mut self, id: Option<CommandId>, command: Command) -> Result<(), ErrorReply> {
@@ -114,6 +125,7 @@ impl Core {
             Outcome::Failed(Failure::Refused(Refusal::NotAllowed(_))) => {
                 return self.refuse_hello(hello, disabled(), effects);
             }
+            Outcome::Failed(Failure::Stopped(error)) => return self.refuse_hello(hello, *error, effects),
             Outcome::Answered(Answer::Attach(mut attached)) => {
                 self.restraints = Restraints::of(&attached.profile, now.unix_ms);
                 if let Some(flags) = flags {
@@ -164,6 +176,7 @@ impl Core {
             users_create_groups: (!conversations.users_create_groups).then_some(false),
             users_require_encryption: (!conversations.users_require_encryption || is_never_encrypted).then_some(false),
             encryption: Some(conversations.encryption).filter(|policy| !policy.is_unset()),
+            locked_profile_fields: self.shared.moderation.locked_fields().map(|it| it.as_str().to_owned()).collect(),
             token_expires_in_ms: Some(identity.expires_in_ms(now.unix_ms)),
             limits: SessionLimits {
                 frame_bytes: limits::CLIENT_FRAME_BYTES as u64,

@@ -65,9 +65,12 @@ impl Core {
         let Phase::Active { identity, renewals, .. } = &mut self.phase else { return };
         let renewals =
             renewals.get_or_insert_with(|| Box::new(Renewals { window_end: now.instant, count: 0, pending: None }));
-        let verify = |()| self.shared.verifier.verify(token, now.unix_ms).map_err(ErrorReply::from);
+        let verify = |()| self.shared.identify(token, now.unix_ms).map_err(ErrorReply::from);
         let result = match renewals.admit(now.instant).and_then(verify) {
             Ok(next) if next.user != identity.user => Err(another_user()),
+            Ok(next) if next.team != identity.team => {
+                Err(ErrorReply::new(ErrorCode::Unauthorized, "the token's team is not the session's"))
+            }
             Ok(next) if continues(identity, &next) => Ok(next),
             Ok(next) => {
                 let job = Job::Renew { user: next.user, name: next.name.clone(), sign_in: Box::new(next.sign_in) };

@@ -3,7 +3,9 @@
 mod app_data;
 mod encrypted;
 mod keyed;
+mod ownership;
 mod strangers;
+mod teams;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -59,15 +61,34 @@ impl<'a> Caller<'a> {
         answer
     }
 
+    /// Makes a write with a new `temp_id`. Returns `ok` or the error's code.
+    async fn code(&self, method: &str, path: &str, mut body: Value) -> String {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        let (mut path, temp_id) = (path.to_owned(), NEXT.fetch_add(1, Ordering::Relaxed).to_string());
+        match method {
+            "DELETE" => path += &format!("?temp_id={temp_id}"),
+            _ => body["temp_id"] = temp_id.into(),
+        }
+        self.ask(method, &path, body).await.1["code"].as_str().unwrap_or("ok").to_owned()
+    }
+
+    async fn status(&self, path: &str) -> u16 {
+        self.ask("GET", path, Value::Null).await.0
+    }
+
+    /// Creates a group, and returns its path.
+    async fn group(&self, name: &str, users: &[&str], settings: Value) -> String {
+        let group = json!({ "temp_id": name, "name": name, "user_ids": users, "settings": settings });
+        path_of(&self.ok("POST", "/conversations", group).await["message"])
+    }
+
     async fn get(&self, path: &str) -> Value {
         self.ok("GET", path, Value::Null).await
     }
 
     /// Sends a message to the conversation or user at `path`. Returns `ok` or the error's code.
     async fn write(&self, path: &str, content: &str) -> String {
-        static NEXT: AtomicU64 = AtomicU64::new(0);
-        let message = json!({ "temp_id": NEXT.fetch_add(1, Ordering::Relaxed).to_string(), "content": content });
-        self.ask("POST", &format!("{path}/messages"), message).await.1["code"].as_str().unwrap_or("ok").to_owned()
+        self.code("POST", &format!("{path}/messages"), json!({ "content": content })).await
     }
 }
 

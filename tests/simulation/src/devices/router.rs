@@ -103,6 +103,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         ping_interval_ms: 25_000,
         token_expires_in_ms: None,
         users_open_direct: None,
+        locked_profile_fields: Vec::new(),
         users_create_groups: None,
         slots: Some(slots),
         limits,

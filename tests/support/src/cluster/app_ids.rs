@@ -12,11 +12,17 @@ pub(super) const TOKEN_LIFE_S: i64 = 7200;
 impl Cluster {
     /// A token whose `sub` is `id`, as the app's back end would sign it.
     pub(super) fn login_with_id(&self, id: &str) -> Login {
+        self.login_in_team(id, None)
+    }
+
+    /// The same, with the claim `team`.
+    pub fn login_in_team(&self, id: &str, team: Option<&str>) -> Login {
         let pem = std::fs::read(self.folder.join("pki/jwt.key.pem")).expect("the cluster has a signing key");
         let key = EncodingKey::from_ec_pem(&pem).expect("it is one");
         let (now, name) = (self.now_ms() / 1000, id.chars().take(20).collect::<String>());
         let claims = json!({
             "sub": id, "name": name, "iss": "tertulia-test", "aud": "tertulia", "iat": now, "exp": now + TOKEN_LIFE_S,
+            "team": team,
         });
         let token = jsonwebtoken::encode(&Header::new(Algorithm::ES256), &claims, &key).expect("it signs");
         Login { token, user: UserId::of_text(id).expect("a user's id"), name }

@@ -24,6 +24,7 @@ export namespace TEXT_VALUES {
     export { count as unreadable };
     export { count as askToResend };
     export { people as unreadableBy };
+    export { people as disappearedUnread };
     export { time as delayed };
     export function position(number: number, count: number): {
         number: number;

@@ -1,6 +1,9 @@
 //! Validates `[auth]`. Keys themselves are checked by the router, which reads them.
 
+use tertulia_wire::client::PublicField;
+
 use super::{Check, NAME_BYTES_MAX};
+use crate::config::Config;
 use crate::config::{ApiKeyConfig, AuthConfig, ConfigError, IssuerConfig};
 
 const NOT_EMPTY: &str = "a non-empty string";
@@ -31,6 +34,25 @@ pub(super) fn check(auth: &AuthConfig, check: &Check<'_>) -> Result<(), ConfigEr
     Ok(())
 }
 
+/// Teams and locked names must not come from the claims that Supabase, Auth0, Clerk and Firebase let users write.
+pub(super) fn check_trusted_claims(config: &Config, check: &Check<'_>) -> Result<(), ConfigError> {
+    for (name, issuer) in &config.auth.issuers {
+        let is_firebase = issuer.issuer.as_ref().is_some_and(|it| it.starts_with("https://securetoken.google.com/"));
+        let is_writable = |claim: &&String| {
+            ["user_metadata", "unsafe_metadata"].iter().any(|it| claim.contains(it))
+                || is_firebase && ["name", "picture"].contains(&claim.as_str())
+        };
+        let locked_name = issuer.name_claim.as_ref().filter(|_| config.profiles.is_locked(PublicField::Name));
+        for (key, claim) in [("team_claim", issuer.team_claim.as_ref()), ("name_claim", locked_name)] {
+            if let Some(claim) = claim.filter(is_writable) {
+                let (key, why) = (format!("auth.issuers.{name}.{key}"), format!("users can write the claim `{claim}`"));
+                return check.refuse_because(&key, &why, "one that only your back end writes, such as in app_metadata");
+            }
+        }
+    }
+    Ok(())
+}
+
 fn check_name(section: &str, name: &str, check: &Check<'_>) -> Result<(), ConfigError> {
     // An environment variable's name is read in lower case.
     let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-');
@@ -48,6 +70,8 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
         audience_claim,
         user_claim,
         name_claim,
+        team_claim,
+        user_per_team,
         session_claim,
         jwks_url,
         secret,
@@ -58,13 +82,21 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
         ("issuer", issuer.as_ref()),
         ("audience", audience.as_ref()),
         ("user_claim", Some(user_claim)),
-        ("name_claim", Some(name_claim)),
+        ("name_claim", name_claim.as_ref()),
+        ("team_claim", team_claim.as_ref()),
         ("audience_claim", Some(audience_claim)),
         ("session_claim", Some(session_claim)),
     ] {
         if text.is_some_and(String::is_empty) {
             return check.refuse(&format!("{section}.{key}"), "\"\"", NOT_EMPTY);
         }
+    }
+    if *user_per_team && team_claim.is_none() {
+        return check.refuse_because(
+            &format!("{section}.team_claim"),
+            "not set",
+            "the claim that `user_per_team` needs",
+        );
     }
     if audience.is_none() && audience_claim != "aud" {
         let expected = format!("the value that `{audience_claim}` must have");

@@ -66,7 +66,11 @@ pub struct IssuerConfig {
     pub audience: Option<String>,
     pub audience_claim: String,
     pub user_claim: String,
-    pub name_claim: String,
+    /// `None` means `name`, unless names are locked: users can often write that claim.
+    pub name_claim: Option<String>,
+    pub team_claim: Option<String>,
+    /// Makes the user's id `TEAM:USER`.
+    pub user_per_team: bool,
     pub session_claim: String,
     pub jwks_url: Option<String>,
     pub secret: Option<Secret>,
@@ -81,7 +85,9 @@ impl Default for IssuerConfig {
             audience: None,
             audience_claim: "aud".to_owned(),
             user_claim: "sub".to_owned(),
-            name_claim: "name".to_owned(),
+            name_claim: None,
+            team_claim: None,
+            user_per_team: false,
             session_claim: "sid".to_owned(),
             jwks_url: None,
             secret: None,

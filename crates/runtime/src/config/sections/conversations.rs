@@ -11,6 +11,38 @@ pub struct ConversationsConfig {
     pub users_require_encryption: bool,
     pub encryption: EncryptionPolicy,
     pub history: HistoryAccess,
+    pub teams: Teams,
+}
+
+impl ConversationsConfig {
+    /// Whether there can be users who must not learn of each other.
+    pub const fn has_strangers(&self) -> bool {
+        !self.users_open_direct || self.teams.are_on()
+    }
+}
+
+/// Whether users are in teams, and where an account's team comes from.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Teams {
+    #[default]
+    Off,
+    FromToken,
+    FromBackEnd,
+}
+
+impl Teams {
+    pub const fn are_on(self) -> bool {
+        !matches!(self, Self::Off)
+    }
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Off => "off",
+            Self::FromToken => "from_token",
+            Self::FromBackEnd => "from_back_end",
+        }
+    }
 }
 
 impl Default for ConversationsConfig {
@@ -21,6 +53,7 @@ impl Default for ConversationsConfig {
             users_require_encryption: true,
             encryption: EncryptionPolicy::Unset,
             history: HistoryAccess::Joined,
+            teams: Teams::Off,
         }
     }
 }

@@ -82,11 +82,12 @@ pub struct HookConfig {
     pub timeout_ms: u64,
     pub calls_max: usize,
     pub unanswered: Unanswered,
+    pub names: bool,
 }
 
 impl Default for HookConfig {
     fn default() -> Self {
-        Self { url: None, secret: None, timeout_ms: 1_000, calls_max: 256, unanswered: Unanswered::Allow }
+        Self { url: None, secret: None, timeout_ms: 1_000, calls_max: 256, unanswered: Unanswered::Allow, names: false }
     }
 }
 

@@ -100,6 +100,7 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             ping_interval_ms: 25_000,
             token_expires_in_ms: None,
             users_open_direct: None,
+            locked_profile_fields: Vec::new(),
             users_create_groups: None,
             slots: None,
             limits,

@@ -57,6 +57,7 @@ const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"session:list","data":{}}"#,
     r#"{"id":7,"type":"session:sign_out","data":{"scope":"others"}}"#,
     r#"{"id":7,"type":"report:create","data":{"temp_id":"t","reason":"spam","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","comment":"again"}}"#,
+    r#"{"id":7,"type":"group:browse","data":{"after":"01JDDDDDDDDDDDDDDDDDDDDDDD","limit":9}}"#,
 ];
 
 const REPLIES: &[&str] = &[
@@ -88,6 +89,7 @@ const REPLIES: &[&str] = &[
     r#"{"id":7,"type":"reported","data":{"report_id":"01JCCCCCCCCCCCCCCCCCCCCCCC"}}"#,
     r#"{"id":7,"type":"renewed","data":{"token_expires_in_ms":60000}}"#,
     r#"{"id":7,"type":"streams","data":{"streams":[{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","temp_id":"t","offset":0,"text":"Hi","expires_in_ms":15000}]}}"#,
+    r#"{"id":7,"type":"group:page","data":{"groups":[{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","name":"general","members":3}],"has_more":false}}"#,
     r#"{"id":7,"type":"error","error":{"code":"limit_reached","message":"no","retryable":false}}"#,
 ];
 

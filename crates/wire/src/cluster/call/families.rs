@@ -155,6 +155,14 @@ pub mod list {
             Conversations { from: DirectoryPosition, limit: u32, of_type: Option<String> }
                 -> ListAnswer::Conversations(DirectoryPage<ListedConversation>)
                 => { from: ROUTERS, level: DIRECTORY, rate: None, users: [] }
+            TeamUsers { from: DirectoryPosition, limit: u32, team: String } -> ListAnswer::Users(DirectoryPage<ProfileRecord>)
+                => { from: ROUTERS, level: TEAMS, rate: None, users: [] }
+            TeamConversations { from: DirectoryPosition, limit: u32, of_type: Option<String>, team: String }
+                -> ListAnswer::Conversations(DirectoryPage<ListedConversation>)
+                => { from: ROUTERS, level: TEAMS, rate: None, users: [] }
+            /// For those of a slot's conversations that exist or were deleted.
+            Labels { slot: Slot, conversations: Vec<ConversationId> } -> ListAnswer::Labels(Vec<ConversationLabel>)
+                => { from: ROUTERS | WORKERS, level: TEAMS, rate: None, users: [] }
         }
     }
 }

@@ -74,9 +74,16 @@ impl<'a> Names<'a> {
     }
 
     fn append(&mut self, entry: &ImportEntry, key: &ImportKey, action: &ImportAction) -> Append {
-        let ImportedEventFields { clears: _, timer, on_behalf, silent, keeps_unread } = entry.fields.value();
-        let mut terms =
-            Terms { imported_timer: timer, imported_keeps_unread: keeps_unread, on_behalf, silent, ..Terms::default() };
+        let ImportedEventFields { clears: _, timer, on_behalf, silent, keeps_unread, first_settings: settings } =
+            entry.fields.value();
+        let mut terms = Terms {
+            imported_timer: timer,
+            imported_keeps_unread: keeps_unread,
+            on_behalf,
+            silent,
+            settings,
+            ..Terms::default()
+        };
         let mut peer = None;
         let action = match action {
             ImportAction::Message { content, direct_peer, thread } => {

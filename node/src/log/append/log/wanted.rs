@@ -5,12 +5,12 @@ use std::collections::{HashMap, HashSet};
 use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, Role,
-    cluster::{Action, Append},
+    cluster::{Action, Append, Authority},
 };
 
 use super::Log;
 use crate::{
-    log::append::{Request, conversation::Conversation, details::Lookups, rights::Right},
+    log::append::{Request, bans, conversation::Conversation, details::Lookups, rights::Right},
     store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey, entry::mentions},
 };
 
@@ -56,7 +56,10 @@ impl Log {
                     for message in pinned.chain(append.action.message().or(append.thread())) {
                         wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
                     }
-                    if let Action::Edit { message, .. } | Action::SetAppData { message, .. } = append.action {
+                    if let (Action::Edit { message, .. } | Action::SetAppData { message, .. }, _)
+                    | (Action::Delete { message }, Authority::Member) = (&append.action, append.authority)
+                    {
+                        let message = *message;
                         wanted.bodies.push(TargetKey { slot, conversation: id, message, user: append.sender });
                     }
                 }
@@ -85,7 +88,8 @@ impl Log {
             let Request::Append(append) = request else { continue };
             let (id, own) = (append.conversation, [append.sender]);
             let going = match &append.action {
-                Action::Remove { users } | Action::Ban { users } => &users[..],
+                Action::Remove { users } => &users[..],
+                Action::Ban { users } => &bans::with_heirs(append, users),
                 Action::HandOver(it) => std::slice::from_ref(&it.from),
                 Action::Leave => &own[..],
                 Action::SetRole { user, .. } => std::slice::from_ref(user),
@@ -164,6 +168,7 @@ fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
             Vec::from_iter(conversation.invitation(append.conversation, code.as_deref()).map(|it| it.created_by))
         }
         Action::HandOver(it) => vec![it.from, it.into],
+        Action::Ban { users } => bans::with_heirs(append, users),
         action => action.users().to_vec(),
     }
 }

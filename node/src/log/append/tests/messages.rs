@@ -10,6 +10,7 @@ use tertulia_wire::{
 };
 
 use super::*;
+use crate::log::append::hash::payload_hash;
 
 const EVENT: EventId = EventId::from_u128(500);
 
@@ -201,8 +202,12 @@ fn a_retry_that_has_gained_its_card_with_the_level_is_still_one() {
     lane.made(first.clone());
     let body = MessageBody { link: Some(Box::new(Link::new("https://a.test".into(), "A page".into()))), ..text("see") };
     let terms = Open::new(Terms { level: MEDIA, ..Terms::default() });
-    let retry = Append { action: Action::Message { body: encode_message(&body) }, terms, ..first };
-    assert!(matches!(lane.append(retry).0, Decision::Known(_)));
+    let retry = Append { action: Action::Message { body: encode_message(&body) }, terms, ..first.clone() };
+    assert_eq!(payload_hash(&retry), payload_hash(&first));
+    assert!(
+        matches!(lane.append(retry).0, Decision::Refuse(_)),
+        "it is looked up, so that its ack has the stored body"
+    );
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod cursor;
 mod poll;
 mod readers;
 mod record;
+mod teams;
 
 use std::time::{Duration, Instant};
 
@@ -87,7 +88,8 @@ pub async fn read_feed_as_app(
         return Err(invalid(format!("`wait_s`: expected 0 to {WAIT_S_MAX}, got {wait_s}")));
     }
     let types = params.types.as_deref().map(record_types).transpose()?;
-    let mut poll = Poll { ask: app.ask(), cursor: params.position(timeline(&api)?)?, types, limit };
+    let teams = app.moderation().conversations().teams;
+    let mut poll = Poll { ask: app.ask(), cursor: params.position(timeline(&api)?)?, types, limit, teams };
     let polled = poll.run(Duration::from_secs(wait_s.into())).await?;
     let reset = matches!(polled, Polled::Reset);
     let (cursor, records, has_more) = match polled {

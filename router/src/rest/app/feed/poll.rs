@@ -39,6 +39,7 @@ pub struct Poll<'a> {
     pub cursor: FeedCursor,
     pub types: Option<Vec<RecordType>>,
     pub limit: u32,
+    pub teams: tertulia_runtime::config::Teams,
 }
 
 pub enum Polled {
@@ -65,18 +66,18 @@ impl Poll<'_> {
             slots.truncate(at_once);
 
             self.ask.deadline = Instant::now() + READ_TIMEOUT;
-            let reads: Vec<_> = slots.iter().map(|slot| self.read(*slot, slots.len() as u32)).collect();
+            let reads: Vec<_> = slots.iter().map(|slot| self.read_records(*slot, slots.len() as u32)).collect();
             let answers = join_all(reads).await;
             let mut records = Vec::new();
             for (slot, answer) in slots.into_iter().zip(answers) {
                 match answer {
-                    Ok(FeedAnswer::Page { entries, next, has_more: slot_has_more }) => {
-                        records.extend(entries.into_iter().map(FeedRecord::from));
+                    Ok((FeedAnswer::Page { next, has_more: slot_has_more, .. }, of_slot)) => {
+                        records.extend(of_slot);
                         self.cursor.positions.insert(slot, next);
                         has_more |= slot_has_more;
                     }
-                    Ok(FeedAnswer::Reset) => return Ok(Polled::Reset),
-                    Ok(FeedAnswer::Changed(_)) => return Err(unexpected()),
+                    Ok((FeedAnswer::Reset, _)) => return Ok(Polled::Reset),
+                    Ok((FeedAnswer::Changed(_), _)) => return Err(unexpected()),
                     Err(problem) => {
                         failed.insert(slot);
                         failure = Some(problem);
@@ -98,6 +99,17 @@ impl Poll<'_> {
             }
             let _late = timeout_at(started + wait, self.wait_for_change()).await;
         }
+    }
+
+    /// Reads a slot, and turns the answer's entries into records.
+    async fn read_records(&self, slot: Slot, slots: u32) -> Result<(FeedAnswer, Vec<FeedRecord>), Problem> {
+        let mut answer = self.read(slot, slots).await?;
+        let entries =
+            if let FeedAnswer::Page { entries, .. } = &mut answer { std::mem::take(entries) } else { Vec::new() };
+        if self.teams.are_on() && !entries.is_empty() {
+            return Ok((answer, super::teams::with_teams(&self.ask.steps(), slot, entries).await?));
+        }
+        Ok((answer, entries.into_iter().map(FeedRecord::from).collect()))
     }
 
     async fn wait_for_change(&self) {

@@ -17,6 +17,9 @@ pub struct FeedRecord {
     pub kind: RecordType,
     /// When it happened, in milliseconds since 1970.
     timestamp: i64,
+    /// The team of the record's conversation or user, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub team: Option<String>,
     data: FeedData,
 }
 
@@ -80,11 +83,11 @@ impl From<FeedEntry> for FeedRecord {
                 // Restore the kind of an emptied reaction, which clients ignore: to a consumer it means that its
                 // sender's reactions were removed.
                 let event = Event { kind: ClientEventKind::from(record.kind), ..Event::of_record(&record).0 };
-                Self { kind, timestamp: record.created_at_ms, data: FeedData::Event(Box::new(event)) }
+                Self { kind, timestamp: record.created_at_ms, team: None, data: FeedData::Event(Box::new(event)) }
             }
             FeedEntry::Note { at_ms, note } => {
                 let (kind, data) = of_note(note);
-                Self { kind, timestamp: at_ms, data }
+                Self { kind, timestamp: at_ms, team: None, data }
             }
         }
     }

@@ -1,0 +1,77 @@
+//! Decides a conversation's team, and keeps users from bringing outsiders in (ADR 63).
+//!
+//! Only a command that begins a conversation or adds to it depends on teams. Its caller is asked for the users' profiles,
+//! so a message in a conversation that has begun costs nothing.
+
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    client::SettingsChange,
+    cluster::{Action, Append, Authority, Refusal},
+    teams::is_same_team,
+};
+
+use super::{conversation::Conversation, direct::has_begun, log::CommandContext, rights::APP};
+
+impl Conversation {
+    /// Empty if it has none.
+    pub fn team(&self) -> &str {
+        self.settings.get().map_or("", |it| &it.team)
+    }
+}
+
+/// Refuses what would cross a team's edge. An outsider gets the same answer as for somebody who does not exist.
+pub(super) fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    let (begins, is_user) = (!has_begun(context.conversation), append.authority == Authority::Member);
+    let adds = is_user && matches!(append.action, Action::Add { .. } | Action::Join { .. });
+    if !(begins || adds) || !context.config.teams.are_on() || append.is_imported() {
+        return Ok(());
+    }
+    append.people().ok_or(Refusal::NeedsPeople)?;
+    let own = team_of(append, append.sender);
+    let crosses = match (&append.action, append.direct_peer) {
+        (Action::Join { .. }, _) if context.conversation.member(append.sender).is_none() => {
+            !is_same_team(own, context.conversation.team())
+        }
+        (_, Some(peer)) => peer != append.sender && peer != APP && !is_same_team(own, team_of(append, peer)),
+        _ => false,
+    };
+    if is_user && crosses { Err(Refusal::NotFound) } else { Ok(()) }
+}
+
+/// Whether the sender may bring this user into the group.
+pub(super) fn lets_add(context: &CommandContext<'_, '_>, append: &Append, user: UserId) -> bool {
+    let team =
+        if has_begun(context.conversation) { context.conversation.team() } else { team_of(append, append.sender) };
+    !context.config.teams.are_on()
+        || append.authority == Authority::App
+        || user == append.sender
+        || is_same_team(team, team_of(append, user))
+}
+
+/// The team of a conversation that begins with this command: the given one, or that of the first user who has one.
+pub(super) fn of_new(append: &Append) -> Option<String> {
+    let given = append.first_settings().and_then(|it| it.team.clone());
+    let users = if append.authority == Authority::App { append.named_users() } else { vec![append.sender] };
+    given.or_else(|| users.into_iter().map(|user| team_of(append, user)).find(|it| !it.is_empty()).map(str::to_owned))
+}
+
+/// Gives a direct conversation its team as it begins. That needs no event: nobody has its settings yet.
+pub(super) fn assign(conversation: &mut Conversation, append: &Append) {
+    if conversation.team().is_empty()
+        && let Some(team) = of_new(append)
+    {
+        conversation.settings.change(|settings| settings.team = team);
+    }
+}
+
+pub(super) fn allow_change(conversation: &Conversation, change: &SettingsChange) -> Result<(), Refusal> {
+    let own = conversation.team();
+    if !own.is_empty() && change.team.as_ref().is_some_and(|team| team != own) {
+        return Err(Refusal::NotAllowed("a conversation's team cannot change".into()));
+    }
+    Ok(())
+}
+
+fn team_of(append: &Append, user: UserId) -> &str {
+    append.person(user).map_or("", |it| &it.team)
+}

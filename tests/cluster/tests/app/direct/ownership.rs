@@ -1,0 +1,219 @@
+//! What the app owns: names and pictures, groups, messages and bans.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+use tertulia_runtime::config::Sha256Hash;
+use tertulia_shard_map::{UserId, derived_group_id};
+use tertulia_test_support::{Cluster, Member, Receiver, eventually};
+use tertulia_wire::client::{Push, Reply};
+
+use super::{API_KEY_HASH, Caller, each, path_of, start};
+use crate::fixtures::commands::{command, now_ms};
+
+async fn restart_router(cluster: &Cluster, settings: &[(&str, &str)]) {
+    cluster.terminate(Member::Router(1)).await;
+    cluster.start_with(Member::Router(1), settings);
+    cluster.wait_ready(Member::Router(1)).await;
+}
+
+fn merge(cluster: &Cluster, from: &str, into: &str) {
+    cluster.ctl_ok(&["user", "merge", from, "--into", into, "--yes"]);
+}
+
+#[tokio::test]
+async fn the_app_owns_names_and_pictures() {
+    const TRACKER: &str = "https://tracker.test/a.png";
+    let cluster = &start(true).await;
+    let (app, ana, bea) =
+        (Caller::app(cluster), Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
+    ana.ok("PATCH", "/profile", json!({ "avatar_url": TRACKER })).await;
+    let group = app.group("g", &["ana", "bea"], json!({ "picture_url": TRACKER })).await;
+    let reads =
+        ["/users/ana", &group, &format!("{group}/messages"), "/conversations?previews=true", "/sync?previews=true"];
+    let shows = async |path| bea.ask("GET", path, Value::Null).await.1.to_string().contains(TRACKER);
+    for path in reads {
+        eventually(path, async || shows(path).await.then_some(())).await;
+    }
+
+    restart_router(cluster, &[("profiles.users_edit", "avatar_url"), ("profiles.picture_hosts", "cdn.test")]).await;
+    for path in reads {
+        assert!(bea.status(path).await == 200 && !shows(path).await, "{path}");
+    }
+    let mut socket = cluster.connect(1, "id:ana").await;
+    assert_eq!(socket.welcome().locked_profile_fields, ["name", "custom"]);
+    assert_eq!(socket.welcome().user.avatar_url, None);
+    let set = async |settings| {
+        ana.code("PATCH", &format!("{group}/settings"), json!({ "change": { "settings": settings } })).await
+    };
+    assert_eq!(set(json!({ "picture_url": "https://tracker.test/b.png" })).await, "forbidden");
+    assert_eq!(set(json!({ "description": "new" })).await, "ok");
+    assert!(matches!(socket.push().await, Push::ConversationChanged(it) if !json!(it).to_string().contains(TRACKER)));
+    for change in [json!({ "name": "Support" }), json!({ "custom": { "a": 1 } }), json!({ "avatar_url": TRACKER })] {
+        assert!(matches!(socket.call(command("profile:set", &change)).await, Reply::Error(_)));
+        assert_eq!(ana.ask("PATCH", "/profile", change).await.0, 403);
+    }
+    ana.ok("PATCH", "/profile", json!({ "avatar_url": "https://cdn.test/a.png", "shares_presence": false })).await;
+    app.ok("PATCH", "/users/ana", json!({ "name": "Ana", "app_data": { "verified": true } })).await;
+    let seen = json!({ "user_id": "ana", "name": "Ana", "avatar_url": "https://cdn.test/a.png", "app_data": { "verified": true } });
+    assert_eq!(bea.get("/users/ana").await, seen);
+}
+
+#[tokio::test]
+async fn lists_the_hook_and_sanctions_cover_names() {
+    let hook = Receiver::start().await;
+    hook.decide(|it| {
+        (Duration::ZERO, json!({ "action": if it["data"]["name"] == "Boss" { "refuse" } else { "allow" } }))
+    });
+    let builder =
+        Cluster::builder().nodes(1).routers(1).stores(1).slots(2).patient().set("auth.api_keys.test", API_KEY_HASH);
+    let builder = builder.set("moderation.lists.l.words", "support").set("moderation.lists.l.action", "mask");
+    let builder = builder.set("moderation.hook.url", hook.url()).set("moderation.hook.secret", hook.secret());
+    let cluster = &builder.set("moderation.hook.names", true).set("moderation.hook.unanswered", "retry").start().await;
+    cluster.wait_for_level().await;
+    let ana = Caller::user(cluster, "ana").await;
+    for (name, is_taken) in [("Ｓupport", false), ("Boss", false), ("Ana", true)] {
+        assert_eq!(ana.ask("PATCH", "/profile", json!({ "name": name })).await.0 == 200, is_taken, "{name}");
+        assert_eq!(ana.code("POST", "/conversations", json!({ "name": name })).await == "ok", is_taken, "{name}");
+    }
+    assert!(Caller::user(cluster, "support").await.get("/profile").await["name"].is_null(), "a token's name");
+    let sanction = json!({ "kind": "write", "reason": "spam" });
+    assert_eq!(Caller::app(cluster).code("POST", "/users/ana/sanctions", sanction).await, "ok");
+    assert_eq!(ana.ask("PATCH", "/profile", json!({ "name": "Buy now" })).await.0, 403);
+    ana.ok("PATCH", "/profile", json!({ "shares_presence": false })).await;
+}
+
+#[tokio::test]
+async fn no_user_takes_or_inherits_a_group_of_the_app() {
+    let cluster = &start(true).await;
+    let (app, ana, bea) =
+        (Caller::app(cluster), Caller::user(cluster, "ana").await, Caller::user(cluster, "bea").await);
+    let take =
+        async |id: String| ana.code("POST", "/conversations", json!({ "name": "mine", "conversation_id": id })).await;
+    assert_eq!(take(derived_group_id(UserId::from_u128(0), "room").to_string()).await, "ok");
+    let create = async || app.group("room", &[], json!({ "open": true, "app_owned": true })).await;
+    let room = create().await;
+    assert_eq!(create().await, room);
+    assert_eq!(take(room.replace("/conversations/", "")).await, "bad_request");
+    assert_eq!(ana.code("POST", &format!("{room}/join"), json!({})).await, "ok");
+    assert_eq!(app.code("PATCH", &format!("{room}/members/ana"), json!({ "role": "owner" })).await, "forbidden");
+
+    let later = app.group("later", &["ana", "bea"], json!({})).await;
+    for (app_owned, code) in [(true, "ok"), (false, "forbidden")] {
+        let change = json!({ "change": { "settings": { "app_owned": app_owned } } });
+        assert_eq!(app.code("PATCH", &format!("{later}/settings"), change).await, code);
+    }
+    assert_eq!(ana.code("POST", &format!("{later}/leave"), json!({})).await, "ok");
+    assert_eq!(bea.get(&later).await["role"], "member");
+
+    // Text that looks like a stored type is none.
+    ana.group("junk", &[], json!({ "description": "ätypeـab".repeat(50), "custom": { "type": "x" } })).await;
+    for store in [1, 2] {
+        assert!(cluster.sql(store).await.query("SELECT FROM typed_conversation", &[]).await.unwrap().is_empty());
+    }
+    cluster.ctl_ok(&["verify"]);
+}
+
+#[tokio::test]
+async fn users_cannot_undo_a_locked_message_and_a_writer_reads_nothing() {
+    let cluster = &start(false).await;
+    let hash = Sha256Hash::new(Sha256::digest("writer").into()).to_string();
+    let scopes = "messages:write,bans:write,users:write,conversations:write";
+    restart_router(cluster, &[("auth.api_keys.w.hash", &hash), ("auth.api_keys.w.scopes", scopes)]).await;
+    let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
+    let (writer, secret) = (Caller { token: "writer".to_owned(), ..Caller::app(cluster) }, json!({ "a": "secret" }));
+    let group = app.group("g", &["ana"], json!({ "app_data": secret })).await;
+    let offer = async |locked: bool| {
+        let body = json!({ "temp_id": locked.to_string(), "content": "offer", "app_data": secret, "locked": locked });
+        let ack = app.ok("POST", &format!("{group}/messages?as_user=ana"), body).await;
+        format!("{group}/messages/{}", ack["message"]["id"].as_str().unwrap())
+    };
+    let (locked, open) = (offer(true).await, offer(false).await);
+    app.ok("PATCH", "/users/ana", json!({ "custom": secret })).await;
+    app.ok("PUT", "/direct/ana/bea", json!({ "settings": { "app_data": secret } })).await;
+    for (method, path, body) in [
+        ("PUT", &*locked, json!({ "temp_id": "e", "content": "edited" })),
+        ("POST", &format!("{group}/bans"), json!({ "temp_id": "b", "user_ids": ["x"] })),
+        ("PATCH", "/users/ana", json!({ "name": "Ana" })),
+        ("PUT", "/direct/ana/bea", json!({})),
+    ] {
+        assert!(!writer.ok(method, path, body).await.to_string().contains("secret"), "{path}");
+    }
+    for caller in [&writer, &ana] {
+        assert_eq!(
+            caller.code("POST", &format!("{group}/messages"), json!({ "content": "x", "locked": true })).await,
+            "forbidden"
+        );
+    }
+    assert_eq!(ana.code("PUT", &locked, json!({ "content": "less" })).await, "forbidden");
+    assert_eq!(ana.code("DELETE", &locked, Value::Null).await, "forbidden");
+    let sealed = json!({ "ciphertext": "AAAA", "nonce": "n", "tag": "t", "key_version": "1", "algorithm": "x" });
+    assert_eq!(ana.code("PUT", &open, sealed).await, "forbidden");
+    assert_eq!(ana.code("DELETE", &open, Value::Null).await, "ok");
+
+    for title in ["first", "second"] {
+        let message = json!({ "temp_id": "l", "content": "see", "link": { "url": "https://a.test", "title": title } });
+        assert_eq!(ana.ok("POST", &format!("{group}/messages"), message).await["message"]["link"]["title"], "first");
+    }
+    cluster.ctl_ok(&["user", "erase", "ana", "--yes"]);
+    assert!(app.get(&locked).await["content"].is_null());
+}
+
+#[tokio::test]
+async fn a_ban_holds_for_the_person_and_reveals_no_merge() {
+    let cluster = &start(true).await;
+    let (app, eve, ana) =
+        (Caller::app(cluster), Caller::user(cluster, "eve").await, Caller::user(cluster, "ana").await);
+    tokio::join!(Caller::user(cluster, "guest"), Caller::user(cluster, "second"));
+    let room = app.group("room", &["eve", "second"], json!({ "open": true })).await;
+    let ban = async || {
+        app.ok("POST", &format!("{room}/bans?locked=true"), json!({ "temp_id": "b", "user_ids": ["guest"] })).await
+    };
+    let first = ban().await;
+    merge(cluster, "guest", "ana");
+    assert_eq!(ban().await, first);
+    assert_eq!(eve.get(&format!("{room}/bans")).await["bans"][0]["locked"], true);
+    assert_eq!(eve.code("DELETE", &format!("{room}/bans/guest"), Value::Null).await, "forbidden");
+    merge(cluster, "second", "ana");
+    assert_eq!(ana.code("POST", &format!("{room}/join"), json!({})).await, "forbidden");
+
+    let probe = format!("{}/bans", eve.group("probe", &[], json!({})).await);
+    for id in ["guest", "ana"] {
+        assert_eq!(eve.code("POST", &probe, json!({ "user_ids": [id] })).await, "ok");
+    }
+    assert_eq!(eve.code("DELETE", &format!("{probe}/ana"), Value::Null).await, "ok");
+    assert_eq!(each(&eve.get(&probe).await["bans"], "user_id"), ["guest"]);
+
+    assert_eq!(app.code("DELETE", &format!("{room}/bans/ana"), Value::Null).await, "ok");
+    assert_eq!(ana.code("POST", &format!("{room}/join"), json!({})).await, "ok");
+}
+
+#[tokio::test]
+async fn a_ticket_shows_its_bot_and_stays_deleted_or_hidden() {
+    let cluster = &start(false).await;
+    let (app, ana, guest) =
+        (Caller::app(cluster), Caller::user(cluster, "ana").await, Caller::user(cluster, "guest").await);
+    let opening = json!({ "key": "17", "settings": { "hidden_until_message": true } });
+    let ticket = app.ok("PUT", "/direct/guest/shop", opening.clone()).await;
+    app.ok("PATCH", "/users/bot", json!({ "name": "Bot" })).await;
+    assert_eq!(guest.status("/users/bot").await, 404);
+    assert_eq!(
+        app.code("POST", &format!("{}/messages?as_user=bot", path_of(&ticket)), json!({ "content": "hi" })).await,
+        "ok"
+    );
+    eventually("the bot's name", async || (guest.status("/users/bot").await == 200).then_some(())).await;
+    app.ok("DELETE", &path_of(&ticket), Value::Null).await;
+    let last_seq = app.ok("PUT", "/direct/guest/shop", opening).await["last_seq"].clone();
+    eventually("the row", async || {
+        (guest.get("/sync").await["conversations"][0]["last_seq"] == last_seq).then_some(())
+    })
+    .await;
+    assert_eq!(guest.get("/conversations").await["conversations"], json!([]));
+
+    let message = json!({ "conversation_id": ticket["conversation_id"], "temp_id": "s", "content": "later" });
+    guest.ok("POST", "/schedule", json!({ "send_at_ms": now_ms() + 3_600_000, "message": message })).await;
+    app.ok("DELETE", &path_of(&ticket), Value::Null).await;
+    merge(cluster, "guest", "ana");
+    assert_eq!(ana.get("/schedule").await["messages"][0]["conversation_id"], ticket["conversation_id"]);
+}

@@ -1,0 +1,205 @@
+//! Teams: `docs/build/teams.md`. `tests/model` checks that nothing crosses their edge.
+
+use serde_json::{Value, json};
+use tertulia_test_support::{Builder, Client, Cluster, Member, Receiver, client, eventually};
+use tertulia_wire::client::{Command, ErrorCode, Format, RenewSession, Reply};
+
+use super::{API_KEY_HASH, Caller, each, path_of};
+use crate::fixtures::commands::{FAR_MS, now_ms, schedule};
+
+const TEAMS: &str = "conversations.teams";
+
+async fn start(builder: Builder) -> Cluster {
+    let builder = builder.nodes(1).routers(1).stores(2).slots(4).patient().set("search.people", true);
+    let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
+    // This waits for the level.
+    Caller::app(&cluster).ok("PATCH", "/users/bot", json!({ "name": "bot", "teamless": true })).await;
+    cluster
+}
+
+fn with_token<'a>(cluster: &'a Cluster, id: &str, team: Option<&str>) -> Caller<'a> {
+    Caller { cluster, token: cluster.login_in_team(id, team).token, root: "/v1" }
+}
+
+/// Ana and Abe of the team `a`, and Ada of `b`.
+async fn people(cluster: &Cluster) -> [Caller<'_>; 3] {
+    let all = [("ana", "a"), ("abe", "a"), ("ada", "b")].map(|(id, team)| with_token(cluster, id, Some(team)));
+    for user in &all {
+        user.get("/profile").await;
+    }
+    all
+}
+
+async fn hello(user: &Caller<'_>) -> (Client, Option<ErrorCode>) {
+    let mut socket = Client::connect(&user.cluster.ws_url(1), Format::Json).await;
+    let reply = socket.call(Command::Hello(client::hello(&user.token))).await;
+    (socket, if let Reply::Error(error) = reply { Some(error.code) } else { None })
+}
+
+async fn browsed(user: &Caller<'_>) -> Vec<String> {
+    let (mut groups, mut after) = (Vec::new(), Value::Null);
+    loop {
+        let page = user.ok("POST", "/group/browse", json!({ "after": after, "limit": 1 })).await;
+        groups.extend(page["groups"].as_array().unwrap().clone());
+        if page["has_more"] == false {
+            return each(&groups.into(), "name");
+        }
+        after = page["groups"][0]["conversation_id"].clone();
+    }
+}
+
+#[tokio::test]
+async fn a_token_must_have_its_accounts_team() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let (app, [ana, ..]) = (Caller::app(cluster), people(cluster).await);
+    app.ok("PUT", "/teams/a", json!({ "admits_new_users": false })).await;
+    for (id, team, status) in [
+        ("ana", Some("a"), 200),
+        ("ana", Some("b"), 401),
+        ("ana", None, 401),
+        ("new", None, 401),
+        ("new", Some("a"), 403),
+        ("bot", None, 200),
+        ("bot", Some("b"), 401),
+        ("bea", Some("b"), 200),
+    ] {
+        let user = with_token(cluster, id, team);
+        assert_eq!(
+            (hello(&user).await.1.is_none(), user.status("/profile").await),
+            (status == 200, status),
+            "{id} {team:?}"
+        );
+    }
+    let renewal = Command::Renew(RenewSession { token: with_token(cluster, "ana", Some("b")).token });
+    assert!(matches!(hello(&ana).await.0.call(renewal).await, Reply::Error(it) if it.code == ErrorCode::Unauthorized));
+    for change in [json!({ "team": "b", "name": "moved" }), json!({ "teamless": true })] {
+        assert_eq!(app.ask("PATCH", "/users/ana", change).await.0, 403);
+    }
+    assert_eq!(each(&app.get("/directory/users").await["users"], "user_id"), ["abe", "ada", "ana", "bea", "bot"]);
+    assert_eq!(each(&app.get("/directory/users?team=a").await["users"], "name"), ["abe", "ana"]);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn an_outsider_looks_like_nobody() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let (app, [ana, abe, ada]) = (Caller::app(cluster), people(cluster).await);
+    let group = ana.group("ours", &["ada", "bot", "nobody"], json!({ "open": true })).await;
+    assert_eq!(ana.get(&group).await["members"], 1);
+    let answers = async |id: &str| {
+        [
+            ana.ask("GET", &format!("/users/{id}"), Value::Null).await,
+            ana.ask("POST", &format!("/users/{id}/messages"), json!({ "temp_id": id, "content": "hi" })).await,
+            ana.ask("POST", &format!("{group}/members"), json!({ "temp_id": id, "user_ids": [id] })).await,
+        ]
+        .map(|(status, body)| (status, body["detail"].clone()))
+    };
+    let of_nobody = answers("nobody").await;
+    assert_eq!(of_nobody.each_ref().map(|it| it.0), [404, 404, 403]);
+    assert_eq!([answers("ada").await, answers("bot").await], [of_nobody.clone(), of_nobody]);
+    assert!(answers("abe").await.iter().all(|it| it.0 < 300));
+    assert_eq!(each(&ana.ok("POST", "/search/people", json!({ "text": "a" })).await["users"], "name"), ["abe", "ana"]);
+
+    let code = "an invitation's code";
+    let invite = json!({ "change": { "invite": { "code": code, "expires_at_ms": FAR_MS } } });
+    assert_eq!(ana.code("PATCH", &format!("{group}/settings"), invite).await, "ok");
+    assert_eq!(ada.code("POST", &format!("{group}/join"), json!({ "code": code })).await, "not_found");
+
+    // A guest writes and sees the members, but reaches them nowhere else.
+    assert_eq!(app.code("POST", &format!("{group}/members"), json!({ "user_ids": ["ada"] })).await, "ok");
+    assert_eq!(ada.write(&group, "hello").await, "ok");
+    eventually("the guest's name", async || (abe.status("/users/ada").await == 200).then_some(())).await;
+    assert_eq!(ada.write("/users/abe", "hello").await, "not_found");
+    assert_eq!(ada.get(&ada.group("theirs", &["abe"], json!({})).await).await["members"], 1);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn first_messages_keep_their_order_and_a_scheduled_one_is_checked_too() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let [ana, ..] = people(cluster).await;
+    Caller::app(cluster).ok("PATCH", "/users/amy", json!({ "team": "a" })).await;
+    let (mut socket, mut ids) = (hello(&ana).await.0, Vec::new());
+    let to = |id, temp_id: &str| client::message(cluster.login_in_team(id, None).user, temp_id, "hi");
+    for seq in 1..=20 {
+        ids.push((seq, socket.begin(&Command::Send(to("abe", &seq.to_string()))).await));
+    }
+    for (seq, id) in ids {
+        assert!(matches!(socket.reply(id).await, Reply::Ack(it) if it.message.seq.get() == seq), "{seq}");
+    }
+    for id in ["ada", "amy"] {
+        assert_eq!(socket.call(schedule(to(id, id), now_ms() + 500)).await, Reply::Ok);
+    }
+    assert_eq!(socket.new_message().await.temp_id, "amy");
+    let failures = async || Some(each(&ana.get("/schedule").await["messages"], "failed")).filter(|it| !it.is_empty());
+    assert_eq!(eventually("the failure", failures).await, ["not_found"]);
+}
+
+#[tokio::test]
+async fn each_team_has_its_own_groups_in_lists_webhooks_and_the_feed() {
+    let receiver = Receiver::start().await;
+    let builder = Cluster::builder().workers(1).set(TEAMS, "from_token");
+    let builder = builder.set("webhooks.url", receiver.url()).set("webhooks.secret", receiver.secret());
+    let cluster = &start(builder.set("webhooks.events", "message.created,conversation.deleted,user.updated")).await;
+    let (app, [ana, abe, ada]) = (Caller::app(cluster), people(cluster).await);
+    let general =
+        async |team| app.group("general", &[], json!({ "team": team, "open": true, "app_owned": true })).await;
+    let (ours, theirs) = (general("a").await, general("b").await);
+    assert!(ours != theirs && ours == general("a").await);
+    abe.group("lunch", &[], json!({ "open": true })).await;
+    abe.group("secret", &[], json!({})).await;
+    ana.write("/users/abe", "hi").await;
+    for _ in 0..2 {
+        assert_eq!([browsed(&ana).await, browsed(&ada).await], [vec!["general", "lunch"], vec!["general"]]);
+        assert_eq!(each(&app.get("/directory/conversations?team=a").await["conversations"], "team"), ["a"; 4]);
+        assert_eq!(each(&app.get("/directory/users?team=b").await["users"], "name"), ["ada"]);
+        // As after a move.
+        for store in [1, 2] {
+            cluster
+                .sql(store)
+                .await
+                .batch_execute("TRUNCATE involvement_cursor, typed_conversation, team_user")
+                .await
+                .unwrap();
+        }
+    }
+    assert_eq!(ana.code("POST", &format!("{ours}/join"), json!({})).await, "ok");
+    let moving = json!({ "change": { "settings": { "team": "b" } } });
+    assert_eq!(app.code("PATCH", &format!("{ours}/settings"), moving).await, "forbidden");
+
+    app.ok("DELETE", &theirs, Value::Null).await;
+    ada.ok("PATCH", "/profile", json!({ "name": "Ada" })).await;
+    for (event, team) in [("message.created", "a"), ("conversation.deleted", "b"), ("user.updated", "b")] {
+        assert_eq!(eventually(event, async || receiver.taken(event).pop_first()).await.1["team"], team);
+    }
+    let records = app.get("/feed?part=0&types=message.created,conversation.deleted").await;
+    assert_eq!(each(&records["records"], "team"), ["a", "b"]);
+    cluster.ctl_ok(&["verify"]);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_cluster_with_users_turns_teams_on() {
+    let cluster = &start(Cluster::builder()).await;
+    let (app, [ana, abe, ada]) = (Caller::app(cluster), people(cluster).await);
+    assert!(ana.get("/profile").await["team"].is_null(), "the claim is not read");
+    assert_eq!(ana.ask("POST", "/group/browse", json!({})).await.0, 403);
+    ana.write("/users/abe", "before").await;
+    ana.group("old", &[], json!({ "open": true })).await;
+    for user in ["ana", "abe"] {
+        app.ok("PATCH", &format!("/users/{user}"), json!({ "team": "a" })).await;
+    }
+    for conversation in app.get("/directory/conversations").await["conversations"].as_array().unwrap() {
+        let change = json!({ "change": { "settings": { "team": "a" } } });
+        assert_eq!(app.code("PATCH", &format!("{}/settings", path_of(conversation)), change).await, "ok");
+    }
+    let forgotten = ana.group("forgotten", &[], json!({ "open": true })).await;
+    for member in [Member::Node(1), Member::Router(1)] {
+        cluster.terminate(member).await;
+        cluster.start_with(member, &[(TEAMS, "from_back_end")]);
+    }
+    assert_eq!(abe.write("/users/ana", "after").await, "ok");
+    assert_eq!(browsed(&abe).await, ["old"]);
+    assert_eq!(abe.code("POST", &format!("{forgotten}/join"), json!({})).await, "not_found");
+    assert_eq!(ada.status("/profile").await, 401);
+}
