@@ -68,8 +68,8 @@ def unlike(other: str) -> tuple[str, int]:
 
 @app.put("/events/<int:event>/attendance")
 def attend(event: int) -> dict[str, str]:
-    guest, settings = me(), {"type": "event", "history": "all"}
-    created = chat.create_group(f"Event {event}", ["host"], settings=settings, temp_id=f"event-{event}")
+    guest, settings = me(), {"type": "event", "history": "all", "app_owned": True}
+    created = chat.create_group(f"Event {event}", settings=settings, temp_id=f"event-{event}")
     with suppress(tertulia.NoChangeError):
         chat.add_members(created["conversation_id"], [guest])
     return {"conversation_id": created["conversation_id"]}

@@ -26,6 +26,15 @@ export class Api {
      */
     cursorPages(path: string, query: Record<string, string | number | undefined>, items: string): AsyncGenerator<any, void, any>;
     /**
+     * @param {"users" | "conversations"} items
+     * @param {{ team?: unknown, page_size?: number }} options a `team` that is present must be valid, even if undefined
+     * @param {Record<string, string | undefined>} [query]
+     */
+    directory(items: "users" | "conversations", options: {
+        team?: unknown;
+        page_size?: number;
+    }, query?: Record<string, string | undefined>): AsyncGenerator<any, void, unknown>;
+    /**
      * @param {string} method
      * @param {string} path
      * @param {object} body

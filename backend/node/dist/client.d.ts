@@ -1,6 +1,3 @@
-/** @import { Attachment, ClientOptions, Session, User, UserId } from "./types.js" */
-/** @import { Removal, ReportDetails, ReportOutcome, ReportSummary, ListedSanction } from "./types.js" */
-/** @import { NewSanction } from "./types.js" */
 /** A cluster, as the app's back end sees it. Every change to a conversation returns its event. */
 export class Tertulia extends ConversationCalls {
     /** @param {ClientOptions} options */
@@ -13,17 +10,45 @@ export class Tertulia extends ConversationCalls {
     /**
      * The names and pictures of those of up to 100 users who are known, in any order.
      * @param {readonly UserId[]} users
-     * @returns {Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom">[]>}
+     * @returns {Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom" | "app_data">[]>}
      */
-    getUsers(users: readonly UserId[]): Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom">[]>;
+    getUsers(users: readonly UserId[]): Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom" | "app_data">[]>;
     /**
-     * All users, in no useful order. Pages are fetched as you iterate.
-     * @param {{ page_size?: number }} [options]
+     * All users, or those of one team, in no useful order. Pages are fetched as you iterate.
+     * @param {{ team?: TeamId, page_size?: number }} [options]
      * @returns {AsyncGenerator<User, void>}
      */
-    allUsers({ page_size }?: {
+    allUsers(options?: {
+        team?: TeamId;
         page_size?: number;
     }): AsyncGenerator<User, void>;
+    /**
+     * Sets whether a token can bring a new account into the team.
+     * @param {TeamId} team
+     * @param {{ admits_new_users: boolean }} settings
+     */
+    updateTeam(team: TeamId, settings: {
+        admits_new_users: boolean;
+    }): Promise<void>;
+    /**
+     * The team's users, then each conversation with its members, bans, events and files. Pages are fetched as you iterate.
+     * @param {TeamId} team
+     * @param {{ patienceMs?: number }} [options] how long each request is retried
+     * @returns {AsyncGenerator<TeamRecord, void>}
+     */
+    exportTeam(team: TeamId, { patienceMs }?: {
+        patienceMs?: number;
+    }): AsyncGenerator<TeamRecord, void>;
+    /**
+     * Refuses the team's tokens, deletes its conversations and erases its users. This cannot be undone. Returns when
+     * the team's lists are empty and this call's erasures are done, and is safe to repeat.
+     * @param {TeamId} team
+     * @param {{ patienceMs?: number }} [options] the time for each request, and for each user's erasure
+     * @returns {Promise<TeamErasure>}
+     */
+    eraseTeam(team: TeamId, { patienceMs }?: {
+        patienceMs?: number;
+    }): Promise<TeamErasure>;
     /**
      * Makes `user` block `other`.
      * @param {UserId} user
@@ -66,10 +91,12 @@ export class Tertulia extends ConversationCalls {
     /**
      * Changes the fields that are given. The user need not have signed in before.
      * @param {UserId} user
-     * @param {Partial<Omit<User, "user_id">>} change
+     * @param {Partial<Omit<User, "user_id" | "team">> & { team?: TeamId }} change
      * @returns {Promise<User>}
      */
-    updateUser(user: UserId, change: Partial<Omit<User, "user_id">>): Promise<User>;
+    updateUser(user: UserId, change: Partial<Omit<User, "user_id" | "team">> & {
+        team?: TeamId;
+    }): Promise<User>;
     /**
      * The user's sign-ins that are connected or receive push notifications.
      * @param {UserId} user
@@ -233,6 +260,9 @@ export class Tertulia extends ConversationCalls {
 import { ConversationCalls } from "./conversations.js";
 import type { UserId } from "./types.js";
 import type { User } from "./types.js";
+import type { TeamId } from "./types.js";
+import type { TeamRecord } from "./types.js";
+import type { TeamErasure } from "./types.js";
 import type { Session } from "./types.js";
 import type { ReportSummary } from "./types.js";
 import type { ReportDetails } from "./types.js";

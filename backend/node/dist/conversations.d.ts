@@ -1,5 +1,5 @@
 /** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
-/** @import { Ban, ConversationSummary, Member, NewMessage, Role, UserId } from "./types.js" */
+/** @import { Ban, ConversationSummary, Member, NewMessage, Role, TeamId, UserId } from "./types.js" */
 export class ConversationCalls {
     /** @param {import("./api.js").Api} api */
     constructor(api: import("./api.js").Api);
@@ -63,7 +63,7 @@ export class ConversationCalls {
         page_size?: number;
     }): AsyncGenerator<Event, void>;
     /**
-     * Replaces the message's whole content. Its `app_data` stays, unless you give another.
+     * Replaces the message's whole content. Its `app_data` stays, unless you give another. A lock stays.
      * @param {string} conversationId
      * @param {string} messageId
      * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
@@ -163,7 +163,8 @@ export class ConversationCalls {
      */
     online(conversationId: string): Promise<string[]>;
     /**
-     * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
+     * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`. With the setting
+     * `app_owned`, it has no owner and needs no members.
      * @param {string} name
      * @param {readonly UserId[]} [users]
      * @param {ChangeOptions & { conversation_id?: string, settings?: ConversationChange["settings"] }} [options]
@@ -224,12 +225,15 @@ export class ConversationCalls {
      */
     setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
-     * Bans users, and removes those who are members. Until `unban` they can neither join nor be added.
+     * Bans users, and removes those who are members. Until `unban` they can neither join nor be added. The group's
+     * admins cannot lift a ban that is `locked`.
      * @param {string} conversationId
      * @param {readonly UserId[]} users
-     * @param {ChangeOptions} [options]
+     * @param {ChangeOptions & { locked?: boolean }} [options]
      */
-    ban(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
+    ban(conversationId: string, users: readonly UserId[], { locked, ...options }?: ChangeOptions & {
+        locked?: boolean;
+    }): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {UserId} user
@@ -246,12 +250,13 @@ export class ConversationCalls {
         page_size?: number;
     }): AsyncGenerator<Ban, void>;
     /**
-     * All conversations, or those of one type, in no useful order. Pages are fetched as you iterate.
-     * @param {{ type?: string, page_size?: number }} [options]
+     * All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate.
+     * @param {{ type?: string, team?: TeamId, page_size?: number }} [options]
      * @returns {AsyncGenerator<ConversationSummary, void>}
      */
     allConversations(options?: {
         type?: string;
+        team?: TeamId;
         page_size?: number;
     }): AsyncGenerator<ConversationSummary, void>;
     #private;
@@ -266,4 +271,5 @@ import type { Conversation } from "./types.js";
 import type { Member } from "./types.js";
 import type { Role } from "./types.js";
 import type { Ban } from "./types.js";
+import type { TeamId } from "./types.js";
 import type { ConversationSummary } from "./types.js";

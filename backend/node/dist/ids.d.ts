@@ -1,5 +1,6 @@
 /** The id as it is sent. Refuses what `String` would turn into somebody's id by accident, such as `undefined`. */
 export function userText(user: UserId): string;
+export function teamText(team: unknown): string;
 /** The ULID under which the cluster stores and logs this user. */
 export function internalUserId(user: UserId): string;
 /**
@@ -10,6 +11,7 @@ export function internalUserId(user: UserId): string;
 export function directConversationId(user: UserId, other: UserId): string;
 /** A user id as one segment of a path. */
 export function userSegment(user: UserId): string;
+export function teamSegment(team: unknown): string;
 /** Any other id, or a number, as one segment of a path. */
 export function segment(value: string | number): string;
 /** @import { UserId } from "./types.js" */

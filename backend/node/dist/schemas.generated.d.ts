@@ -628,6 +628,25 @@ export type Pin = {
     message_id: string;
     message_seq: number;
 };
+export type Profile = {
+    user_id: string;
+    name?: string;
+    avatar_url?: string;
+    /** Whether others can see that the user is online or typing. Only in the user's own profile. */
+    shares_presence?: boolean;
+    /** Who may add the user to groups. Only in the user's own profile, and absent for `everybody`. */
+    who_adds_me?: string;
+    /** The app's own data, which everybody can read. */
+    custom?: Custom;
+    /** The account that this one was merged into. This user's messages count as that one's. */
+    merged_into?: string;
+    /** The accounts that were merged into this one. Only in the user's own profile. */
+    former_ids?: string[];
+    /** Data that only the app's back end can write, such as a badge. Everybody can read it. */
+    app_data?: Custom;
+    /** The user's team. Only in the user's own profile. */
+    team?: string;
+};
 /**
  * The service through which a device is notified.
  */

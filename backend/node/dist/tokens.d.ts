@@ -7,7 +7,7 @@ export class TokenSigner {
      * @param {UserId} user
      * @param {TokenOptions} [options]
      */
-    sign(user: UserId, { name, sid, lifetimeS, claims }?: TokenOptions): Promise<string>;
+    sign(user: UserId, { name, team, sid, lifetimeS, claims }?: TokenOptions): Promise<string>;
     #private;
 }
 import type { UserId } from "./types.js";

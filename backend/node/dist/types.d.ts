@@ -2,6 +2,10 @@
  * the app's own id. `42` and `"42"` are the same user; responses have the text
  */
 export type UserId = string | number | bigint;
+/**
+ * the app's own id of a team; responses have the text
+ */
+export type TeamId = string | number | bigint;
 export type Attachment = schemas.FileAttachment;
 export type AuditEntry = schemas.AuditEntry;
 export type AuditPage = schemas.AuditList;
@@ -18,6 +22,7 @@ export type Member = schemas.Member;
 export type Ban = schemas.Ban;
 export type ConversationSummary = schemas.ConversationSummary;
 export type Preview = schemas.ConversationPreview;
+export type Profile = schemas.Profile;
 export type Removal = schemas.Removal;
 export type ReportDetails = schemas.ReportDetails;
 export type ReportEvidence = schemas.ReportEvidence;
@@ -87,6 +92,7 @@ export type TokenOptions = {
      * the display name
      */
     name?: string | undefined;
+    team?: TeamId | undefined;
     /**
      * tokens with the same one are one session
      */
@@ -125,6 +131,7 @@ export type SendOptions = Omit<schemas.SendMessage, keyof Content | keyof Recipi
 };
 export type FeedRecord = {
     timestamp: number;
+    team?: string;
 } & ({
     type: `message.${"created" | "edited" | "deleted"}` | `conversation.${"created" | "updated" | "deleted"}` | `member.${"joined" | "left" | "role_changed"}` | "reaction.changed" | "event.hidden";
     data: Event;
@@ -191,6 +198,55 @@ export type FeedOptions = {
         readonly aborted: boolean;
     } | undefined;
 };
+/**
+ * A line of a team's export. A `file` has the arguments of `attachmentLink`.
+ */
+export type TeamRecord = {
+    type: "user";
+    data: User;
+} | {
+    type: "conversation";
+    data: ConversationSummary & {
+        settings: Settings | null;
+    };
+} | {
+    type: "member";
+    data: Member & {
+        conversation_id: string;
+    };
+} | {
+    type: "ban";
+    data: Ban & {
+        conversation_id: string;
+    };
+} | {
+    type: "event";
+    data: Event;
+} | {
+    type: "file";
+    data: Attachment & {
+        conversation_id: string;
+        seq: number;
+        index: number;
+    };
+};
+/**
+ * How many accounts one call has erased, and how many conversations it has deleted.
+ */
+export type TeamErasure = {
+    users: number;
+    conversations: number;
+};
+/**
+ * Sent only to receivers that list it, so `Webhook` lacks it: call `verify<Webhook | ProfileWebhook>`.
+ */
+export type ProfileWebhook = {
+    id: string;
+    timestampMs: number;
+    team?: string;
+    type: "user.updated";
+    data: Profile;
+};
 export type ScreenedMessage = {
     user_id: string;
     conversation_id: string;
@@ -203,6 +259,7 @@ export type ScreenedMessage = {
 export type ModerationWebhook = {
     id: string;
     timestampMs: number;
+    team?: string;
 } & ({
     type: "sanction.imposed" | "sanction.lifted";
     data: Sanction & {
@@ -227,6 +284,7 @@ export type UnreadMessage = {
 export type ConversationWebhook = {
     id: string;
     timestampMs: number;
+    team?: string;
 } & ({
     type: "message.edited" | "message.deleted" | "reaction.changed";
     data: Event & {
@@ -260,6 +318,36 @@ export type MessageCheckFields = {
  * What the moderation hook is asked about: the fields of a send, and a few more.
  */
 export type MessageCheck = MessageCheckFields & Omit<schemas.SendMessage, keyof MessageCheckFields>;
+export type ProfileCheck = {
+    user_id: string;
+    name?: string;
+    avatar_url?: string;
+    custom?: Custom;
+};
+export type ConversationCheck = {
+    user_id: string;
+    conversation_id: string;
+    name?: string;
+    description?: string;
+    picture_url?: string;
+    custom?: Custom;
+};
+/**
+ * What the moderation hook gets with `moderation.hook.names`: call `verify<HookRequest>`.
+ */
+export type HookRequest = {
+    id: string;
+    timestampMs: number;
+} & ({
+    type: "message.check";
+    data: MessageCheck;
+} | {
+    type: "profile.check";
+    data: ProfileCheck;
+} | {
+    type: "conversation.check";
+    data: ConversationCheck;
+});
 /**
  * The moderation hook's answer, as JSON.
  */
@@ -281,6 +369,7 @@ export type RequestHeaders = Record<string, string | string[] | undefined> | {
 export type Webhook = {
     id: string;
     timestampMs: number;
+    team?: string;
 } & ({
     type: "message.created";
     data: Event;

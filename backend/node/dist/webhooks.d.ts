@@ -18,6 +18,7 @@ export class WebhookVerifier {
     verify<T = Webhook>(body: string | Uint8Array | ArrayBuffer, headers: RequestHeaders): T;
     /**
      * The message in a request to the moderation hook. Throws `InvalidWebhookError` if there is none. Answer with a `Verdict`.
+     * With `moderation.hook.names`, call `verify<HookRequest>` instead.
      * @param {string | Uint8Array | ArrayBuffer} body the raw body, not parsed JSON
      * @param {RequestHeaders} headers
      * @returns {MessageCheck}

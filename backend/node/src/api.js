@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { TertuliaError } from "./errors.js";
-import { segment, userSegment, userText } from "./ids.js";
+import { segment, teamText, userSegment, userText } from "./ids.js";
 import { Transport } from "./transport.js";
 
 /** @import { ChangeOptions, ClientOptions, Event, UserId } from "./types.js" */
@@ -53,6 +53,24 @@ export class Api {
       yield* page[items];
       cursor = page.next_cursor;
     } while (cursor);
+  }
+
+  /**
+   * @param {"users" | "conversations"} items
+   * @param {{ team?: unknown, page_size?: number }} options a `team` that is present must be valid, even if undefined
+   * @param {Record<string, string | undefined>} [query]
+   */
+  async *directory(items, options, query) {
+    const team = "team" in options ? teamText(options.team) : undefined;
+    const limit = options.page_size ?? 500;
+    for await (const item of this.cursorPages(`/directory/${items}`, { ...query, team, limit }, items)) {
+      // A router or proxy that ignores `team` lists everybody, and the caller may be about to erase them.
+      if (team && item.team !== team) {
+        const detail = "the list has an entry from outside the team: do all routers support teams?";
+        throw new TertuliaError(detail, { code: "unexpected_response", status: 200 });
+      }
+      yield item;
+    }
   }
 
   /**

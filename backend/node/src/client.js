@@ -1,23 +1,29 @@
-// The client, with its calls about users, moderation and files.
+// The client, with its calls about users, teams, moderation and files.
 
 import { randomUUID } from "node:crypto";
 import { Api, acting, conversationPath, texts, userPath } from "./api.js";
 import { ConversationCalls } from "./conversations.js";
-import { segment, userSegment, userText } from "./ids.js";
+import { segment, teamSegment, teamText, userSegment, userText } from "./ids.js";
+import { eraseTeam, exportTeam } from "./teams.js";
 
 /** @import { Attachment, ClientOptions, Session, User, UserId } from "./types.js" */
 /** @import { Removal, ReportDetails, ReportOutcome, ReportSummary, ListedSanction } from "./types.js" */
-/** @import { NewSanction } from "./types.js" */
+/** @import { NewSanction, TeamErasure, TeamId, TeamRecord } from "./types.js" */
+
+// Longer than the ten minutes that the cluster may wait before it retries an erasure.
+const PATIENCE_MS = 900_000;
 
 /** A cluster, as the app's back end sees it. Every change to a conversation returns its event. */
 export class Tertulia extends ConversationCalls {
   #api;
+  #options;
 
   /** @param {ClientOptions} options */
   constructor(options) {
     const api = new Api(options);
     super(api);
     this.#api = api;
+    this.#options = { ...options };
   }
 
   /**
@@ -31,7 +37,7 @@ export class Tertulia extends ConversationCalls {
   /**
    * The names and pictures of those of up to 100 users who are known, in any order.
    * @param {readonly UserId[]} users
-   * @returns {Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom">[]>}
+   * @returns {Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom" | "app_data">[]>}
    */
   async getUsers(users) {
     const ids = texts(users).map((id) => id.replace(/[\\,]/g, "\\$&"));
@@ -39,12 +45,47 @@ export class Tertulia extends ConversationCalls {
   }
 
   /**
-   * All users, in no useful order. Pages are fetched as you iterate.
-   * @param {{ page_size?: number }} [options]
+   * All users, or those of one team, in no useful order. Pages are fetched as you iterate.
+   * @param {{ team?: TeamId, page_size?: number }} [options]
    * @returns {AsyncGenerator<User, void>}
    */
-  async *allUsers({ page_size = 500 } = {}) {
-    yield* this.#api.cursorPages("/directory/users", { limit: page_size }, "users");
+  async *allUsers(options = {}) {
+    if (typeof options !== "object") throw new TypeError("expected options, such as { team }");
+    yield* this.#api.directory("users", options);
+  }
+
+  /**
+   * Sets whether a token can bring a new account into the team.
+   * @param {TeamId} team
+   * @param {{ admits_new_users: boolean }} settings
+   */
+  async updateTeam(team, settings) {
+    await this.#api.call("PUT", `/teams/${teamSegment(team)}`, {}, settings);
+  }
+
+  /**
+   * The team's users, then each conversation with its members, bans, events and files. Pages are fetched as you iterate.
+   * @param {TeamId} team
+   * @param {{ patienceMs?: number }} [options] how long each request is retried
+   * @returns {AsyncGenerator<TeamRecord, void>}
+   */
+  async *exportTeam(team, { patienceMs = PATIENCE_MS } = {}) {
+    yield* exportTeam(this.#retryingFor(patienceMs), teamText(team));
+  }
+
+  /**
+   * Refuses the team's tokens, deletes its conversations and erases its users. This cannot be undone. Returns when
+   * the team's lists are empty and this call's erasures are done, and is safe to repeat.
+   * @param {TeamId} team
+   * @param {{ patienceMs?: number }} [options] the time for each request, and for each user's erasure
+   * @returns {Promise<TeamErasure>}
+   */
+  async eraseTeam(team, { patienceMs = PATIENCE_MS } = {}) {
+    return eraseTeam(this.#retryingFor(patienceMs), teamText(team), patienceMs);
+  }
+
+  #retryingFor(/** @type {number} */ deadlineMs) {
+    return new Tertulia({ ...this.#options, attempts: Infinity, deadlineMs });
   }
 
   /**
@@ -111,11 +152,12 @@ export class Tertulia extends ConversationCalls {
   /**
    * Changes the fields that are given. The user need not have signed in before.
    * @param {UserId} user
-   * @param {Partial<Omit<User, "user_id">>} change
+   * @param {Partial<Omit<User, "user_id" | "team">> & { team?: TeamId }} change
    * @returns {Promise<User>}
    */
   async updateUser(user, change) {
-    return this.#api.call("PATCH", userPath(user), {}, change);
+    const body = change.team == null ? change : { ...change, team: teamText(change.team) };
+    return this.#api.call("PATCH", userPath(user), {}, body);
   }
 
   /**

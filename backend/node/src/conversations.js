@@ -7,7 +7,7 @@ import { segment, userSegment } from "./ids.js";
 import { StreamWriter, tempIdOf } from "./streams.js";
 
 /** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
-/** @import { Ban, ConversationSummary, Member, NewMessage, Role, UserId } from "./types.js" */
+/** @import { Ban, ConversationSummary, Member, NewMessage, Role, TeamId, UserId } from "./types.js" */
 
 export class ConversationCalls {
   #api;
@@ -129,7 +129,7 @@ export class ConversationCalls {
   }
 
   /**
-   * Replaces the message's whole content. Its `app_data` stays, unless you give another.
+   * Replaces the message's whole content. Its `app_data` stays, unless you give another. A lock stays.
    * @param {string} conversationId
    * @param {string} messageId
    * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
@@ -264,7 +264,8 @@ export class ConversationCalls {
   }
 
   /**
-   * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
+   * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`. With the setting
+   * `app_owned`, it has no owner and needs no members.
    * @param {string} name
    * @param {readonly UserId[]} [users]
    * @param {ChangeOptions & { conversation_id?: string, settings?: ConversationChange["settings"] }} [options]
@@ -353,13 +354,15 @@ export class ConversationCalls {
   }
 
   /**
-   * Bans users, and removes those who are members. Until `unban` they can neither join nor be added.
+   * Bans users, and removes those who are members. Until `unban` they can neither join nor be added. The group's
+   * admins cannot lift a ban that is `locked`.
    * @param {string} conversationId
    * @param {readonly UserId[]} users
-   * @param {ChangeOptions} [options]
+   * @param {ChangeOptions & { locked?: boolean }} [options]
    */
-  async ban(conversationId, users, options) {
-    return this.#api.change("POST", `${conversationPath(conversationId)}/bans`, { user_ids: texts(users) }, options);
+  async ban(conversationId, users, { locked, ...options } = {}) {
+    const path = `${conversationPath(conversationId)}/bans${locked ? "?locked=true" : ""}`;
+    return this.#api.change("POST", path, { user_ids: texts(users) }, options);
   }
 
   /**
@@ -383,13 +386,12 @@ export class ConversationCalls {
   }
 
   /**
-   * All conversations, or those of one type, in no useful order. Pages are fetched as you iterate.
-   * @param {{ type?: string, page_size?: number }} [options]
+   * All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate.
+   * @param {{ type?: string, team?: TeamId, page_size?: number }} [options]
    * @returns {AsyncGenerator<ConversationSummary, void>}
    */
   async *allConversations(options = {}) {
     if (typeof options !== "object") throw new TypeError("expected options, such as { type }");
-    const { type, page_size = 500 } = options;
-    yield* this.#api.cursorPages("/directory/conversations", { type, limit: page_size }, "conversations");
+    yield* this.#api.directory("conversations", options, { type: options.type });
   }
 }

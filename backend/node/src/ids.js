@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 /** The `sender_id` of what the app itself does. */
 export const APP = "00000000000000000000000000";
 
-const USER_ID_BYTES = 128;
+const ID_BYTES = 128;
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const OWN_ULID = /^[0-3][0-9A-HJKMNP-TV-Z]{25}$/i;
 const STAND_IN = /^tertulia:([4-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25})$/;
@@ -16,12 +16,20 @@ const NO_SEGMENTS = [".", "..", "remove"];
 
 /** The id as it is sent. Refuses what `String` would turn into somebody's id by accident, such as `undefined`. */
 export function userText(/** @type {UserId} */ user) {
-  if (typeof user !== "string" && typeof user !== "bigint" && !Number.isSafeInteger(user)) {
-    throw new TypeError("a user id must be a string, a safe integer or a bigint");
+  return idText(user, "a user id");
+}
+
+export function teamText(/** @type {unknown} */ team) {
+  return idText(team, "a team");
+}
+
+function idText(/** @type {unknown} */ id, /** @type {string} */ what) {
+  if (typeof id !== "string" && typeof id !== "bigint" && !Number.isSafeInteger(id)) {
+    throw new TypeError(`${what} must be a string, a safe integer or a bigint`);
   }
-  const text = String(user);
-  if (!text || Buffer.byteLength(text) > USER_ID_BYTES || /[\p{Cc}\p{Cs}]/u.test(text)) {
-    throw new RangeError(`a user id must have 1 to ${USER_ID_BYTES} bytes and no control characters`);
+  const text = String(id);
+  if (!text || Buffer.byteLength(text) > ID_BYTES || /[\p{Cc}\p{Cs}]/u.test(text)) {
+    throw new RangeError(`${what} must have 1 to ${ID_BYTES} bytes and no control characters`);
   }
   return text;
 }
@@ -46,6 +54,12 @@ export function directConversationId(user, other) {
 export function userSegment(/** @type {UserId} */ user) {
   const text = userText(user);
   return NO_SEGMENTS.includes(text) ? `tertulia:${internalUserId(text)}` : encodeURIComponent(text);
+}
+
+export function teamSegment(/** @type {unknown} */ team) {
+  const text = teamText(team);
+  if (text === "." || text === "..") throw new RangeError(`the team "${text}" cannot be written in a URL's path`);
+  return encodeURIComponent(text);
 }
 
 /** Any other id, or a number, as one segment of a path. */

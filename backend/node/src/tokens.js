@@ -2,7 +2,7 @@
 
 import { createPrivateKey, createSecretKey, randomBytes } from "node:crypto";
 import { SignJWT } from "jose";
-import { userText } from "./ids.js";
+import { teamText, userText } from "./ids.js";
 
 /** @import { SignerOptions, TokenOptions, UserId } from "./types.js" */
 
@@ -33,10 +33,11 @@ export class TokenSigner {
    * @param {UserId} user
    * @param {TokenOptions} [options]
    */
-  async sign(user, { name, sid, lifetimeS = this.#lifetimeS, claims } = {}) {
+  async sign(user, { name, team, sid, lifetimeS = this.#lifetimeS, claims } = {}) {
     const iat = Math.floor(Date.now() / 1000);
     const usual = { name, sid, iat, exp: iat + lifetimeS, jti: randomBytes(12).toString("base64url") };
-    const payload = { ...this.#claims, ...usual, ...claims, sub: userText(user) };
+    const membership = team == null ? {} : { team: teamText(team) };
+    const payload = { ...this.#claims, ...usual, ...membership, ...claims, sub: userText(user) };
     return new SignJWT(payload).setProtectedHeader(this.#header).sign(this.#key);
   }
 }

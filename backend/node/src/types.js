@@ -3,6 +3,7 @@
 /** @import * as schemas from "./schemas.generated.js" */
 
 /** @typedef {string | number | bigint} UserId the app's own id. `42` and `"42"` are the same user; responses have the text */
+/** @typedef {string | number | bigint} TeamId the app's own id of a team; responses have the text */
 
 /** @typedef {schemas.FileAttachment} Attachment */
 /** @typedef {schemas.AuditEntry} AuditEntry */
@@ -20,6 +21,7 @@
 /** @typedef {schemas.Ban} Ban */
 /** @typedef {schemas.ConversationSummary} ConversationSummary */
 /** @typedef {schemas.ConversationPreview} Preview */
+/** @typedef {schemas.Profile} Profile */
 /** @typedef {schemas.Removal} Removal */
 /** @typedef {schemas.ReportDetails} ReportDetails */
 /** @typedef {schemas.ReportEvidence} ReportEvidence */
@@ -59,6 +61,7 @@
 /**
  * @typedef {object} TokenOptions
  * @property {string} [name] the display name
+ * @property {TeamId} [team]
  * @property {string} [sid] tokens with the same one are one session
  * @property {number} [lifetimeS]
  * @property {Record<string, unknown>} [claims] adds claims, and replaces any but `sub`
@@ -84,7 +87,7 @@
  */
 
 /**
- * @typedef {{ timestamp: number } & (
+ * @typedef {{ timestamp: number, team?: string } & (
  *   | { type: `message.${"created" | "edited" | "deleted"}` | `conversation.${"created" | "updated" | "deleted"}`
  *       | `member.${"joined" | "left" | "role_changed"}` | "reaction.changed" | "event.hidden", data: Event }
  *   | { type: "message.expired", data: { conversation_id: string, message_id: string, message_seq: number } }
@@ -107,11 +110,32 @@
  * @property {{ readonly aborted: boolean }} [signal] an `AbortSignal` that ends the wait for records
  */
 
+/**
+ * A line of a team's export. A `file` has the arguments of `attachmentLink`.
+ * @typedef {{ type: "user", data: User }
+ *   | { type: "conversation", data: ConversationSummary & { settings: Settings | null } }
+ *   | { type: "member", data: Member & { conversation_id: string } }
+ *   | { type: "ban", data: Ban & { conversation_id: string } }
+ *   | { type: "event", data: Event }
+ *   | { type: "file", data: Attachment & { conversation_id: string, seq: number, index: number } }
+ * } TeamRecord
+ */
+
+/**
+ * How many accounts one call has erased, and how many conversations it has deleted.
+ * @typedef {{ users: number, conversations: number }} TeamErasure
+ */
+
+/**
+ * Sent only to receivers that list it, so `Webhook` lacks it: call `verify<Webhook | ProfileWebhook>`.
+ * @typedef {{ id: string, timestampMs: number, team?: string, type: "user.updated", data: Profile }} ProfileWebhook
+ */
+
 /** @typedef {{ user_id: string, conversation_id: string, event_id?: string, rule: string }} ScreenedMessage */
 
 /**
  * Sent only if `webhooks.events` lists them, so `Webhook` lacks them: call `verify<Webhook | ModerationWebhook>`.
- * @typedef {{ id: string, timestampMs: number } & (
+ * @typedef {{ id: string, timestampMs: number, team?: string } & (
  *   | { type: "sanction.imposed" | "sanction.lifted", data: Sanction & { user_id: string } }
  *   | { type: "message.refused" | "message.masked", data: ScreenedMessage }
  * )} ModerationWebhook
@@ -124,7 +148,7 @@
 
 /**
  * Sent only to receivers that list them, so `Webhook` lacks them: call `verify<Webhook | ConversationWebhook>`.
- * @typedef {{ id: string, timestampMs: number } & (
+ * @typedef {{ id: string, timestampMs: number, team?: string } & (
  *   | { type: "message.edited" | "message.deleted" | "reaction.changed", data: Event & { message_id: string } }
  *   | { type: "conversation.created" | "conversation.updated" | "conversation.deleted", data: Event }
  *   | { type: "member.joined" | "member.left" | "member.role_changed", data: Event }
@@ -147,6 +171,21 @@
  * @typedef {MessageCheckFields & Omit<schemas.SendMessage, keyof MessageCheckFields>} MessageCheck
  */
 
+/** @typedef {{ user_id: string, name?: string, avatar_url?: string, custom?: Custom }} ProfileCheck */
+/**
+ * @typedef {{ user_id: string, conversation_id: string, name?: string, description?: string, picture_url?: string,
+ *   custom?: Custom }} ConversationCheck
+ */
+
+/**
+ * What the moderation hook gets with `moderation.hook.names`: call `verify<HookRequest>`.
+ * @typedef {{ id: string, timestampMs: number } & (
+ *   | { type: "message.check", data: MessageCheck }
+ *   | { type: "profile.check", data: ProfileCheck }
+ *   | { type: "conversation.check", data: ConversationCheck }
+ * )} HookRequest
+ */
+
 /**
  * The moderation hook's answer, as JSON.
  * @typedef {{ action: "allow" } | { action: "mask", content: string } | { action: "hold" | "refuse", reason?: string }} Verdict
@@ -156,7 +195,7 @@
 
 /**
  * `id` is the same in every retry: skip ids that you have handled. Later versions may add types.
- * @typedef {{ id: string, timestampMs: number } & (
+ * @typedef {{ id: string, timestampMs: number, team?: string } & (
  *   | { type: "message.created", data: Event }
  *   | { type: "user.first_seen", data: { user_id: string, name: string | null } }
  *   | { type: "user.exported", data: { user_id: string, started_at_ms: number } }

@@ -44,12 +44,13 @@ export class WebhookVerifier {
       return given.some((theirs) => theirs.length === ours.length && timingSafeEqual(theirs, ours));
     });
     if (!isAuthentic) throw new InvalidWebhookError("no signature matches");
-    const { type, timestamp, data } = eventIn(raw.toString());
-    return /** @type {T} */ ({ id, type, timestampMs: timestamp, data });
+    const { type, team, timestamp, data } = eventIn(raw.toString());
+    return /** @type {T} */ ({ id, type, timestampMs: timestamp, data, ...(team && { team }) });
   }
 
   /**
    * The message in a request to the moderation hook. Throws `InvalidWebhookError` if there is none. Answer with a `Verdict`.
+   * With `moderation.hook.names`, call `verify<HookRequest>` instead.
    * @param {string | Uint8Array | ArrayBuffer} body the raw body, not parsed JSON
    * @param {RequestHeaders} headers
    * @returns {MessageCheck}

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { APP, Tertulia, TokenSigner, WebhookVerifier, directConversationId } from "../src/index.js";
+import { all, eventually, forward } from "./requests.mjs";
 import { serve } from "./server.mjs";
 
 const { TERTULIA_URL: url, TERTULIA_API_KEY: apiKey, ...env } = process.env;
@@ -25,29 +25,7 @@ const ODD_IDS = [
 const chat = new Tertulia({ url, apiKey });
 const tokens = new TokenSigner({ privateKey: env.TERTULIA_PRIVATE_KEY, issuer: env.TERTULIA_ISSUER });
 
-/** The first result of `find` that is truthy. */
-async function eventually(find) {
-  for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(50)) {
-    const found = await find();
-    if (found) return found;
-  }
-  assert.fail(`never true: ${find}`);
-}
-
-async function all(items) {
-  const list = [];
-  for await (const item of items) list.push(item);
-  return list;
-}
-
 const profile = (token) => fetch(`${url}/v1/profile`, { headers: { authorization: `Bearer ${token}` } });
-
-/** The real router's response. */
-async function forward({ method, path, headers: { authorization, "content-type": type }, body }) {
-  const headers = { authorization, "content-type": type };
-  const response = await fetch(url + path, { method, headers, body: body.length ? body : undefined });
-  return { status: response.status, body: await response.text() };
-}
 
 test("the cluster's webhooks are verified", async (t) => {
   const verifier = new WebhookVerifier(env.TERTULIA_WEBHOOK_SECRET);
@@ -74,6 +52,7 @@ test("the package has every app route of the OpenAPI document", async (t) => {
   const recorded = new Tertulia({ url: proxy, apiKey });
   await exportAndErase(recorded);
   await merge(recorded);
+  await recorded.updateTeam("acme", { admits_new_users: true });
   await manageUsers(recorded);
   await signOut(recorded);
   await readTheAuditLog(recorded);

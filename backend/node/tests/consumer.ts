@@ -1,5 +1,6 @@
 // Compiled by types.test.mjs, never run.
 
+import type { HookRequest, ProfileWebhook } from "tertulia-backend";
 import { NotFoundError, Tertulia, TokenSigner, WebhookVerifier, type Event } from "tertulia-backend";
 
 export async function use(chat: Tertulia, tokens: TokenSigner, webhooks: WebhookVerifier): Promise<string | null> {
@@ -24,4 +25,18 @@ export function unread(webhooks: WebhookVerifier): number | string {
   const webhook = webhooks.verify<ConversationWebhook>("", {});
   if (webhook.type === "message.deleted") return webhook.data.message_id;
   return webhook.type === "message.unread" ? webhook.data.unread : webhook.data.seq;
+}
+
+export async function teams(chat: Tertulia, webhooks: WebhookVerifier): Promise<string | undefined> {
+  await chat.updateUser(42, { team: 7, app_data: { verified: true } });
+  const { conversation_id } = await chat.createGroup("General", [], { settings: { team: "7", app_owned: true } });
+  const { id } = await chat.send({ conversation_id, content: "Rules", locked: true });
+  await chat.editMessage(conversation_id, id, { content: "New rules", locked: true });
+  for await (const { type, data } of chat.exportTeam(7)) {
+    if (type === "file") await chat.attachmentLink(data.conversation_id, data.seq, data.index);
+  }
+  // @ts-expect-error The team is required.
+  await chat.eraseTeam(undefined);
+  const check = webhooks.verify<HookRequest>("", {});
+  return check.type === "profile.check" ? check.data.avatar_url : webhooks.verify<ProfileWebhook>("", {}).team;
 }

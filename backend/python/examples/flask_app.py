@@ -1,4 +1,7 @@
-"""The chat side of a Flask back end whose users sign in with Flask-JWT-Extended. Tertulia does the rest."""
+"""The chat side of a Flask back end whose users sign in with Flask-JWT-Extended. Tertulia does the rest.
+
+Its API key needs the scopes `conversations:write`, `messages:write` and `ownership:write`.
+"""
 
 from os import environ
 
@@ -26,8 +29,9 @@ def chat_token() -> dict[str, str]:
 @jwt_required()
 def open_walk_chat(walk_id: int) -> dict[str, str]:
     """Gives a walk its group. The temp_ids make a repeated request harmless."""
-    walk, owner = request.get_json(), get_jwt_identity()
-    created = chat.create_group(walk["name"], walk["guests"], as_user=owner, temp_id=f"walk-{walk_id}")
+    walk = request.get_json()
+    walkers = [get_jwt_identity(), *walk["guests"]]
+    created = chat.create_group(walk["name"], walkers, settings={"app_owned": True}, temp_id=f"walk-{walk_id}")
     chat.send("Say when you arrive!", conversation_id=created["conversation_id"], temp_id="opening")
     return {"conversation_id": created["conversation_id"]}
 

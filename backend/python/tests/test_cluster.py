@@ -82,7 +82,7 @@ def test_the_flask_example_signs_in_greets_answers_and_opens_a_group() -> None:
     first, again = (ask("POST", f"{APP_URL}/walks/1/chat", signed_in, walk).json() for _ in range(2))
     assert first == again
     group = first["conversation_id"]
-    assert {it["user_id"]: it["role"] for it in chat.members(group)} == {"7": "owner", "8": "member", "9": "member"}
+    assert {it["user_id"]: it["role"] for it in chat.members(group)} == {"7": "member", "8": "member", "9": "member"}
     assert [it["content"] for it in chat.history(group) if it["kind"] == "message"] == ["Say when you arrive!"]
     assert ask("POST", f"{APP_URL}/walks/2/chat", signed_in, walk | {"name": ""}).json() == {"error": "bad_request"}
 
@@ -99,6 +99,7 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     recorded = Tertulia(serve(record), KEY)
     export_and_erase(recorded)
     merge(recorded)
+    recorded.update_team("acme", admits_new_users=True)
     manage_users(recorded)
     sign_out(recorded)
     read_the_audit_log(recorded)

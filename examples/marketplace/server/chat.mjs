@@ -31,7 +31,7 @@ export const routes = {
     if (!Number.isFinite(amount) || amount <= 0) refuse("bad_request");
     // The text is for notifications, search, and apps that do not know offers.
     const offer = { content: `Offer: ${amount} €`, app_data: { type: "offer", amount, state: "open" } };
-    return (await tertulia.send({ conversation_id: chat, as_user: user, temp_id, ...offer })).id;
+    return (await tertulia.send({ conversation_id: chat, as_user: user, temp_id, locked: true, ...offer })).id;
   },
 
   async answer(user, { chat, offer, state }) {

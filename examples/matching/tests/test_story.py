@@ -85,6 +85,11 @@ def test_two_people_match_chat_and_part(mailbox, tmp_path):
 
     ana, bea, eve = Person("ana"), Person("bea"), Person("eve")
 
+    # The app owns names and pictures.
+    for change in ({"name": "Support"}, {"avatar_url": "https://eve.example/a.png"}):
+        assert eve.chat("PATCH", "/profile", change)["code"] == "forbidden"
+    assert eve.read("/profile")["name"] == "eve"
+
     # Only matched people may write.
     assert eve.app("PUT", "/likes/ana") == {}
     assert eve.write("POST", "/users/ana/messages", content="Hi")["code"] == "forbidden"
@@ -132,3 +137,6 @@ def test_two_people_match_chat_and_part(mailbox, tmp_path):
     ana.write("POST", f"{group}/messages", content="Who comes?")
     assert eve.app("PUT", "/events/7/attendance") == event
     assert eve.messages(group) == [("ana", "Who comes?")]
+
+    # No guest owns the group, not even the first.
+    assert [it["role"] for it in eve.read(f"{group}/members")["members"]] == ["member", "member"]

@@ -15,21 +15,27 @@ from .errors import (
     UnavailableError,
 )
 from .feed import FeedRecord
-from .ids import APP, UserId, direct_conversation_id, internal_user_id
+from .ids import APP, TeamId, UserId, direct_conversation_id, internal_user_id
+from .teams import TeamErasure, TeamRecord
 from .tokens import TokenSigner
-from .webhooks import UnreadMessage, Webhook, WebhookVerifier
+from .webhooks import ConversationCheck, ProfileCheck, UnreadMessage, Webhook, WebhookVerifier
 
 __all__ = [
     "APP",
     "BadRequestError",
     "ConflictError",
+    "ConversationCheck",
     "FeedRecord",
     "ForbiddenError",
     "InvalidWebhookError",
     "LimitReachedError",
     "NoChangeError",
     "NotFoundError",
+    "ProfileCheck",
     "RateLimitedError",
+    "TeamErasure",
+    "TeamId",
+    "TeamRecord",
     "Tertulia",
     "TertuliaError",
     "TokenSigner",

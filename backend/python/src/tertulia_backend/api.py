@@ -3,13 +3,14 @@
 import json
 import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from types import EllipsisType
 from typing import Any, cast
 from urllib.parse import quote, urlencode, urlsplit
 
 import urllib3
 
 from .errors import TertuliaError
-from .ids import UserId, segment, user_segment, user_text
+from .ids import TeamId, UserId, segment, team_text, user_segment, user_text
 from .transport import Transport
 from .types import (
     Event,
@@ -59,13 +60,28 @@ class Api:
                 return
             query = {**query, "cursor": page["next_cursor"]}
 
-    def _change(self, method: str, path: str, body: Fields, as_user: UserId | None, temp_id: str | None) -> Event:
+    def _directory(self, items: str, query: Fields, team: TeamId | EllipsisType) -> Iterator[Any]:
+        if team is ...:
+            return self._cursor_pages(f"/directory/{items}", query, items)
+        text = team_text(team)
+        return _checked_for_team(self._cursor_pages(f"/directory/{items}", {**query, "team": text}, items), text)
+
+    def _change(
+        self,
+        method: str,
+        path: str,
+        body: Fields,
+        as_user: UserId | None,
+        temp_id: str | None,
+        query: Fields | None = None,
+    ) -> Event:
+        query = {**acting(as_user), **(query or {})}
         once = {"temp_id": uuid.uuid4().hex if temp_id is None else temp_id}
         try:
             if method == "DELETE":
-                ack = self._call(method, path, {**acting(as_user), **once})
+                ack = self._call(method, path, {**query, **once})
             else:
-                ack = self._call(method, path, acting(as_user), {**body, **once})
+                ack = self._call(method, path, query, {**body, **once})
         except TertuliaError as error:
             error.temp_id = once["temp_id"]
             raise
@@ -81,6 +97,15 @@ class Api:
         except ValueError as cause:
             detail = "the response is not JSON: is url the address of a router?"
             raise TertuliaError(detail, code="unexpected_response", status=200) from cause
+
+
+def _checked_for_team(items: Iterator[Any], team: str) -> Iterator[Any]:
+    """A router or proxy that ignores `team` lists everybody, and the caller may be about to erase them."""
+    for item in items:
+        if item.get("team") != team:
+            detail = "the list has an entry from outside the team: do all routers support teams?"
+            raise TertuliaError(detail, code="unexpected_response", status=200)
+        yield item
 
 
 def _given(fields: Fields) -> dict[str, Any]:

@@ -1,14 +1,17 @@
-"""The client, with its calls about users, moderation and files."""
+"""The client, with its calls about users, teams, moderation and files."""
 
+import copy
 import uuid
 from collections.abc import Iterable, Iterator
+from types import EllipsisType
 from typing import Any, cast
 
 from .api import acting, conversation_path, texts, user_path
 from .conversations import ConversationCalls
-from .ids import UserId, segment, user_segment, user_text
+from .ids import TeamId, UserId, segment, team_segment, team_text, user_segment, user_text
 from .reports import Removal, ReportDetails, ReportOutcome, ReportSummary
 from .sanctions import Sanction, SanctionKind
+from .teams import TeamErasure, TeamRecord, erase_team, export_team
 from .types import (
     Attachment,
     AttachmentLink,
@@ -22,6 +25,9 @@ from .types import (
     UserExport,
     UserMerge,
 )
+
+# Longer than the ten minutes that the cluster may wait before it retries an erasure.
+_PATIENCE_S = 900
 
 
 class Tertulia(ConversationCalls):
@@ -47,20 +53,48 @@ class Tertulia(ConversationCalls):
         shares_presence: bool | None = None,
         who_adds_me: str | None = None,
         custom: dict[str, Any] | None = None,
+        app_data: dict[str, Any] | None = None,
+        team: TeamId | None = None,
+        teamless: bool | None = None,
     ) -> User:
         """Changes the fields that are given. The user need not have signed in before."""
-        profile = {"name": name, "avatar_url": avatar_url, "custom": custom}
+        profile = {"name": name, "avatar_url": avatar_url, "custom": custom, "app_data": app_data}
         rules = {"disabled": disabled, "shares_presence": shares_presence, "who_adds_me": who_adds_me}
-        return cast(User, self._call("PATCH", user_path(user), body={**profile, **rules}))
+        membership = {"team": None if team is None else team_text(team), "teamless": teamless}
+        return cast(User, self._call("PATCH", user_path(user), body={**profile, **rules, **membership}))
 
     def get_users(self, users: Iterable[UserId]) -> list[Profile]:
         """The names and pictures of those of up to 100 users who are known, in any order."""
         ids = [text.replace("\\", "\\\\").replace(",", "\\,") for text in texts(users)]
         return cast(list[Profile], self._call("GET", "/users", {"user_ids": ",".join(ids)})["users"]) if ids else []
 
-    def all_users(self, *, page_size: int = 500) -> Iterator[User]:
-        """All users, in no useful order. Pages are fetched as you iterate."""
-        return self._cursor_pages("/directory/users", {"limit": page_size}, "users")
+    def all_users(self, *, team: TeamId | EllipsisType = ..., page_size: int = 500) -> Iterator[User]:
+        """All users, or those of one team, in no useful order. Pages are fetched as you iterate."""
+        return self._directory("users", {"limit": page_size}, team)
+
+    def update_team(self, team: TeamId, *, admits_new_users: bool) -> None:
+        """Sets whether a token can bring a new account into the team."""
+        self._call("PUT", f"/teams/{team_segment(team)}", body={"admits_new_users": admits_new_users})
+
+    def export_team(self, team: TeamId, *, patience_s: float = _PATIENCE_S) -> Iterator[TeamRecord]:
+        """The team's users, then each conversation with its members, bans, events and files.
+
+        Pages are fetched as you iterate. Each request is retried for `patience_s`.
+        """
+        return export_team(self._retrying_for(patience_s), team_text(team))
+
+    def erase_team(self, team: TeamId, *, patience_s: float = _PATIENCE_S) -> TeamErasure:
+        """Refuses the team's tokens, deletes its conversations and erases its users. This cannot be undone.
+
+        Returns when the team's lists are empty and this call's erasures are done. Each request and each user's erasure
+        gets `patience_s`. It is safe to repeat.
+        """
+        return erase_team(self._retrying_for(patience_s), team_text(team), patience_s)
+
+    def _retrying_for(self, deadline_s: float) -> "Tertulia":
+        chat = copy.copy(self)
+        chat._transport = self._transport.retrying_for(deadline_s)
+        return chat
 
     def block(self, user: UserId, other: UserId) -> None:
         """Makes `user` block `other`."""

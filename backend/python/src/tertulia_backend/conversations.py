@@ -4,13 +4,14 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
+from types import EllipsisType
 from typing import Any, Literal, cast
 from urllib.parse import quote
 
 from .api import Api, Fields, acting, conversation_path, members_path, message_path, texts, user_path
 from .errors import TertuliaError
 from .feed import FeedRecord, read_feed
-from .ids import UserId, segment, user_segment
+from .ids import TeamId, UserId, segment, user_segment
 from .streams import Stream, StreamWriter, temp_id_of
 from .types import (
     Ban,
@@ -36,7 +37,7 @@ class ConversationCalls(Api):
         mentions: Iterable[UserId] | None = None,
         **fields: Any,
     ) -> Event:
-        """Sends `to` a user or in a conversation. `fields` are a message's others: `attachments`, `custom`, …"""
+        """Sends `to` a user or in a conversation. `fields` are a message's others: `attachments`, `locked`, …"""
         if to is not None and conversation_id is None:
             path = user_path(to)
         elif conversation_id is not None and to is None:
@@ -57,7 +58,7 @@ class ConversationCalls(Api):
         mentions: Iterable[UserId] | None = None,
         **fields: Any,
     ) -> Event:
-        """Replaces the message's whole content. Its `app_data` stays, unless you give another."""
+        """Replaces the message's whole content. Its `app_data` stays, unless you give another. A lock stays."""
         body = {"content": content, "mentions": None if mentions is None else texts(mentions), **fields}
         return self._change("PUT", message_path(conversation_id, message_id), body, as_user, temp_id)
 
@@ -228,7 +229,10 @@ class ConversationCalls(Api):
         as_user: UserId | None = None,
         temp_id: str | None = None,
     ) -> Event:
-        """`as_user` owns the group, or else the first of `users`. The event has its `conversation_id`."""
+        """`as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
+
+        With the setting `app_owned`, it has no owner and needs no members.
+        """
         body = {"name": name, "user_ids": texts(users), "conversation_id": conversation_id}
         return self._change("POST", "/conversations", {**body, "settings": settings}, as_user, temp_id)
 
@@ -312,10 +316,15 @@ class ConversationCalls(Api):
         *,
         as_user: UserId | None = None,
         temp_id: str | None = None,
+        locked: bool = False,
     ) -> Event:
-        """Removes those who are members. Until `unban` they can neither join nor be added."""
+        """Removes those who are members. Until `unban` they can neither join nor be added.
+
+        The group's admins cannot lift a ban that is `locked`.
+        """
         path = f"{conversation_path(conversation_id)}/bans"
-        return self._change("POST", path, {"user_ids": texts(users)}, as_user, temp_id)
+        query = {"locked": "true" if locked else None}
+        return self._change("POST", path, {"user_ids": texts(users)}, as_user, temp_id, query)
 
     def unban(
         self, conversation_id: str, user: UserId, *, as_user: UserId | None = None, temp_id: str | None = None
@@ -328,6 +337,8 @@ class ConversationCalls(Api):
         path = f"{conversation_path(conversation_id)}/bans"
         return self._pages(path, {"limit": page_size}, "bans", lambda last: {"after": last["user_id"]})
 
-    def all_conversations(self, *, type: str | None = None, page_size: int = 500) -> Iterator[ConversationSummary]:
-        """All conversations, or those of one type, in no useful order. Pages are fetched as you iterate."""
-        return self._cursor_pages("/directory/conversations", {"type": type, "limit": page_size}, "conversations")
+    def all_conversations(
+        self, *, type: str | None = None, team: TeamId | EllipsisType = ..., page_size: int = 500
+    ) -> Iterator[ConversationSummary]:
+        """All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate."""
+        return self._directory("conversations", {"type": type, "limit": page_size}, team)

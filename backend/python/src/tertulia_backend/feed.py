@@ -8,7 +8,12 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, TypedDict
 
 
-class FeedRecord(TypedDict):
+class _InTeam(TypedDict, total=False):
+    team: str
+    """The team of the conversation or user, if there is one."""
+
+
+class FeedRecord(_InTeam):
     """`data` is an event, unless the `type` has data of its own."""
 
     type: str

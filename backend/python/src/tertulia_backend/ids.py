@@ -8,10 +8,13 @@ from uuid import UUID
 UserId = str | int | UUID
 """The app's own id of a user. `42` and `"42"` are the same user; responses always have the text."""
 
+TeamId = str | int | UUID
+"""The app's own id of a team. Responses always have the text."""
+
 APP = "0" * 26
 """The `sender_id` of what the app itself does."""
 
-_USER_ID_BYTES = 128
+_ID_BYTES = 128
 _ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 _TOP_BIT = 1 << 127
 _OWN_ULID = re.compile(f"[0-3][{_ALPHABET}]{{25}}", re.IGNORECASE | re.ASCII)
@@ -24,11 +27,19 @@ _NO_SEGMENTS = (".", "..", "remove")
 
 def user_text(user: UserId) -> str:
     """The id as it is sent. Refuses what `str` would turn into somebody's id by accident, such as `None`."""
-    if isinstance(user, bool) or not isinstance(user, str | int | UUID):
-        raise TypeError(f"a user id must be a str, an int or a UUID, not {type(user).__name__}")
-    text = user if isinstance(user, str) else str(int(user) if isinstance(user, int) else user)
-    if not 1 <= len(text.encode()) <= _USER_ID_BYTES or _CONTROL.search(text):
-        raise ValueError(f"a user id must have 1 to {_USER_ID_BYTES} bytes and no control characters")
+    return _id_text(user, "a user id")
+
+
+def team_text(team: object) -> str:
+    return _id_text(team, "a team")
+
+
+def _id_text(value: object, what: str) -> str:
+    if isinstance(value, bool) or not isinstance(value, str | int | UUID):
+        raise TypeError(f"{what} must be a str, an int or a UUID, not {type(value).__name__}")
+    text = value if isinstance(value, str) else str(int(value) if isinstance(value, int) else value)
+    if not 1 <= len(text.encode()) <= _ID_BYTES or _CONTROL.search(text):
+        raise ValueError(f"{what} must have 1 to {_ID_BYTES} bytes and no control characters")
     return text
 
 
@@ -47,6 +58,12 @@ def user_segment(user: UserId) -> str:
     """A user id as one segment of a path."""
     text = user_text(user)
     return f"tertulia:{internal_user_id(text)}" if text in _NO_SEGMENTS else quote(text, safe="")
+
+
+def team_segment(team: TeamId) -> str:
+    if (text := team_text(team)) in (".", ".."):
+        raise ValueError(f"the team {text!r} cannot be written in a URL's path")
+    return quote(text, safe="")
 
 
 def segment(value: str | int) -> str:

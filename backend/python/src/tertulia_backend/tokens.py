@@ -9,7 +9,7 @@ import jwt
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
-from .ids import UserId, user_text
+from .ids import TeamId, UserId, team_text, user_text
 
 _SECRET_BYTES_MIN = 32
 _RSA_BITS_MIN = 2048
@@ -49,6 +49,7 @@ class TokenSigner:
         user: UserId,
         *,
         name: str | None = None,
+        team: TeamId | None = None,
         sid: str | None = None,
         lifetime_s: int | None = None,
         claims: Mapping[str, Any] | None = None,
@@ -61,6 +62,7 @@ class TokenSigner:
         now = int(time.time())
         expiry = now + (self._lifetime_s if lifetime_s is None else lifetime_s)
         usual = {"name": name, "sid": sid, "iat": now, "exp": expiry, "jti": secrets.token_urlsafe(12)}
+        usual["team"] = None if team is None else team_text(team)
         payload = {**self._claims, **usual, **(claims or {}), "sub": user_text(user)}
         present = {claim: value for claim, value in payload.items() if value is not None}
         return jwt.encode(present, self._key, self._algorithm, self._headers)

@@ -1,6 +1,7 @@
 """HTTP with bounded retries. Every request of the app's API is safe to repeat, so all are retried alike."""
 
 import random
+import sys
 import time
 from collections.abc import Mapping
 
@@ -20,6 +21,10 @@ class Transport:
             raise ValueError("attempts, timeout_s and deadline_s must be positive")
         self.pool = urllib3.PoolManager(maxsize=_IDLE_CONNECTIONS) if pool is None else pool
         self._attempts, self._timeout_s, self._deadline_s = attempts, timeout_s, deadline_s
+
+    def retrying_for(self, deadline_s: float) -> "Transport":
+        """The same connections, with any number of attempts."""
+        return Transport(self.pool, sys.maxsize, self._timeout_s, deadline_s)
 
     def request(self, method: str, url: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
         """The body of a successful response, `null` for 204. Raises the last error once attempts or time run out."""

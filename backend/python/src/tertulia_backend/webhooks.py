@@ -27,6 +27,31 @@ class UnreadMessage(TypedDict):
     message: dict[str, Any]
 
 
+class _ByUser(TypedDict):
+    user_id: str
+
+
+class ProfileCheck(_ByUser, total=False):
+    """The `data` of `profile.check`: the fields that the user sets."""
+
+    name: str
+    avatar_url: str
+    custom: dict[str, Any]
+
+
+class _InConversation(_ByUser):
+    conversation_id: str
+
+
+class ConversationCheck(_InConversation, total=False):
+    """The `data` of `conversation.check`: the fields that the user sets."""
+
+    name: str
+    description: str
+    picture_url: str
+    custom: dict[str, Any]
+
+
 @dataclass(frozen=True)
 class Webhook:
     id: str
@@ -35,7 +60,12 @@ class Webhook:
     """One of the receiver's `events`, such as `message.edited` or `member.left`. Later versions may add others."""
     timestamp_ms: int
     data: dict[str, Any]
-    """For a change in a conversation, its event as in the history. For `message.unread`, an `UnreadMessage`."""
+    """For a change in a conversation, its event as in the history. For `message.unread`, an `UnreadMessage`.
+
+    For `user.updated`, a `Profile`. For the moderation hook, also a `ProfileCheck` or a `ConversationCheck`.
+    """
+    team: str | None = None
+    """The team of the conversation, or else of the user."""
 
 
 class WebhookVerifier:
@@ -65,7 +95,7 @@ class WebhookVerifier:
             raise InvalidWebhookError("no signature matches")
         try:
             event = json.loads(raw)
-            return Webhook(webhook_id, event["type"], event["timestamp"], event["data"])
+            return Webhook(webhook_id, event["type"], event["timestamp"], event["data"], event.get("team"))
         except (ValueError, KeyError, TypeError) as cause:
             raise InvalidWebhookError("the body is not a Tertulia event") from cause
 
@@ -73,6 +103,7 @@ class WebhookVerifier:
         """The message in a request to the moderation hook, or `InvalidWebhookError`.
 
         Answer with JSON whose `action` is `allow`, `mask` (with `content`), `hold` or `refuse` (with a `reason`).
+        With `moderation.hook.names`, call `verify` instead, which also returns the other types of checks.
         """
         request = self.verify(body, headers)
         if request.type != "message.check":

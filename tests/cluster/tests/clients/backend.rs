@@ -22,6 +22,18 @@ const ISSUER: &str = "tertulia-test";
 const KEY_TYPES: [&str; 2] = ["rsa", "ed25519"];
 const GUIDE_OUTPUT: &str = "42 Ten o'clock?\n";
 const LIMIT: Duration = Duration::from_secs(240);
+/// The keys `tertulia_export` and `tertulia_erase` have the scopes that docs/build/teams.md names.
+const TEAMS: [(&str, &str); 6] = [
+    ("conversations.teams", "from_token"),
+    ("webhooks.events", "user.updated"),
+    ("auth.api_keys.export.hash", "ba921597a6cb6be81d8a6f8645a7a248b2090f6f6bd337dacba868da697977ea"),
+    ("auth.api_keys.export.scopes", "directory:read,conversations:read,bans:read,messages:read,attachments:read"),
+    ("auth.api_keys.erase.hash", "653368d07de2f20039fc1791192e7f6219c1ffeac12634a1fbf1ec95433631af"),
+    (
+        "auth.api_keys.erase.scopes",
+        "directory:read,teams:write,users:write,conversations:write,personal-data:write,personal-data:read",
+    ),
+];
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -81,7 +93,7 @@ impl Stage {
         let mut ports = PortBlock::reserve();
         let (webhook_port, smtp_port) = (ports.take(), ports.take());
         let mut builder = (Cluster::builder().nodes(1).routers(1).workers(1).stores(1).with_bucket().patient())
-            .set("auth.api_keys.test", API_KEY_HASH)
+            .set("auth.api_keys.test.hash", API_KEY_HASH)
             .set("auth.issuers.app.issuer", "my-app")
             .set("auth.issuers.app.audience", "tertulia")
             .set("auth.issuers.app.secret", TOKEN_SECRET)
@@ -146,8 +158,42 @@ async fn the_node_package_works_against_a_cluster() {
 }
 
 #[tokio::test]
+async fn the_python_package_exports_and_erases_a_team() {
+    let stage = Stage::start_with("python", &TEAMS).await;
+    let pytest = ["-m", "pytest", "--quiet", "--tb=short", "tests/test_teams_cluster.py"];
+    let report = stage.run(&root().join("target/backend-tools/venv/bin/python3"), &pytest).await;
+    assert!(!report.contains("skipped"), "{report}");
+    stage.cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_node_package_exports_and_erases_a_team() {
+    let stage = Stage::start_with("node", &TEAMS).await;
+    stage.run(Path::new("node"), &["tests/teams-cluster.mjs"]).await;
+    stage.cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_marketplace_owns_its_names_pictures_and_offers() {
+    let scopes = "conversations:read,conversations:write,messages:write,app-data:read,app-data:write,ownership:write";
+    let settings = [
+        ("auth.api_keys.test.scopes", scopes),
+        ("profiles.users_edit", ""),
+        ("profiles.picture_hosts", "127.0.0.1"),
+        ("conversations.users_open_direct", "false"),
+        ("conversations.users_create_groups", "false"),
+    ];
+    let stage = Stage::start_with("node", &settings).await;
+    stage.run(Path::new("node"), &["tests/marketplace.mjs"]).await;
+    stage.cluster.assert_no_errors();
+}
+
+#[tokio::test]
 async fn the_matching_app_plays_its_story() {
     let settings = [
+        ("auth.api_keys.test.scopes", "users:write,conversations:write,messages:write,ownership:write,feed:read"),
+        ("profiles.users_edit", ""),
+        ("profiles.picture_hosts", ""),
         ("conversations.users_open_direct", "false"),
         ("conversations.users_create_groups", "false"),
         ("webhooks.events", "message.unread"),
