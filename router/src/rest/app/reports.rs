@@ -4,7 +4,10 @@ mod shapes;
 
 use axum::http::StatusCode;
 use tertulia_cluster_client::{HoldReason, Key};
-use tertulia_runtime::clock::unix_ms;
+use tertulia_runtime::{
+    clock::unix_ms,
+    config::{Access, Resource},
+};
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{
@@ -90,7 +93,24 @@ pub async fn resolve_report_as_app(
     body.validate()?;
     let note = body.note.filter(|note| !note.is_empty());
     let resolve = Resolve { report: path.report_id, outcome: body.outcome, note, by: app.name() };
-    Ok(Json(ask(&app, resolve).await?))
+    let report = ask(&app, resolve).await?;
+    if reads_moderation(&app) {
+        return Ok(Json(report));
+    }
+    Ok(Json(ReportSummary {
+        reporter_id: None,
+        user_id: None,
+        conversation_id: None,
+        message_id: None,
+        reason: None,
+        rule: None,
+        ..report
+    }))
+}
+
+/// Whether the response to a write may have what is stored of a report or a sanction. Staff who can change those can read them.
+pub(super) fn reads_moderation(app: &AsApp) -> bool {
+    app.staff().is_some() || app.has(Resource::Moderation, Access::Read)
 }
 
 /// Remove a user's messages

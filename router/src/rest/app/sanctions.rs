@@ -13,6 +13,7 @@ use tertulia_wire::{
 };
 use utoipa::{IntoParams, ToSchema};
 
+use super::reports::reads_moderation;
 use crate::{
     metrics::SANCTIONS,
     rest::{
@@ -135,12 +136,15 @@ pub async fn lift_sanction(app: AsApp, Path(path): Path<SanctionPath>) -> Result
     if !is_known(&app, user, id).await? {
         return Err(unknown());
     }
-    let lifted = change(&app, user, id, SanctionStep::Lift { id, at_ms }).await?.ok_or_else(unknown)?;
+    let mut lifted = change(&app, user, id, SanctionStep::Lift { id, at_ms }).await?.ok_or_else(unknown)?;
     if lifted.lifted_at_ms == Some(at_ms) {
         metrics::counter!(SANCTIONS, "kind" => lifted.kind.as_str(), "change" => "lifted").increment(1);
     }
     if lifted.lifted_at_ms.is_some() {
         app.moderation().announce(WebhookJob::SanctionLifted { user, sanction: id });
+    }
+    if !reads_moderation(&app) {
+        (lifted.reason, lifted.conversation_id) = (String::new(), None);
     }
     Ok(Json(lifted.into()))
 }
