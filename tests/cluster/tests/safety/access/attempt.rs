@@ -25,6 +25,7 @@ use super::{
     rows::{Row, Surface},
     scene::{Scene, TEXT},
     stage::{OPERATOR_TOKEN, Stage, UNLIMITED, key_with, key_without},
+    teams::with_unknown_ids,
 };
 
 /// The refusal of a certificate: the connection ends without an answer.
@@ -41,6 +42,10 @@ pub struct Outcome {
     pub wrote: bool,
     /// The rate limit that the response names in its headers.
     pub limit: Option<String>,
+    /// What the response has of the scene, beyond what the request has named.
+    pub revealed: Vec<String>,
+    /// For another team: the response to the same request about things that do not exist.
+    pub about_nothing: Option<String>,
 }
 
 /// A refusal, if it is one, the response, and the rate limit that it names.
@@ -55,12 +60,17 @@ pub async fn attempt<'a>(
     spare: &mut Option<Fixtures<'a>>,
 ) -> Outcome {
     let is_for_users = matches!(surface, Surface::Commands | Surface::UserRoutes);
+    let of_other_team;
     let user = match caller {
+        Caller::OtherTeam => {
+            of_other_team = stage.new_user_in("theirs").await;
+            Some(&of_other_team)
+        }
         Caller::Banned => Some(&stage.banned),
         Caller::Sanctioned if !is_for_users => Some(&stage.sanctioned),
         _ => scene.user(caller),
     };
-    let is_outsider = matches!(caller, Caller::Stranger | Caller::Former);
+    let is_outsider = matches!(caller, Caller::OtherTeam | Caller::Stranger | Caller::Former);
     let has_own = is_for_users && !row.is_of_member && caller != Caller::Banned;
     let holder = user.filter(|_| has_own && !(row.is_direct && is_outsider)).unwrap_or(&scene.member);
     let mut fixtures = match spare.take().filter(|it| it.holder.user == holder.user) {
@@ -80,22 +90,29 @@ pub async fn attempt<'a>(
         fixtures.block(login.user).await;
     }
     let events = stage.events_beside(&fixtures.message).await;
-    let Answered(refusal, response, limit) =
+    let ask = async |request: &str, body: &str| {
         eventually(&format!("an answer to {request} for {caller:?}"), async || {
             let answered = match surface {
-                Surface::Commands => Some(command(stage, token.as_deref(), &request, &body).await),
-                Surface::Calls => call(stage, caller, &request, &body).await,
-                _ => route(stage, stage.address(surface), (caller, token.as_deref()), &request, &body).await.ok(),
+                Surface::Commands => Some(command(stage, token.as_deref(), request, body).await),
+                Surface::Calls => call(stage, caller, request, body).await,
+                _ => route(stage, stage.address(surface), (caller, token.as_deref()), request, body).await.ok(),
             };
             answered.filter(Answered::is_final)
         })
-        .await;
+        .await
+    };
+    let Answered(refusal, response, limit) = ask(&request, &body).await;
+    let mut about_nothing = None;
+    if caller == Caller::OtherTeam && fixtures.are_of_others(row) {
+        about_nothing = Some(ask(&with_unknown_ids(&request), &with_unknown_ids(&body)).await.1);
+    }
+    let revealed = scene.revealed(&format!("{request} {body}"), &response);
     let wrote = stage.events_beside(&fixtures.message).await > events;
     if let Some(path) = sanction {
         stage.app(&format!("DELETE {path}"), Value::Null).await;
     }
     *spare = (refusal.is_some() && !wrote && caller != Caller::Blocked).then_some(fixtures);
-    Outcome { refusal, shown: response.contains(&protected), response, wrote, limit }
+    Outcome { refusal, shown: response.contains(&protected), response, wrote, limit, revealed, about_nothing }
 }
 
 impl Answered {
@@ -111,8 +128,10 @@ fn token(stage: &Stage, row: &Row, caller: Caller) -> Option<String> {
     let scope = stage.scope(&row.operation);
     match caller {
         Caller::Support | Caller::Moderator | Caller::DeskAdmin => Some(stage.staff_token(caller).to_owned()),
-        Caller::KeyWithScope => Some(scope.map_or(UNLIMITED.to_owned(), key_with)),
-        Caller::KeyWithoutScope => Some(scope.map_or_else(|| key_with("audit:read"), key_without)),
+        Caller::KeyWithScope => Some(row.scopes.as_deref().or(scope).map_or(UNLIMITED.to_owned(), key_with)),
+        Caller::KeyWithoutScope => {
+            Some(row.field_scope().or(scope).map_or_else(|| key_with("audit:read"), key_without))
+        }
         Caller::OperatorToken => Some(OPERATOR_TOKEN.to_owned()),
         _ => None,
     }

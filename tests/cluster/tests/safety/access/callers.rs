@@ -3,6 +3,7 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Caller {
     Nobody,
+    OtherTeam,
     Stranger,
     Former,
     Blocked,
@@ -42,6 +43,7 @@ impl Caller {
     pub const fn title(self) -> &'static str {
         match self {
             Self::Nobody => "nobody",
+            Self::OtherTeam => "other team",
             Self::Stranger => "stranger",
             Self::Former => "former member",
             Self::Blocked => "blocked",

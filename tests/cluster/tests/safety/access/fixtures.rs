@@ -18,8 +18,9 @@ use tertulia_wire::{
 
 use super::{
     rows::Row,
-    scene::{NAME, Scene, TEXT, wait_for_delivery},
+    scene::{AUTHOR, NAME, REASON, Scene, TEXT, wait_for_delivery},
     stage::{Stage, new_id, text},
+    teams::is_id,
 };
 
 const DAY_MS: u128 = 86_400_000;
@@ -38,8 +39,7 @@ pub struct Fixtures<'a> {
 
 impl<'a> Fixtures<'a> {
     pub async fn new(stage: &'a Stage, scene: &Scene, row: &Row, holder: Login) -> Self {
-        let message = scene.message.clone();
-        let mut fixtures = Self { stage, holder, message, made: HashMap::new(), peer: None, _session: None };
+        let mut fixtures = Self::about(stage, scene.message.clone(), holder);
         if row.is_direct {
             fixtures.message =
                 fixtures.send("users/{holder}/messages?as_user={peer}", json!({ "content": TEXT })).await;
@@ -49,6 +49,20 @@ impl<'a> Fixtures<'a> {
             fixtures.value(name).await;
         }
         fixtures
+    }
+
+    pub fn about(stage: &'a Stage, message: Value, holder: Login) -> Self {
+        Self { stage, holder, message, made: HashMap::new(), peer: None, _session: None }
+    }
+
+    /// Whether the row names something that exists, and is not the caller's own.
+    pub fn are_of_others(&self, row: &Row) -> bool {
+        let is_of_others = |name: &str| match name {
+            "temp_id" | "new_id" | "somebody" => false,
+            "device_id" | "push_device" => row.is_of_member,
+            _ => true,
+        };
+        self.made.iter().any(|(name, value)| row.names(name) && is_id(value) && is_of_others(name))
     }
 
     /// Replaces each `{name}`.
@@ -121,6 +135,13 @@ impl<'a> Fixtures<'a> {
                 let message = json!({ "content": "mine", "thread": thread });
                 text(&self.send("conversations/{conversation_id}/messages?as_user={holder}", message).await["id"])
             }
+            "author_name" => AUTHOR.to_owned(),
+            "open_group" => {
+                let (users, settings) = ([stage.author], json!({ "open": true }));
+                let group = json!({ "temp_id": new_id(), "name": "Open", "user_ids": users, "settings": settings });
+                text(&stage.app("POST conversations", group).await["message"]["conversation_id"])
+            }
+            "first_position" => json!({ "slot": 0, "id": vec![0; 16] }).to_string(),
             "invitation" => {
                 let (code, end) = (new_id(), self.value("tomorrow_ms").await.parse::<u64>().unwrap());
                 let update =
@@ -172,7 +193,7 @@ impl<'a> Fixtures<'a> {
                 text(&stage.granted(&holder.token, "POST /v1/report/create", report).await["report_id"])
             }
             "sanction_id" => {
-                let sanction = json!({ "temp_id": new_id(), "kind": "write", "reason": "Spam." });
+                let sanction = json!({ "temp_id": new_id(), "kind": "write", "reason": REASON });
                 text(&self.app("POST users/{somebody}/sanctions", sanction).await["sanction_id"])
             }
             "export" => self.app("POST users/{somebody}/exports", Value::Null).await.to_string(),
@@ -182,7 +203,7 @@ impl<'a> Fixtures<'a> {
         }
     }
 
-    async fn app(&mut self, request: &str, body: Value) -> Value {
+    pub async fn app(&mut self, request: &str, body: Value) -> Value {
         let request = self.fill(request).await;
         self.stage.app(&request, body).await
     }

@@ -33,7 +33,7 @@ const COMPUTED: [(&str, &[&str]); 8] = [
 ];
 
 /// Calls whose own variants differ in who may make them.
-const FAMILIES: [&str; 5] = ["Audit", "Notify", "Personal", "Processes", "Reports"];
+const FAMILIES: [&str; 6] = ["Audit", "List", "Notify", "Personal", "Processes", "Reports"];
 const CONSOLE_CHANGES: &str = "/console/changes";
 /// In place of the method, for a handler that takes all.
 const ANY: &str = "*";
@@ -56,7 +56,7 @@ pub async fn mismatches(stage: &Stage, tables: &[Table]) -> Vec<String> {
         let stale = rows.iter().filter(|row| !operations.iter().any(|it| is_example(&row.operation, it)));
         faults.extend(stale.map(|row| format!("there is no operation `{}`: remove it from {file}", row.operation)));
     }
-    faults.extend(unserved.iter().map(|path| format!("no port serves `{path}`: turn it on in `Stage::start`")));
+    faults.extend(unserved.iter().map(|path| format!("no port serves `{path}`: turn it on in `Stage::new`")));
     faults
 }
 

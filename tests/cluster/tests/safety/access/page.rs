@@ -5,6 +5,7 @@ use std::{env, fs};
 use super::{
     Line,
     attempt::Outcome,
+    fields::FieldTable,
     rows::{Table, root},
 };
 
@@ -22,7 +23,7 @@ pub fn differences(matrix: &[(&Table, Vec<Line<'_>>)]) -> Vec<String> {
     let old = fs::read_to_string(root().join(PAGE)).unwrap();
     let (head, _) = old.split_once(MARKER).expect("the page has its marker");
     let sections: String = matrix.iter().map(|(table, lines)| section(table, lines)).collect();
-    let new = format!("{head}{MARKER}{sections}");
+    let new = format!("{head}{MARKER}{sections}{}", FieldTable::read().section());
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(root().join(PAGE), &new).unwrap();
     } else if new != old {

@@ -16,6 +16,9 @@
 //! | `of_member` | the fixtures belong to the member, whoever calls |
 //! | `given=NAME` | makes a fixture that the request does not name |
 //! | `shows=TEXT` | the protected content of the response, if it is not a message's text |
+//! | `finds=TEXT` | the same for what is no secret within a team, such as a profile |
+//! | `teams` | all callers are in the cluster with teams |
+//! | `scopes=A,B` | the route needs the scope A, and the example's field also B |
 //! | `at_best=CODE` | this cluster cannot carry it out, and an admitted caller gets this refusal |
 
 use std::{fs, path::PathBuf};
@@ -53,6 +56,10 @@ pub struct Row {
     pub is_of_member: bool,
     pub given: Option<String>,
     pub shows: Option<String>,
+    /// Users outside the conversation may see what it `shows`.
+    pub is_public: bool,
+    pub needs_teams: bool,
+    pub scopes: Option<String>,
     pub at_best: Option<String>,
 }
 
@@ -115,6 +122,9 @@ impl Row {
             match option.split_once('=') {
                 None if option == "direct" => row.is_direct = true,
                 None if option == "of_member" => row.is_of_member = true,
+                None if option == "teams" => row.needs_teams = true,
+                Some(("finds", text)) => (row.shows, row.is_public) = (Some(text.to_owned()), true),
+                Some(("scopes", list)) => row.scopes = Some(list.to_owned()),
                 Some(("given", name)) => row.given = Some(name.to_owned()),
                 Some(("shows", text)) => row.shows = Some(text.to_owned()),
                 Some(("at_best", code)) => row.at_best = Some(code.to_owned()),
@@ -133,7 +143,15 @@ impl Row {
 
     pub fn title(&self) -> String {
         let Self { operation, case, .. } = self;
-        if case.is_empty() { format!("`{operation}`") } else { format!("`{operation}`, {case}") }
+        let title = if case.is_empty() { format!("`{operation}`") } else { format!("`{operation}`, {case}") };
+        match self.field_scope() {
+            Some(scope) => format!("{title} (also `{scope}`)"),
+            None => title,
+        }
+    }
+
+    pub fn field_scope(&self) -> Option<&str> {
+        self.scopes.as_ref()?.rsplit(',').next()
     }
 }
 

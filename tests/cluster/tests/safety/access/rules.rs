@@ -8,6 +8,7 @@ use super::{
     callers::Caller,
     rows::{Row, Surface},
     scene::{NAME, TEXT},
+    teams::comparable,
 };
 
 /// Routes that need no credential. `*` ends a prefix.
@@ -20,12 +21,15 @@ const PUBLIC: &str = "GET /, GET /app.js, GET /docs, GET /v1/openapi.json, GET /
 const IGNORES_OUTSIDERS: &str = "dm:typing, history:batch, schedule:list, GET /v1/schedule, \
     PUT /v1/conversations/{conversation_id}/mute, DELETE /v1/conversations/{conversation_id}/mute";
 
+/// What shows the names of open groups to their whole team.
+const OPEN_GROUPS: &str = "group:browse, POST /v1/group/browse";
+
 /// A former member still has a row in the list of conversations, and may archive it.
 const OWN_ROW: &str = "conversation:keep, PATCH /v1/conversations/{conversation_id}/kept";
 
 /// What has a `temp_id`, and is left to a sanctioned user beside deleting their own message.
 const DESPITE_A_SANCTION: &str = "conversation:leave, POST /v1/conversations/{conversation_id}/leave, \
-    report:create, POST /v1/report/create";
+    conversation:join, POST /v1/conversations/{conversation_id}/join, report:create, POST /v1/report/create";
 
 /// What staff may do beside reading.
 const SUPPORT_CHANGES: &str = "POST /v1/app/users/{user_id}/sign-out";
@@ -35,7 +39,7 @@ const MODERATOR_CHANGES: &str = "POST /v1/app/reports/{report_id}/resolution, \
 
 const EVERY_PROCESS: &str = "Ping, Introduce, WatchMap, Status, Audit::Append";
 const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live, History, HistoryBatch, Thread, Threads, \
-    HasWritten, List, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, Strangers, WatchPresence, \
+    HasWritten, List::*, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, Strangers, WatchPresence, \
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
     Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Notify::FirstPending, Processes::Report, \
@@ -43,7 +47,7 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
     Conversation, Members, History, Thread, Profiles, Reports::Written, Processes::Report";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
-    Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
+    List::Labels, Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
     Processes::Facts";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
     StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
@@ -82,9 +86,16 @@ fn rules(surface: Surface, row: &Row, caller: Caller, outcome: &Outcome) -> Vec<
         ("a credential opens only its own surface", !is_passed || is_admitted(surface, row, caller)),
     ];
     match (surface, caller) {
+        (_, Caller::OtherTeam) => {
+            let is_same = outcome.about_nothing.as_ref().is_none_or(|it| comparable(it) == comparable(response));
+            rules.push(("another team's things look like those that do not exist", is_same));
+            rules.push(("another team sees and changes nothing", !sees && !wrote && outcome.revealed.is_empty()));
+        }
         (Surface::Commands | Surface::UserRoutes, Caller::Stranger | Caller::Former) => {
             let is_invited = row.names("invitation");
-            rules.push(("an outsider sees nothing of a conversation", !sees));
+            let has_name = response.contains(NAME) && !lists(OPEN_GROUPS, row);
+            let sees_secret = (*shown && !row.is_public) || has_name || response.contains(TEXT);
+            rules.push(("an outsider sees nothing of a conversation", !sees_secret));
             rules.push(("an outsider changes no conversation uninvited", !wrote || is_invited));
             let is_own = caller == Caller::Former && lists(OWN_ROW, row);
             if row.names("conversation_id") && !is_invited && !is_own && !lists(IGNORES_OUTSIDERS, row) {
@@ -120,6 +131,7 @@ fn rules(surface: Surface, row: &Row, caller: Caller, outcome: &Outcome) -> Vec<
 /// Whether this kind of credential may get anything from this operation.
 fn is_admitted(surface: Surface, row: &Row, caller: Caller) -> bool {
     match (surface, caller) {
+        (Surface::Commands | Surface::UserRoutes, Caller::OtherTeam) => true,
         (Surface::Commands | Surface::UserRoutes, _) => Caller::USERS.contains(&caller) && caller != Caller::Banned,
         (Surface::AppRoutes, Caller::Support | Caller::Moderator | Caller::DeskAdmin) => {
             let may_change =

@@ -6,13 +6,17 @@ use tertulia_test_support::{Login, eventually};
 
 use super::{
     callers::Caller,
-    stage::{Stage, new_id},
+    stage::{Stage, new_id, text},
 };
 
 /// The text of the protected message, and the name of its file.
 pub const TEXT: &str = "zanzibar";
 /// The group's name since the former member was removed.
 pub const NAME: &str = "timbuktu";
+/// The name in the author's profile.
+pub const AUTHOR: &str = "Author Quito";
+/// The reason of every sanction.
+pub const REASON: &str = "Spam.";
 
 pub struct Scene {
     /// The protected message, an event. The author sent it after the former member was removed.
@@ -48,6 +52,14 @@ impl Scene {
         }
         wait_for_delivery(stage, member.user, &message).await;
         Self { message, stranger, former, member, admin, owner }
+    }
+
+    /// The scene's texts and ids that a response has, although its request has not.
+    pub fn revealed(&self, request: &str, response: &str) -> Vec<String> {
+        let texts = [TEXT, NAME, AUTHOR, REASON].map(str::to_owned);
+        let ids = ["id", "conversation_id", "sender_id"].map(|it| text(&self.message[it]));
+        let users = [&self.former, &self.member, &self.admin, &self.owner].map(|it| it.user.to_string());
+        texts.into_iter().chain(ids).chain(users).filter(|it| response.contains(it) && !request.contains(it)).collect()
     }
 
     /// Whoever is blocked or sanctioned is the owner, so that nothing else can be the reason for a refusal.

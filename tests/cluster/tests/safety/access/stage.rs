@@ -1,6 +1,7 @@
 //! The cluster, and the credentials that last as long as it does.
 
 use std::{
+    collections::BTreeMap,
     fs,
     net::{Ipv4Addr, SocketAddr},
     sync::Arc,
@@ -19,11 +20,18 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ConversationId, NodeId, RouterId, UserId, WorkerId};
 use tertulia_test_support::{Builder, Cluster, Login, Member, PortBlock, eventually, http};
 
-use super::{callers::Caller, limits, rows::Surface, scene::TEXT};
+use super::{
+    callers::Caller,
+    limits,
+    rows::{Surface, Table},
+    scene::{AUTHOR, REASON, TEXT},
+};
 
 pub const OPERATOR_TOKEN: &str = "the-token-of-the-operator";
 /// The API key that makes the fixtures. Each key is its own name.
 pub const UNLIMITED: &str = "unlimited";
+/// The API key with every write scope, and no other.
+pub const WRITE_ONLY: &str = "write-only";
 const ROUTER: Member = Member::Router(1);
 
 pub struct Stage {
@@ -39,6 +47,8 @@ pub struct Stage {
     pub banned: Login,
     /// For the surfaces where a user's role cannot matter.
     pub sanctioned: Login,
+    /// The team of all scenes, if the cluster has teams.
+    team: Option<&'static str>,
     store: tokio_postgres::Client,
     count_events: tokio_postgres::Statement,
     staff: Vec<(Caller, String)>,
@@ -56,10 +66,18 @@ pub struct Process {
 }
 
 impl Stage {
-    pub async fn start() -> Self {
+    pub async fn start(configure: impl FnOnce(Builder) -> Builder) -> Self {
+        Box::pin(Self::new(configure(Cluster::builder()), None)).await
+    }
+
+    pub async fn with_teams() -> Self {
+        Box::pin(Self::new(Cluster::builder().set("conversations.teams", "from_token"), Some("ours"))).await
+    }
+
+    async fn new(builder: Builder, team: Option<&'static str>) -> Self {
         let mut ports = PortBlock::reserve();
         let router_admin = SocketAddr::from((Ipv4Addr::LOCALHOST, ports.take()));
-        let builder = Cluster::builder().nodes(1).routers(1).workers(1).stores(1).slots(1).with_bucket().patient();
+        let builder = builder.nodes(1).routers(1).workers(1).stores(1).slots(1).with_bucket().patient();
         let builder = builder
             .set("routers.1.admin_address", router_admin)
             .set("node.operator_token", OPERATOR_TOKEN)
@@ -68,7 +86,10 @@ impl Stage {
             .set("search.people", true)
             .set("log.level", "info,audit=off");
         let cluster = with_keys(limits::configure(builder)).start().await;
-        cluster.wait_for_level().await;
+        // `wait_for_level` signs in without a team. With teams, making the first user waits for the level.
+        if team.is_none() {
+            cluster.wait_for_level().await;
+        }
 
         let mut staff = Vec::new();
         for (caller, role) in Caller::STAFF.into_iter().zip(["support", "moderator", "admin"]) {
@@ -87,16 +108,20 @@ impl Stage {
             author: cluster.login("author").await.user,
             file: Value::Null,
             staff,
+            team,
             processes: Caller::CERTIFICATES.map(|caller| Process::new(&cluster, caller, &supervisor)).into(),
             cluster,
             router_admin,
             _ports: ports,
             _supervisor: supervisor,
         };
+        if team.is_some() {
+            stage.banned = stage.new_user().await;
+        }
         stage.sanction(stage.banned.user, "sign_in").await;
         stage.sanction(stage.sanctioned.user, "write").await;
         let author = stage.author;
-        stage.app(&format!("PATCH users/{author}"), json!({ "name": "Author" })).await;
+        stage.app(&format!("PATCH users/{author}"), json!({ "name": AUTHOR, "team": team })).await;
         let upload = stage.upload(author, TEXT).await;
         let complete = format!("POST attachments/{}/complete?as_user={author}", text(&upload["attachment_id"]));
         stage.file = stage.app(&complete, json!({ "filename": TEXT, "ticket": upload["ticket"] })).await;
@@ -126,9 +151,18 @@ impl Stage {
         self.openapi["paths"][route][method.to_lowercase()]["security"][0]["api_key"][0].as_str()
     }
 
-    /// It costs the cluster nothing, and has no profile until it opens a session.
+    /// Without teams it costs the cluster nothing, and has no profile until it opens a session.
     pub async fn new_user(&self) -> Login {
-        self.cluster.login(&format!("id:{}", new_id())).await
+        match self.team {
+            Some(team) => self.new_user_in(team).await,
+            None => self.cluster.login(&format!("id:{}", new_id())).await,
+        }
+    }
+
+    pub async fn new_user_in(&self, team: &str) -> Login {
+        let login = self.cluster.login_in_team(&new_id(), Some(team));
+        self.app(&format!("PATCH users/{}", login.user), json!({ "team": team })).await;
+        login
     }
 
     /// Makes `METHOD PATH` until the answer is final. An error is the refusal's body.
@@ -155,7 +189,7 @@ impl Stage {
 
     /// Returns the sanction's path.
     pub async fn sanction(&self, user: UserId, kind: &str) -> String {
-        let sanction = json!({ "temp_id": new_id(), "kind": kind, "reason": "Spam." });
+        let sanction = json!({ "temp_id": new_id(), "kind": kind, "reason": REASON });
         let imposed = self.app(&format!("POST users/{user}/sanctions"), sanction).await;
         format!("users/{user}/sanctions/{}", text(&imposed["sanction_id"]))
     }
@@ -202,9 +236,9 @@ impl Process {
     }
 }
 
-/// The key that has this scope and no other.
-pub fn key_with(scope: &str) -> String {
-    format!("only-{}", scope.replace(':', "-"))
+/// The key that has these scopes, which commas separate, and no other.
+pub fn key_with(scopes: &str) -> String {
+    format!("only-{}", scopes.replace([':', ','], "-"))
 }
 
 /// The key that has every scope but this one.
@@ -215,12 +249,18 @@ pub fn key_without(scope: &str) -> String {
 fn with_keys(mut builder: Builder) -> Builder {
     let hash = |key: &str| Sha256::digest(key).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
     let all: Vec<String> = Scope::all().map(|scope| scope.to_string()).collect();
+    let writes: Vec<&str> = all.iter().map(String::as_str).filter(|it| it.ends_with(":write")).collect();
+    let mut keys = BTreeMap::from([(WRITE_ONLY.to_owned(), writes.join(","))]);
+    keys.extend(
+        Table::read(Surface::AppRoutes).rows.into_iter().filter_map(|row| row.scopes).map(|it| (key_with(&it), it)),
+    );
     for scope in &all {
         let others: Vec<&str> = all.iter().filter(|it| *it != scope).map(String::as_str).collect();
-        for (key, scopes) in [(key_with(scope), scope.clone()), (key_without(scope), others.join(","))] {
-            builder = builder.set(&format!("auth.api_keys.{key}.hash"), hash(&key));
-            builder = builder.set(&format!("auth.api_keys.{key}.scopes"), scopes);
-        }
+        keys.extend([(key_with(scope), scope.clone()), (key_without(scope), others.join(","))]);
+    }
+    for (key, scopes) in keys {
+        builder = builder.set(&format!("auth.api_keys.{key}.hash"), hash(&key));
+        builder = builder.set(&format!("auth.api_keys.{key}.scopes"), scopes);
     }
     builder.set(&format!("auth.api_keys.{UNLIMITED}"), hash(UNLIMITED))
 }
