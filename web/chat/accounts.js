@@ -1,6 +1,6 @@
 // The sign-in: where it is kept, and what gives it: an app's token, or the development endpoints.
 
-/** `login` never changes, and is empty with an app's token. @typedef {{ token: string, user: Profile, login: string }} Account */
+/** `login` never changes, and is empty with an app's token. @typedef {{ token: string, user: Profile, login: string, team?: string }} Account */
 /** Gives the current token, or a new one if the last was refused. @typedef {(refused: string | null) => Promise<string | null>} Tokens */
 
 const KEY = "tertulia.session";
@@ -36,6 +36,10 @@ export class Session {
 
 export class NoSignIn extends Error {}
 
+class Refused extends Error {}
+
+export const REFUSED = "Your sign-in was refused. Sign in again.";
+
 /** Users of an app, which opens the page at `#token=…`. Only the app can renew a token. */
 export class AppAccounts {
   /** @returns {Promise<Account>} */
@@ -51,6 +55,11 @@ export class AppAccounts {
 
 /** Users by name, for development: anybody may be anybody. */
 export class DevAccounts {
+  /** @param {string} [team] of everybody who signs in here */
+  constructor(team) {
+    this.team = team;
+  }
+
   /**
    * Takes a name as people write it. A new user is displayed by that name.
    * @param {string} name
@@ -59,9 +68,9 @@ export class DevAccounts {
   async signIn(name) {
     const login = loginOf(name);
     if (!login) throw new Error("A name needs at least one letter or digit.");
-    const { token, user } = await request("POST", "/v1/dev/login", { name: login });
+    const { token, user } = await request("POST", "/v1/dev/login", { name: login, team: this.team });
     if (name.trim() !== login) await nameNewUser(token, login, name.trim());
-    return { token, user, login };
+    return { token, user, login, team: this.team };
   }
 
   /**
@@ -115,7 +124,11 @@ export function loginOf(/** @type {string} */ name) {
  */
 async function nameNewUser(token, login, name) {
   const { name: present } = await request("GET", "/v1/profile", undefined, token);
-  if ((present ?? login) === login) await request("PATCH", "/v1/profile", { name }, token);
+  if ((present ?? login) !== login) return;
+  await request("PATCH", "/v1/profile", { name }, token).catch((error) => {
+    // Where the app owns names, the login stays the name.
+    if (!(error instanceof Refused)) throw error;
+  });
 }
 
 /**
@@ -130,7 +143,7 @@ async function request(method, path, body, token) {
     throw new Error("The server cannot be reached. Check the connection and try again.");
   });
   if (response.status === 404 && !token) throw new NoSignIn("This server has no development sign-in.");
-  if (response.status === 401 || response.status === 403) throw new Error("Your sign-in was refused. Sign in again.");
+  if (response.status === 401 || response.status === 403) throw new Refused(REFUSED);
   if (!response.ok) throw new Error(`The server answered ${response.status}. Try again in a moment.`);
   return response.json();
 }

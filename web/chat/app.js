@@ -6,24 +6,28 @@ import { preferences } from "../elements/model/preferences.js";
 import { h } from "../elements/ui/dom.js";
 import { styleSheet } from "../elements/ui/styles.js";
 import { refusalText } from "../elements/words/refusals.js";
-import { AppAccounts, DevAccounts, NoSignIn, Session, loginOf } from "./accounts.js";
+import { AppAccounts, DevAccounts, NoSignIn, REFUSED, Session, loginOf } from "./accounts.js";
 import { hashOf, routeOf } from "./route.js";
 import { signInView } from "./sign-in.js";
 import { offerSamples } from "./welcome.js";
 
-const REFUSED = "Your sign-in was refused. Sign in again.";
-
 const root = /** @type {HTMLElement} */ (document.getElementById("root"));
-const devAccounts = new DevAccounts();
 const appAccounts = new AppAccounts();
 const session = new Session();
+const team = new URLSearchParams(location.search).get("team") || session.load()?.team;
+const devAccounts = new DevAccounts(team);
+const home = location.pathname + location.search;
 
 function showSignIn(message = "") {
-  const view = signInView(message, async (name) => {
-    const account = await devAccounts.signIn(name);
-    session.save(account);
-    showChat(account);
-  });
+  const view = signInView(
+    message,
+    async (name) => {
+      const account = await devAccounts.signIn(name);
+      session.save(account);
+      showChat(account);
+    },
+    team,
+  );
   root.replaceChildren(view);
   view.querySelector("input")?.focus();
   devAccounts.idOf("a").catch((error) => error instanceof NoSignIn && view.replaceWith(signInView(message)));
@@ -46,7 +50,7 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
     configure({ token: null });
     // A new page has nothing of this user in its memory.
     if (message) showSignIn(message);
-    else location.replace(location.pathname);
+    else location.replace(home);
   };
   configure({
     userId: account.user.user_id,
@@ -54,7 +58,7 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
     token: (refused) => (refused === "unauthorized" ? null : token(refused)),
     locale: navigator.language,
     findPeople: account.login ? findPeople : undefined,
-    inviteLink: (place) => new URL(hashOf(place), location.origin).href,
+    inviteLink: (place) => new URL(location.search + hashOf(place), location.origin).href,
     onSignIn: leave,
   });
   const messenger = Object.assign(new TertuliaMessenger(), {
@@ -67,7 +71,7 @@ function showChat(/** @type {import("./accounts.js").Account} */ account) {
   on("hashchange", () => (messenger.place = routeOf(location.hash)));
   on("tertulia-open", (place) => {
     if (hashOf(place) !== location.hash)
-      history[place.replace ? "replaceState" : "pushState"](null, "", hashOf(place) || location.pathname);
+      history[place.replace ? "replaceState" : "pushState"](null, "", hashOf(place) || home);
   });
   on("tertulia-unread", ({ count }) => (document.title = count > 0 ? `(${count}) Tertulia` : "Tertulia"));
   on("tertulia-signed-out", () => leave());
@@ -93,5 +97,5 @@ if (given !== undefined) {
   await appAccounts.signIn(given).then(session.save, (error) => (refusal = error.message));
 }
 const saved = !refusal && session.load();
-if (saved) showChat(saved);
+if (saved && (!saved.login || saved.team === team)) showChat(saved);
 else showSignIn(refusal);

@@ -2,12 +2,16 @@
 
 import { h, setText } from "../elements/ui/dom.js";
 import { errorLine, field } from "../elements/ui/fields.js";
+import { REFUSED } from "./accounts.js";
+
+const TEAM_HINT = "If the cluster has teams, add ?team=NAME to this page's address. A user stays in their first team.";
 
 /**
  * @param {string} message why the user is here again
  * @param {(name: string) => Promise<void>} [signIn] absent without a development sign-in
+ * @param {string} [team]
  */
-export function signInView(message, signIn) {
+export function signInView(message, signIn, team) {
   const input = h("input", {
     type: "text",
     name: "name",
@@ -21,15 +25,20 @@ export function signInView(message, signIn) {
   });
   const error = errorLine("login-error");
   const submit = h("button", { class: "primary", testid: "login-submit" }, "Start chatting");
-  setText(error, message);
+  const hint = h("small", { testid: "login-hint" }, TEAM_HINT);
+  const showError = (/** @type {string} */ text) => {
+    setText(error, text);
+    hint.hidden = text !== REFUSED;
+  };
+  showError(message);
   const onsubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     submit.disabled = true;
-    setText(error, "");
+    showError("");
     try {
       await signIn?.(input.value);
     } catch (refusal) {
-      setText(error, /** @type {Error} */ (refusal).message);
+      showError(/** @type {Error} */ (refusal).message);
       submit.disabled = false;
       input.focus();
     }
@@ -44,9 +53,9 @@ export function signInView(message, signIn) {
       "p",
       { class: "quiet" },
       signIn
-        ? "This is a development sign-in: any name will do."
+        ? `This is a development sign-in${team ? ` to the team “${team}”` : ""}: any name will do.`
         : "Open this page from your app, which signs you in with a link that ends in #token=…",
     ),
-    signIn ? h("form", { class: "card form", onsubmit }, field("Your name", input), error, submit) : error,
+    signIn ? h("form", { class: "card form", onsubmit }, field("Your name", input), error, hint, submit) : error,
   );
 }

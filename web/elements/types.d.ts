@@ -27,6 +27,8 @@ interface App extends Pick<import("./model/session.js").Session, "client" | "enc
   /** Updated in place. */
   options: import("./options.js").Options;
   people: import("./model/people.js").People;
+  /** The element lists and searches only conversations of this type. */
+  type?: string;
   /** Aborts when the views are removed. */
   signal: AbortSignal;
   /** Opens a conversation, or with `null` the list. */

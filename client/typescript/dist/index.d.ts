@@ -32,6 +32,7 @@ export type Member = import("./protocol.js").Member;
 export type NewLink = import("./protocol.js").NewLink;
 export type NewMessage = import("./protocol.js").NewMessage;
 export type PresenceState = import("./protocol.js").PresenceState;
+export type OpenGroup = import("./protocol.js").OpenGroup;
 export type Profile = import("./protocol.js").Profile;
 export type Reaction = import("./protocol.js").Reaction;
 export type ReportReason = import("./protocol.js").ReportReason;

@@ -75,7 +75,7 @@ export type Row = Omit<schemas.ConversationRow, "preview"> & {
  * Without the settings that are only for the app's back end.
  */
 export type ConversationChange = Omit<schemas.ConversationChange, "settings"> & {
-    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message" | "encryption">;
+    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message" | "encryption" | "app_owned" | "team">;
 };
 /**
  * A page from the server or from storage.
@@ -84,6 +84,17 @@ export type HistoryPage = {
     events: Event[];
     last_seq: number;
     has_more?: boolean;
+};
+/**
+ * A group that everybody in the user's team may join.
+ */
+export type OpenGroup = {
+    conversation_id: string;
+    name: string;
+    members: number;
+    description?: string;
+    picture_url?: string;
+    type?: string;
 };
 export type SignOut = schemas.SignOutScope | Session;
 /**

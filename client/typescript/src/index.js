@@ -41,6 +41,7 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./protocol.js").NewLink} NewLink */
 /** @typedef {import("./protocol.js").NewMessage} NewMessage */
 /** @typedef {import("./protocol.js").PresenceState} PresenceState */
+/** @typedef {import("./protocol.js").OpenGroup} OpenGroup */
 /** @typedef {import("./protocol.js").Profile} Profile */
 /** @typedef {import("./protocol.js").Reaction} Reaction */
 /** @typedef {import("./protocol.js").ReportReason} ReportReason */

@@ -60,12 +60,18 @@
  * Without the settings that are only for the app's back end.
  * @typedef {Omit<schemas.ConversationChange, "settings">
  *   & { settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked"
- *   | "hidden_until_message" | "encryption"> }} ConversationChange
+ *   | "hidden_until_message" | "encryption" | "app_owned" | "team"> }} ConversationChange
  */
 
 /**
  * A page from the server or from storage.
  * @typedef {{ events: Event[], last_seq: number, has_more?: boolean }} HistoryPage
+ */
+
+/**
+ * A group that everybody in the user's team may join.
+ * @typedef {{ conversation_id: string, name: string, members: number, description?: string, picture_url?: string,
+ *   type?: string }} OpenGroup
  */
 
 /** @typedef {schemas.SignOutScope | Session} SignOut */

@@ -67,6 +67,8 @@ test("a list with previews needs no second request, and is there offline", async
       encryption: "unset",
       hasEncryptionPolicy: false,
       uploads: undefined,
+      lockedProfileFields: [],
+      browsesGroups: false,
     },
   );
   await client.keep(it, { muted_until_ms: Date.now() + 60_000 });

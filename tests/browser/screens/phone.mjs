@@ -11,7 +11,8 @@ import { URL_OF_ROUTER } from "../support/stage.mjs";
 
 export const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 export const SIZE = { width: 390, height: 844 };
-const EXPORT = `${ROOT}target/screens-app`;
+/** Test files that run at the same time need a folder each. */
+const EXPORT = `${ROOT}target/${process.env.TERTULIA_EXPORT ?? "screens-app"}`;
 const DEADLINE_MS = Number(process.env.TERTULIA_DEADLINE_MS ?? 60_000);
 const THEME = { font: "Roboto, Noto Color Emoji, Noto Sans Arabic, sans-serif" };
 /** Those of axe's rules that mean something on a phone too. */

@@ -45,7 +45,8 @@ export async function samplePeople(accounts, user, end) {
  * @returns {Promise<Person>}
  */
 async function start(accounts, { login, name }, index, userId, end) {
-  const account = await accounts.signIn(login);
+  // An account has one team, so each team has its own sample people.
+  const account = await accounts.signIn(accounts.team ? `${login}-${accounts.team}` : login);
   const token = accounts.tokensOf(account);
   const client = await Client.open({
     url: location.origin,
@@ -63,7 +64,8 @@ async function start(accounts, { login, name }, index, userId, end) {
   client.start();
   end.addEventListener("abort", () => client.stop());
   await until(client, () => client.state === "online");
-  if (client.user.name !== name) await client.setProfile({ name });
+  if (client.user.name !== name && !client.features.lockedProfileFields.includes("name"))
+    await client.setProfile({ name });
   return { client };
 }
 

@@ -146,7 +146,8 @@ export class TertuliaElement extends Base {
    */
   menu;
   /**
-   * The app's own directory, in place of the cluster's search. `text` is empty at first.
+   * The app's own directory, in place of the cluster's search. `text` is empty at first. Where users cannot start direct
+   * conversations, it only suggests members for groups.
    * @type {((text: string) => Promise<Profile[]>) | undefined}
    */
   findPeople;

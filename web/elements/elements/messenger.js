@@ -14,7 +14,7 @@ export class TertuliaMessenger extends TertuliaScreen {
   static observedAttributes = [...TertuliaScreen.observedAttributes, "type", "shortcuts"];
 
   /**
-   * Lists only conversations of this `type`.
+   * Lists, searches and browses only conversations of this `type`.
    * @attr type
    * @type {string | undefined}
    */

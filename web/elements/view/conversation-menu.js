@@ -4,6 +4,7 @@ import { infoOf } from "../model/rights.js";
 import {
   conversationActions,
   isolated,
+  leaveHintOf,
   mutedUntilMs,
   removeConversation,
   turnOnEncryption,
@@ -73,7 +74,7 @@ export function openConversationMenu(app, conversation, anchor) {
   const clear = () =>
     confirmed({ title: t.clearTitle, text: t.clearHint, action: t.clear }, () => attempt(client.clear(conversation)));
   const leave = () =>
-    confirmed({ title: t.leaveTitle, text: t.leaveHint, action: t.leave }, () =>
+    confirmed({ title: t.leaveTitle, text: t[leaveHintOf(client, conversation)], action: t.leave }, () =>
       attempt(client.groups.leave(conversation)),
     );
   const offer = { title: t.encryption.turnOnTitle, text: t.encryption.turnOnHint, action: t.encryption.turnOn };

@@ -124,6 +124,7 @@ export class Frame {
       signal,
       emit,
       changed,
+      type: layout.type,
       people: new People(client, options),
       go: (conversation, place) => {
         if (signal.aborted) return;

@@ -1,6 +1,13 @@
 // The rows between messages: days, "New messages", what happened to the group, and replies that are folded away.
 
-import { isolated, keysView, lineText, summaryOf, unreadableLine } from "../tertulia-client/views/index.js";
+import {
+  failureText,
+  isolated,
+  keysView,
+  lineText,
+  summaryOf,
+  unreadableLine,
+} from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
@@ -84,7 +91,7 @@ export function failureLine(client, item) {
   return h(
     "p",
     { class: "failure", role: "alert", testid: "failure" },
-    `${item.type === "dm:send" ? t.failed : t.changeFailed}. ${refusalText(item.reason)} `,
+    `${item.type === "dm:send" ? t.failed : t.changeFailed}. ${failureText(client, words, item)} `,
     item.reason?.code !== "encrypted" && button({ class: "link", onclick: () => attempt(client.retry(item)) }, t.retry),
     " ",
     button({ class: "link", onclick: () => client.discard(item) }, t.discard),

@@ -1,6 +1,7 @@
 // A group's members: who they are, their roles, and adding and removing them.
 
 import { infoOf, mayWriteTo } from "../model/rights.js";
+import { roleChoices } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { KeyedList, h, iconButton, setText } from "../ui/dom.js";
@@ -12,15 +13,11 @@ import { PeopleInput } from "./people-input.js";
 
 /** @typedef {import("../tertulia-client/index.js").Member} Member */
 
-/** The highest first, with the keys of their texts. */
-const ROLES = /** @type {const} */ ([
-  ["owner", "makeOwner"],
-  ["admin", "makeAdmin"],
-  ["member", "makeMember"],
-]);
+/** The highest first. */
+const ROLES = ["owner", "admin", "member"];
 /** The server pushes nothing about who is online in a group. */
 const ONLINE_REFRESH_MS = 20_000;
-const rankOf = (/** @type {Member} */ member) => ROLES.findIndex(([role]) => role === member.role);
+const rankOf = (/** @type {Member} */ member) => ROLES.indexOf(member.role);
 
 /**
  * @param {App} app
@@ -118,12 +115,12 @@ function row(app, group, id, isOnline) {
 function openMemberMenu(app, group, id, anchor) {
   const { client, go } = app;
   const present = group.members?.get(id)?.role;
-  const others = group.mayAs("owner") ? ROLES.filter(([role]) => role !== present) : [];
+  const others = roleChoices(group, present);
   const mayRemove = group.mayAs(present === "member" ? "admin" : "owner");
   const remove = () => attempt(client.groups.remove(group, [id]));
   const entries = menuEntries(app, { type: "member", conversation: group, userId: id }, [
     mayWriteTo(client, id) && menuEntry("writeTo", "bubble", () => go(client.direct(id))),
-    ...others.map(([role, key]) => menuEntry(key, "shield", () => client.groups.setRole(group, id, role))),
+    ...others.map(({ role, label }) => menuEntry(label, "shield", () => client.groups.setRole(group, id, role))),
     mayRemove && menuEntry("removeMember", "trash", remove, { isDanger: true, testid: "remove-member" }),
   ]);
   openMenu(anchor, nameOf(client, id), ...entries.map(menuItem));

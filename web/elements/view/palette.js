@@ -3,7 +3,7 @@
 import { isNamed } from "../model/people.js";
 import { infoOf } from "../model/rights.js";
 import { matches } from "../tertulia-client/text/index.js";
-import { isolated } from "../tertulia-client/views/index.js";
+import { hasType, isolated, searchInType } from "../tertulia-client/views/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { openModal } from "../ui/dialog.js";
 import { composes, h, iconButton, setText } from "../ui/dom.js";
@@ -82,6 +82,7 @@ class Palette {
     this.#typed();
   }
 
+  /** Where users start no chats, a person without one would be a dead end. The others are found as conversations. */
   get #findsPeople() {
     return !this.#mode.within && this.#app.client.features.opensDirect;
   }
@@ -96,7 +97,7 @@ class Palette {
     const text = this.#input.value.trim();
     const found = (this.#found = this.#nothing());
     // An app's directory may suggest people before anything is typed.
-    if (text || this.#app.options.findPeople) {
+    if (text || (this.#findsPeople && this.#app.options.findPeople)) {
       const searches = [this.#findsPeople && this.#findPeople, !this.#mode.choose && this.#findMessages].filter(
         (it) => it !== false,
       );
@@ -147,16 +148,14 @@ class Palette {
    */
   async #findMessages(found, text, cursor) {
     if (!/[\p{L}\p{N}]/u.test(text)) return;
-    const { within } = this.#mode;
+    const [{ client, type }, { within }] = [this.#app, this.#mode];
     // The words would show the server what the conversation is about.
-    if (within && this.#app.client.isEncrypted(within)) return void (found.note = t.web.searchEncrypted);
+    if (within && client.isEncrypted(within)) return void (found.note = t.web.searchEncrypted);
     const earlier = found.messages;
     for (let tries = 1; found === this.#found && this.#dialog.open; tries++) {
-      const page = await this.#app.client.search.messages(text, {
-        conversation: within,
-        limit: HITS,
-        cursor,
-      });
+      const page = await searchInType(client, { type: within ? undefined : type, cursor }, (from) =>
+        client.search.messages(text, { conversation: within, limit: HITS, cursor: from }),
+      );
       const further = () => {
         Object.assign(found, { more: [], waiting: found.waiting + 1 });
         this.#run(found, () => this.#findMessages(found, text, page.next));
@@ -210,7 +209,7 @@ class Palette {
     const { client } = this.#app;
     const isOffered = (/** @type {Conversation} */ it) =>
       !it.awaitsFirstMessage &&
-      (this.#mode.choose?.allows(it) ?? true) &&
+      (this.#mode.choose?.allows(it) ?? hasType(it, this.#app.type)) &&
       matches(fullTitleOf(client, it), this.#input.value);
     return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
   }

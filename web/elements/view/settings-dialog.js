@@ -4,14 +4,14 @@ import { canNotify } from "../model/notifications.js";
 import { preferences } from "../model/preferences.js";
 import { provider } from "../model/provider.js";
 import { offersEncryption } from "../model/session.js";
-import { keysView } from "../tertulia-client/views/index.js";
+import { keysView, mayEditProfile, profileErrorText, saveProfile } from "../tertulia-client/views/index.js";
 import { attempt, toast } from "../ui/announce.js";
 import { confirmed, openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
 import { errorLine, field, select, setting, toggle } from "../ui/fields.js";
 import { entryButton, menuEntries, menuEntry } from "../ui/menu.js";
-import { refusalText } from "../words/refusals.js";
-import { t } from "../words/texts.js";
+import { nameOf } from "../words/names.js";
+import { t, words } from "../words/texts.js";
 import { beforeSignOut, openEncryptionDialog } from "./encryption-dialog.js";
 import { nameInput } from "./group-dialog.js";
 
@@ -53,7 +53,13 @@ function profileSection(/** @type {Client} */ client) {
   };
   /** Resolves with whether the server took it. */
   const save = async (/** @type {Omit<Profile, "user_id">} */ change) => {
-    setText(error, await client.setProfile(change).then(() => "", refusalText));
+    setText(
+      error,
+      await saveProfile(client, change).then(
+        () => "",
+        (refusal) => profileErrorText(words, refusal, change),
+      ),
+    );
     showSaved();
     return error.textContent === "";
   };
@@ -66,15 +72,27 @@ function profileSection(/** @type {Client} */ client) {
   return h(
     "div",
     { class: "section" },
-    h(
-      "form",
-      { class: "inline-form", onsubmit },
-      field(t.web.yourName, name),
-      h("button", { class: "secondary", testid: "profile-save" }, t.save),
-    ),
+    mayEditProfile(client, "name")
+      ? h(
+          "form",
+          { class: "inline-form", onsubmit },
+          field(t.web.yourName, name),
+          h("button", { class: "secondary", testid: "profile-save" }, t.save),
+        )
+      : lockedName(client),
     setting(t.sharesPresence, shares),
     setting(t.web.whoAddsMe, whoAdds),
     error,
+  );
+}
+
+function lockedName(/** @type {Client} */ client) {
+  return h(
+    "div",
+    { class: "field", testid: "locked-name" },
+    h("span", { class: "label" }, t.web.yourName),
+    h("bdi", {}, nameOf(client, client.userId)),
+    h("small", {}, t.web.nameLocked),
   );
 }
 

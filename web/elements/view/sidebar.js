@@ -19,6 +19,7 @@ export class Sidebar {
   #search;
   #searchLabel = h("span");
   #newGroup;
+  #browse;
   #shelf;
   #list;
   #showsArchive;
@@ -48,6 +49,12 @@ export class Sidebar {
       testid: "new-group",
       onclick: () => openGroupDialog(app),
     });
+    const browse = async () => (await import("./browse-dialog.js")).openBrowseDialog(app);
+    this.#browse = button(
+      { class: "shelf", testid: "browse-groups", onclick: () => attempt(browse()) },
+      icons.people(),
+      h("span", {}, t.browseGroups),
+    );
     const openSettings = async () => (await import("./settings-dialog.js")).openSettingsDialog(app);
     const bar = h(
       "div",
@@ -62,6 +69,7 @@ export class Sidebar {
       { class: "sidebar", part: "list", "aria-label": t.chats },
       slot("header", bar),
       this.#search,
+      !archived && this.#browse,
       !archived && this.#shelf,
       this.#empty,
       this.#list.element,
@@ -75,6 +83,7 @@ export class Sidebar {
   render(/** @type {string | undefined} */ openId) {
     const { userId, state, features } = this.#client;
     this.#newGroup.hidden = !features.createsGroups;
+    this.#browse.hidden = !features.browsesGroups;
     setText(this.#searchLabel, features.opensDirect ? t.web.searchOrStart : t.search);
     const name = nameOf(this.#client, userId);
     setAvatar(this.#avatar, userId, name, { pictureUrl: pictureOf(this.#client, userId) });

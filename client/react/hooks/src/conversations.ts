@@ -3,9 +3,11 @@ import {
   type ConversationInfo,
   type ConversationList,
   type LookUpState,
+  type OpenGroups,
   conversationView,
   listView,
   lookUpView,
+  openGroupsView,
   unreadView,
 } from "tertulia-client/views";
 
@@ -28,6 +30,12 @@ export function useConversation(id: string): ConversationInfo | null {
 export function useLookUp(id: string): LookUpState {
   const client = useClient();
   return useView(useMemo(() => lookUpView(client, id), [client, id]));
+}
+
+/** The open groups of the user's team, to filter and to join. Use it only where `features.browsesGroups`. */
+export function useOpenGroups({ type }: { type?: string } = {}): OpenGroups {
+  const client = useClient();
+  return useView(useMemo(() => openGroupsView(client, { type }), [client, type]));
 }
 
 /** The unread messages of one conversation, or of all that are not muted. Of all, `type` counts only that type's. */

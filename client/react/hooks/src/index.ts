@@ -1,7 +1,7 @@
 "use client";
 
 export { ClientProvider, type ClientProviderProps, useClient, useClientEvent } from "./client.ts";
-export { useConversation, useConversations, useLookUp, useTyping, useUnread } from "./conversations.ts";
+export { useConversation, useConversations, useLookUp, useOpenGroups, useTyping, useUnread } from "./conversations.ts";
 export { type FileState, useFile } from "./files.ts";
 export { useMessages, useMessagesAround, usePinnedBar, usePins, useThread } from "./messages.ts";
 export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";
@@ -23,6 +23,8 @@ export type {
   ConversationRow,
   LookUpState,
   MessageRow,
+  OpenGroupRow,
+  OpenGroups,
   PinnedBar,
   Place,
   Poll,

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from "react";
 import type { Client, FoundMessage, Profile } from "tertulia-client";
 import { matches } from "tertulia-client/text";
-import { isDeleted, select } from "tertulia-client/views";
+import { isDeleted, searchInType, select } from "tertulia-client/views";
 
 import { useClient } from "./client.ts";
 import { useClientValue, useView } from "./values.ts";
@@ -22,15 +22,18 @@ const PEOPLE_MAX = 50;
 
 /**
  * Searches on the server, and searches encrypted messages on the device. If the server fails, as it does offline, it
- * searches all messages in the device's SQLite.
+ * searches all messages in the device's SQLite. With `type`, it finds only messages in conversations of that type.
  */
 export function useSearch(
   text: string,
-  { conversationId, delayMs = DELAY_MS }: { conversationId?: string; delayMs?: number } = {},
+  { conversationId, type, delayMs = DELAY_MS }: { conversationId?: string; type?: string; delayMs?: number } = {},
 ): SearchResult {
   const client = useClient();
   const query = text.trim();
-  const { view, load } = useMemo(() => searching(client, query, conversationId), [client, query, conversationId]);
+  const { view, load } = useMemo(
+    () => searching(client, query, conversationId, type),
+    [client, query, conversationId, type],
+  );
   useEffect(() => {
     const timer = setTimeout(() => view.getSnapshot().isLoading && load(), delayMs);
     const unsubscribe = client.on(
@@ -46,7 +49,7 @@ export function useSearch(
 }
 
 /** One search has its own state, so a late answer cannot show under another text. */
-function searching(client: Client, text: string, id?: string) {
+function searching(client: Client, text: string, id?: string, type?: string) {
   let hits: FoundMessage[] = [];
   let encrypted: FoundMessage[] = [];
   let source: SearchResult["source"] = "server";
@@ -55,12 +58,14 @@ function searching(client: Client, text: string, id?: string) {
   let [isNew, isBusy] = [text !== "", false];
 
   const encryptedHits = (options: { conversation?: { id: string } }) =>
-    client.search.local(text, { ...options, onlyEncrypted: true, limit: ENCRYPTED_HITS_MAX }).then(
+    searchInType(client, { type }, (cursor) =>
+      client.search.local(text, { ...options, cursor, onlyEncrypted: true, limit: ENCRYPTED_HITS_MAX }),
+    ).then(
       (page) => page.hits,
       () => [],
     );
 
-  async function nextPage() {
+  async function nextPage(cursor?: string) {
     const options = { conversation: id ? { id } : undefined, cursor };
     const within = id ? client.conversation(id) : undefined;
     // Search an encrypted conversation only locally, because the query would reveal its topic to the server.
@@ -84,7 +89,7 @@ function searching(client: Client, text: string, id?: string) {
     [isNew, isBusy, error] = [false, true, null];
     view.refresh();
     try {
-      const page = await nextPage();
+      const page = await searchInType(client, { type, cursor }, nextPage);
       [hits, cursor] = [[...hits, ...page.hits], page.next];
     } catch (thrown) {
       error = thrown as Error;

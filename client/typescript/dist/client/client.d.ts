@@ -176,7 +176,7 @@ export class Client extends ClientBase {
      */
     edit(conversation: Conversation, message: Event, content: string | (Content & WithPayload)): Promise<import("./outbox.js").Outgoing>;
     /**
-     * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
+     * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` and `locked` are not copied.
      * @param {Conversation} conversation
      * @param {Event} message
      * @param {string | Content} [content] in place of its text: needed if it is encrypted, and the client cannot decrypt
@@ -264,10 +264,10 @@ export class Client extends ClientBase {
         has_more: boolean;
     }>;
     /**
-     * A page of a group's bans, for its admins.
+     * A page of a group's bans, for its admins. Only the back end can lift one that is `locked`.
      * @param {Conversation} conversation
      * @param {{ after?: string, limit?: number }} [options] `after` is the last user of the page before
-     * @returns {Promise<{ bans: { user_id: string, created_by: string, created_at_ms: number }[], has_more: boolean }>}
+     * @returns {Promise<{ bans: { user_id: string, created_by: string, created_at_ms: number, locked?: boolean }[], has_more: boolean }>}
      */
     bans(conversation: Conversation, options?: {
         after?: string;
@@ -277,6 +277,7 @@ export class Client extends ClientBase {
             user_id: string;
             created_by: string;
             created_at_ms: number;
+            locked?: boolean;
         }[];
         has_more: boolean;
     }>;

@@ -17,6 +17,10 @@ export class Features {
     encryption: import("../protocol.js").EncryptionPolicy;
     /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
     uploads: import("../protocol.js").UploadRules | undefined;
+    /** @type {string[]} the fields of the profile that only the app sets: any of `name`, `avatar_url` and `custom` */
+    lockedProfileFields: string[];
+    /** Whether the user is in a team, and so can list its open groups. */
+    browsesGroups: boolean;
     load(): Promise<void>;
     welcomed(welcome: import("../protocol.js").Welcome): void;
     upgraded(level: number): void;

@@ -2,6 +2,7 @@
 /** @typedef {import("../protocol.js").Role} Role */
 /**
  * @typedef {object} GroupsParts
+ * @property {Pick<import("./connection.js").Connection, "request">} connection
  * @property {import("./outbox.js").Outbox} outbox
  * @property {import("../environment.js").FillRandom | undefined} random
  * @property {(id: string) => Conversation} ensure makes a conversation known
@@ -56,6 +57,18 @@ export class Groups {
      */
     invite(conversation: Conversation, expiresAtMs: number): Promise<string>;
     /**
+     * A page of the open groups of the user's team, in no useful order. It needs a connection, and counts as a search.
+     * @param {{ after?: string, limit?: number }} [options] `after` is the last group of the page before; `limit` is at most 50
+     * @returns {Promise<{ groups: import("../protocol.js").OpenGroup[], has_more: boolean }>}
+     */
+    browse(options?: {
+        after?: string;
+        limit?: number;
+    }): Promise<{
+        groups: import("../protocol.js").OpenGroup[];
+        has_more: boolean;
+    }>;
+    /**
      * An open group, or any with the code of an invitation.
      * @param {string} id
      * @param {string} [code]
@@ -67,6 +80,7 @@ export class Groups {
 export type Conversation = import("../model/conversation.js").Conversation;
 export type Role = import("../protocol.js").Role;
 export type GroupsParts = {
+    connection: Pick<import("./connection.js").Connection, "request">;
     outbox: import("./outbox.js").Outbox;
     random: import("../environment.js").FillRandom | undefined;
     /**

@@ -38,6 +38,10 @@ export function keptByEdit(message: import("../protocol.js").Content): import(".
  * @returns {Reaction[]}
  */
 export function changeReactions(reactions: Reaction[], emoji: string, change: "add" | "remove" | undefined, isMine: boolean): Reaction[];
+/** Spread over a copy of a message's content, which the server would refuse with those fields. */
+export const WITHOUT_BACK_END_FIELDS: {
+    [k: string]: undefined;
+};
 export function hasContent(event: Event): boolean;
 export type Event = import("../protocol.js").Event;
 export type Reaction = import("../protocol.js").Reaction;

@@ -75,6 +75,27 @@ export function conversationActions(client: Client, conversation: Conversation):
     report: boolean;
 };
 /**
+ * The roles that the user can give to a member, each with the key of its text. A group of the app gets no new owner.
+ * @param {Conversation} group
+ * @param {import("../protocol.js").Role | undefined} present
+ */
+export function roleChoices(group: Conversation, present: import("../protocol.js").Role | undefined): ({
+    readonly role: "owner";
+    readonly label: "makeOwner";
+} | {
+    readonly role: "admin";
+    readonly label: "makeAdmin";
+} | {
+    readonly role: "member";
+    readonly label: "makeMember";
+})[];
+/**
+ * The key of the text that tells a member who leaves how to come back.
+ * @param {Client} client
+ * @param {Conversation} group
+ */
+export function leaveHintOf({ features, user }: Client, { settings, memberCount }: Conversation): "leaveOpenHint" | "leaveHint";
+/**
  * Takes a group that the user is no longer in off the list, with its messages, on all of the user's devices.
  * @param {Client} client
  * @param {Conversation} conversation
@@ -90,6 +111,9 @@ export function mayVote(chat: Pick<ConversationInfo, "readOnly">, { event, poll 
 /** What an app can take out of the composer. */
 export const COMPOSER_FEATURES: readonly ["files", "voice", "emoji", "polls", "places"];
 export function hasReacted({ reactions }: MessageItem, emoji: string): boolean;
+export function mayLiftBan({ locked }: {
+    locked?: boolean;
+}): boolean;
 export function mutedUntilMs(seconds: number): number;
 export type ComposerFeature = (typeof COMPOSER_FEATURES)[number];
 import type { Client } from "../index.js";

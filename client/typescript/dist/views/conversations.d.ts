@@ -36,6 +36,7 @@ export function conversationView(client: Client, id: string): import("./view.js"
 export function unreadView(client: Client, id?: string, { type }?: {
     type?: string;
 }): import("./view.js").View<number>;
+export function hasType({ settings }: Conversation, type: string | undefined): boolean;
 export type Client = import("../client/client.js").Client;
 export type Conversation = import("../model/conversation.js").Conversation;
 export type ExpireAt = import("./view.js").ExpireAt;

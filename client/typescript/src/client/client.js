@@ -3,7 +3,7 @@
 import { APP_ID, checkedUser, directConversationId, isDirectBetween, userKey, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
-import { keptByEdit } from "../model/revise.js";
+import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
 import { timed } from "../model/disappear.js";
 import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
@@ -367,11 +367,11 @@ export class Client extends ClientBase {
     const given = contentOf(content);
     // A plain message has its earlier payload there.
     if ("payload" in given && message.ciphertext === undefined) delete kept.custom;
-    return this.#core.about(conversation, message, "dm:edit", { ...kept, ...given, app_data: undefined });
+    return this.#core.about(conversation, message, "dm:edit", { ...kept, ...given, ...WITHOUT_BACK_END_FIELDS });
   }
 
   /**
-   * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
+   * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` and `locked` are not copied.
    * @param {Conversation} conversation
    * @param {Event} message
    * @param {string | Content} [content] in place of its text: needed if it is encrypted, and the client cannot decrypt
@@ -386,7 +386,7 @@ export class Client extends ClientBase {
     const text = contentOf(content ?? { content: message.content });
     // The `custom` of a plain message is its payload too.
     const copy = custom && message.ciphertext === undefined && !("custom" in text) && this.isEncrypted(conversation) ? { payload: custom } : {};
-    return this.send(conversation, { attachments: attachmentsOf(message), custom, ...copy, link, forwarded_from, ...text, app_data: undefined }, options);
+    return this.send(conversation, { attachments: attachmentsOf(message), custom, ...copy, link, forwarded_from, ...text, ...WITHOUT_BACK_END_FIELDS }, options);
   }
 
   /**
@@ -523,10 +523,10 @@ export class Client extends ClientBase {
   }
 
   /**
-   * A page of a group's bans, for its admins.
+   * A page of a group's bans, for its admins. Only the back end can lift one that is `locked`.
    * @param {Conversation} conversation
    * @param {{ after?: string, limit?: number }} [options] `after` is the last user of the page before
-   * @returns {Promise<{ bans: { user_id: string, created_by: string, created_at_ms: number }[], has_more: boolean }>}
+   * @returns {Promise<{ bans: { user_id: string, created_by: string, created_at_ms: number, locked?: boolean }[], has_more: boolean }>}
    */
   bans(conversation, options) {
     return this.request("conversation:bans", { ...options, conversation_id: conversation.id });

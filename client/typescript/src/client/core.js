@@ -238,6 +238,7 @@ export class Core {
     });
     /** Making and changing groups. */
     this.groups = new Groups({
+      connection: this.connection,
       outbox,
       random: this.random,
       ensure: (id) => conversations.ensure(id),

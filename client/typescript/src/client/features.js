@@ -24,6 +24,10 @@ export class Features {
   encryption = "unset";
   /** @type {import("../protocol.js").UploadRules | undefined} the files that the cluster accepts, if it reports that */
   uploads;
+  /** @type {string[]} the fields of the profile that only the app sets: any of `name`, `avatar_url` and `custom` */
+  lockedProfileFields = [];
+  /** Whether the user is in a team, and so can list its open groups. */
+  browsesGroups = false;
 
   /**
    * @param {string} userKey
@@ -53,6 +57,8 @@ export class Features {
     this.hasEncryptionPolicy = (welcome.level ?? 0) >= ENCRYPTION_POLICY_LEVEL;
     this.encryption = welcome.encryption ?? "unset";
     this.uploads = welcome.uploads;
+    this.lockedProfileFields = welcome.locked_profile_fields ?? [];
+    this.browsesGroups = Boolean(welcome.user.team);
     if (JSON.stringify(this) !== before) void this.#store?.set(this.#key, JSON.stringify(this));
   }
 

@@ -3,12 +3,14 @@
 import { newSecret } from "../environment.js";
 import { OutboxFull } from "../errors.js";
 import { checkedUser, newUlid } from "../model/ids.js";
+import { patiently } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Role} Role */
 
 /**
  * @typedef {object} GroupsParts
+ * @property {Pick<import("./connection.js").Connection, "request">} connection
  * @property {import("./outbox.js").Outbox} outbox
  * @property {import("../environment.js").FillRandom | undefined} random
  * @property {(id: string) => Conversation} ensure makes a conversation known
@@ -103,6 +105,15 @@ export class Groups {
     const invite = { code: newSecret(this.#parts.random), expires_at_ms: expiresAtMs };
     await this.#change(conversation, "conversation:update", { change: { invite } });
     return invite.code;
+  }
+
+  /**
+   * A page of the open groups of the user's team, in no useful order. It needs a connection, and counts as a search.
+   * @param {{ after?: string, limit?: number }} [options] `after` is the last group of the page before; `limit` is at most 50
+   * @returns {Promise<{ groups: import("../protocol.js").OpenGroup[], has_more: boolean }>}
+   */
+  browse(options = {}) {
+    return patiently(() => this.#parts.connection.request("group:browse", options));
   }
 
   /**

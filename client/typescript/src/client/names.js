@@ -129,9 +129,9 @@ export class Names {
     this.#set(isReplaced ? profile : { ...this.#known.get(id), ...profile });
   }
 
-  #set(/** @type {Profile} */ { user_id, name, avatar_url, merged_into, custom }) {
+  #set(/** @type {Profile} */ { user_id, name, avatar_url, merged_into, custom, app_data }) {
     const known = this.#known.get(user_id);
-    const text = JSON.stringify({ user_id, name: name || undefined, avatar_url, merged_into, custom });
+    const text = JSON.stringify({ user_id, name: name || undefined, avatar_url, merged_into, custom, app_data });
     if (text === JSON.stringify(known ?? { user_id })) return;
     this.#known.delete(user_id);
     this.#known.set(user_id, JSON.parse(text));

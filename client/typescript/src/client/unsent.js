@@ -4,7 +4,7 @@
 // replacement first looks for it in the log, and becomes an edit or a deletion if it is there. Otherwise the earlier text is never sent.
 
 import { asError, failure } from "../errors.js";
-import { keptByEdit } from "../model/revise.js";
+import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
 
 /** @typedef {import("./core.js").Core} Core */
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
@@ -91,7 +91,16 @@ export async function settleReplacement(core, item) {
  * @param {Outgoing} replacement
  */
 function editOf(message, { data: { content, mentions, mentions_all, custom, payload, encrypts } }) {
-  return { ...keptByEdit(message), content, mentions, mentions_all, custom, payload, encrypts, app_data: undefined };
+  return {
+    ...keptByEdit(message),
+    content,
+    mentions,
+    mentions_all,
+    custom,
+    payload,
+    encrypts,
+    ...WITHOUT_BACK_END_FIELDS,
+  };
 }
 
 /**

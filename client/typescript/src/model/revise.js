@@ -12,6 +12,11 @@ const THREAD = ["thread", "thread_seq", "replies"];
 /** The text in either form, and what is derived from it. */
 const TEXT = ["content", "ciphertext", "nonce", "tag", "key_version", "algorithm", "mentions", "mentions_all"];
 
+/** The content that only the back end writes. An edit keeps it. */
+const BACK_END_FIELDS = ["app_data", "locked"];
+/** Spread over a copy of a message's content, which the server would refuse with those fields. */
+export const WITHOUT_BACK_END_FIELDS = Object.fromEntries(BACK_END_FIELDS.map((name) => [name, undefined]));
+
 /** The earlier message that an event is about; `null` for none. */
 export function targetOf(/** @type {Event} */ event) {
   if (event.kind === "message") return event.thread ? { id: event.thread, seq: event.thread_seq ?? 0 } : null;
@@ -87,7 +92,7 @@ function edited(message, event) {
   // An edit without content was emptied by the server, or the user may not read it.
   const content = pick(event, CONTENT);
   if (message.deleted_at_ms || Object.keys(content).length === 0) return message;
-  return { ...omit(message, CONTENT), ...pick(message, ["app_data"]), ...content, edited_at_ms: event.created_at_ms };
+  return { ...omit(message, CONTENT), ...pick(message, BACK_END_FIELDS), ...content, edited_at_ms: event.created_at_ms };
 }
 
 /**

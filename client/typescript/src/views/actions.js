@@ -36,6 +36,7 @@ export function messageActions(client, chat, message, options = {}) {
   const isReadable = !isEncrypted || decryptState === "decrypted";
   // The edit of an encrypted message is encrypted too.
   const isEditable = isPlain && isReadable && (!isEncrypted || conversation.acceptsCiphertext);
+  const isChangeable = isUnsent || (isSent && !event.locked);
   const vote = mayVote(chat, message);
   return {
     reply: isSent && canWrite,
@@ -47,8 +48,8 @@ export function messageActions(client, chat, message, options = {}) {
     forward: isSent && isPlain && isReadable && !pollFormOf(message),
     whoReacted: isSent && isMember && client.features.hasAppRules && message.reactions.length > 0,
     pin: isSent && (may.pin ?? may.change),
-    edit: (isSent || isUnsent) && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
-    delete: isUnsent || (isSent && (mine ? conversation.isActive : may.moderate)),
+    edit: isChangeable && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
+    delete: isUnsent || (isChangeable && (mine ? conversation.isActive : may.moderate)),
     report: isSent && !mine && !message.fromApp,
   };
 }
@@ -159,6 +160,35 @@ export function conversationActions(client, conversation) {
     block: peerId !== null && !isNotes,
     report: !isNotes,
   };
+}
+
+const ROLES = /** @type {const} */ ([
+  { role: "owner", label: "makeOwner" },
+  { role: "admin", label: "makeAdmin" },
+  { role: "member", label: "makeMember" },
+]);
+
+/**
+ * The roles that the user can give to a member, each with the key of its text. A group of the app gets no new owner.
+ * @param {Conversation} group
+ * @param {import("../protocol.js").Role | undefined} present
+ */
+export function roleChoices(group, present) {
+  if (!group.mayAs("owner")) return [];
+  return ROLES.filter(({ role }) => role !== present && !(role === "owner" && group.settings.app_owned));
+}
+
+/** @param {{ locked?: boolean }} ban */
+export const mayLiftBan = ({ locked }) => !locked;
+
+/**
+ * The key of the text that tells a member who leaves how to come back.
+ * @param {Client} client
+ * @param {Conversation} group
+ */
+export function leaveHintOf({ features, user }, { settings, memberCount }) {
+  const staysOpen = settings.open && (settings.app_owned || (memberCount ?? 0) > 1);
+  return staysOpen && features.browsesGroups && settings.team === user.team ? "leaveOpenHint" : "leaveHint";
 }
 
 /**

@@ -81,7 +81,8 @@ export function unreadView(client, id, { type } = {}) {
   });
 }
 
-const hasType = (/** @type {Conversation} */ { settings }, /** @type {string | undefined} */ type) =>
+/** Every conversation has the type `undefined`. */
+export const hasType = (/** @type {Conversation} */ { settings }, /** @type {string | undefined} */ type) =>
   type === undefined || settings.type === type;
 
 function badgeOf(/** @type {Conversation[]} */ conversations, /** @type {ExpireAt} */ expireAt) {

@@ -6,7 +6,7 @@ export { composerView, hasDraftFiles } from "./composer/index.js";
 export { LinkDraft } from "./composer/link-draft.js";
 export { FILES_MAX } from "./composer/model.js";
 export { cardPictureOf, fileKindOf, filesOf, isPhotoFile, typeOf, typedPreview, webHostOf } from "./content.js";
-export { conversationView, listView, unreadView } from "./conversations.js";
+export { conversationView, hasType, listView, unreadView } from "./conversations.js";
 export { isDeleted } from "./deleted.js";
 export { mayRequireEncryption, turnOnEncryption } from "./encryption.js";
 export { contextView, threadView } from "./excerpts.js";
@@ -14,18 +14,22 @@ export * from "./following.js";
 export { keysView } from "./keys.js";
 export { lookUpView } from "./look-up.js";
 export { messagesView } from "./messages.js";
+export { openGroupsView } from "./open-groups.js";
 export { pinnedBarView, pinsView, togglePin } from "./pins.js";
 export { mapsLinkOf, placeMessage } from "./places.js";
 export { POLL_LIMITS, pollMessage } from "./polls/format.js";
 export { closePoll, vote } from "./polls/index.js";
+export { mayEditProfile, saveProfile } from "./profile.js";
 export { messageOf } from "./quotes.js";
 export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
 export { localDayOf } from "./rows.js";
+export { searchInType } from "./search.js";
 export { share } from "./share.js";
 export { showing } from "./showing.js";
 export { select } from "./view.js";
 export * from "./words/formats.js";
 export * from "./words/names.js";
+export * from "./words/refusals.js";
 export * from "./words/sentences.js";
 export * from "./words/values.js";
 
@@ -49,6 +53,8 @@ export * from "./words/values.js";
 /** @typedef {import("./keys.js").OtherDevice} OtherDevice */
 /** @typedef {import("./look-up.js").LookUpState} LookUpState */
 /** @typedef {import("./messages.js").Messages} Messages */
+/** @typedef {import("./open-groups.js").OpenGroupRow} OpenGroupRow */
+/** @typedef {import("./open-groups.js").OpenGroups} OpenGroups */
 /** @typedef {import("./pins.js").PinnedBar} PinnedBar */
 /** @typedef {import("./places.js").Place} Place */
 /** @typedef {import("./places.js").Position} Position */

@@ -14,3 +14,8 @@ async fn every_screen_works_at_the_size_of_a_phone() {
     browser::run_tests("screens.test.mjs", &[("TERTULIA_URL", url.as_str()), ("TERTULIA_API_KEY", API_KEY)]).await;
     cluster.assert_no_errors();
 }
+
+#[tokio::test]
+async fn a_phone_browses_a_teams_groups() {
+    super::app_rules::run_with_teams("teams-screens.test.mjs").await;
+}

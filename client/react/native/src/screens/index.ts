@@ -6,6 +6,7 @@ export { Thread, type ThreadProps } from "./chat/Thread";
 export { GroupDetails, type GroupDetailsProps } from "./details/GroupDetails";
 export { Media, type MediaProps } from "./details/Media";
 export { Settings, type SettingsProps } from "./details/Settings";
+export { BrowseGroups, type BrowseGroupsProps } from "./list/BrowseGroups";
 export { ConversationList, type ConversationListProps } from "./list/ConversationList";
 export { NewConversation, type NewConversationProps } from "./list/NewConversation";
 export { Search, type SearchProps } from "./list/Search";

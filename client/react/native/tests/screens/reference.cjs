@@ -8,7 +8,7 @@ const ts = require("typescript");
 const ROOT = join(__dirname, "../../../../..");
 const PAGE = join(ROOT, "docs/reference/components.md");
 const SCREENS =
-  "ScreensProvider Messenger ConversationList Chat Thread GroupDetails Media Search NewConversation Settings ChatScreen";
+  "ScreensProvider Messenger ConversationList Chat Thread GroupDetails Media Search NewConversation BrowseGroups Settings ChatScreen";
 const VALUES = "MessageType MessageItem MessageActions LinkPreview MenuEntry Overlay ChatPlace";
 
 const sources = join(ROOT, "client/react/native/src");

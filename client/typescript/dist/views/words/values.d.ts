@@ -84,13 +84,16 @@ export namespace TEXT_VALUES {
 export type Person = string | null;
 export type Unit = "week" | "day" | "hour" | "minute" | "second";
 export type Sentences = { [Key in keyof typeof TEXT_VALUES]: (...values: Parameters<(typeof TEXT_VALUES)[Key]>) => string; };
-export type Label = "you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage" | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint" | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes";
+export type Label = "you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage" | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint" | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes" | "nameRefused" | "pictureRefused" | "profileSanctioned" | "joinForbidden" | "joinGone";
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
  */
 export type Words = Sentences & Record<Label, string> & {
     errors: Record<string, string | undefined> & {
         refused: string;
+    };
+    readOnly: {
+        not_opened: string;
     };
     format: ReturnType<typeof import("./formats.js").formatsOf>;
     content: import("../content.js").ContentRules;

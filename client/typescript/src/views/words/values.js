@@ -70,12 +70,14 @@ export const TEXT_VALUES = {
 /**
  * @typedef {"you" | "appName" | "theApp" | "notes" | "group" | "newChat" | "typing" | "message" | "photo" | "video" | "voiceMessage"
  *   | "deleted" | "disappeared" | "encrypted" | "keyMissing" | "cannotDecrypt" | "blockedMessage" | "saving" | "errorHint"
- *   | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes"} Label
+ *   | "earlierMessage" | "keysAwaited" | "pinned" | "place" | "pollClosed" | "chooseOne" | "chooseSeveral" | "provisionalResult" | "lateVote" | "pollReset" | "plainVotes"
+ *   | "nameRefused" | "pictureRefused" | "profileSanctioned" | "joinForbidden" | "joinGone"} Label
  */
 /**
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
  * @typedef {Sentences & Record<Label, string> & {
  *   errors: Record<string, string | undefined> & { refused: string },
+ *   readOnly: { not_opened: string },
  *   format: ReturnType<typeof import("./formats.js").formatsOf>,
  *   content: import("../content.js").ContentRules,
  *   createdWith?: (created: string, names: string, isOnlyMe: boolean) => string,

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { View } from "react-native";
-import { conversationActions, subtitleOf, titleOf } from "tertulia-client/views";
+import { conversationActions, failureText, subtitleOf, titleOf } from "tertulia-client/views";
 import { useClient, useClientEvent, useConversation, useMembers, type ConversationInfo } from "tertulia-react";
 
 import type { MenuEntry } from "../behavior";
@@ -21,7 +21,7 @@ import { Header, Screen } from "../ui/Screen";
 import { Loading } from "../ui/states";
 import { SectionTitle, Text, useHasLargeText } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { errorText, joined } from "../words/sentences";
+import { joined } from "../words/sentences";
 import { useBansEntry } from "./bans";
 import { useKeeping } from "./keeping";
 import { Member } from "./Member";
@@ -122,10 +122,7 @@ function Details({ chat, ...props }: GroupDetailsProps & { chat: ConversationInf
   const [t, client, overlay, isOffline] = [useTexts(), useClient(), useOverlay(), useIsOffline()];
   const [entries, members, status] = [useEntries(chat, props), useMembers(chat.id), useStatus(chat)];
   const [limit, setLimit] = useState(MEMBERS_AT_FIRST);
-  useClientEvent(
-    "failed",
-    ({ conversationId, reason }) => conversationId === chat.id && overlay.toast(errorText(t, reason)),
-  );
+  useClientEvent("failed", (item) => item.conversationId === chat.id && overlay.toast(failureText(client, t, item)));
   const hasMembers = chat.isGroup && chat.isMember;
   const shown = hasMembers ? members.items.slice(0, limit) : [];
   const unlisted = shown.length > 0 ? (members.count ?? 0) - shown.length : 0;

@@ -1,4 +1,5 @@
 import { directConversationId } from "tertulia-client";
+import { roleChoices } from "tertulia-client/views";
 import { useClient, type ConversationInfo, type MemberRow } from "tertulia-react";
 
 import { UserAvatar } from "../ui/Avatar";
@@ -7,12 +8,6 @@ import { ListItem } from "../ui/ListItem";
 import { useTexts } from "../words/context";
 import { useSender } from "../words/sentences";
 import { useSafety } from "./safety";
-
-const ROLES = [
-  ["owner", "makeOwner"],
-  ["admin", "makeAdmin"],
-  ["member", "makeMember"],
-] as const;
 
 interface Props {
   chat: ConversationInfo;
@@ -32,7 +27,7 @@ export function Member({ chat: { conversation }, member: { userId, role, isMe },
       client.features.opensDirect || client.conversation(directConversationId(client.userId, userId))?.exists;
     const entries = offered({ type: "member", conversation, userId }, [
       onOpen && mayWrite && entry("writeTo", "bubble", () => onOpen(client.direct(userId).id)),
-      ...ROLES.map(([to, id]) => to !== role && conversation.mayAs("owner") && entry(id, "shield", () => setRole(to))),
+      ...roleChoices(conversation, role).map((it) => entry(it.label, "shield", () => setRole(it.role))),
       conversation.mayAs(role === "member" ? "admin" : "owner") &&
         danger("removeMember", "trash", name, undefined, () => client.groups.remove(conversation, [userId])),
       conversation.mayAs(role === "member" ? "admin" : "owner") &&

@@ -1,3 +1,4 @@
+import { mayLiftBan } from "tertulia-client/views";
 import { useClient, type ConversationInfo } from "tertulia-react";
 
 import { UserAvatar } from "../ui/Avatar";
@@ -16,8 +17,8 @@ export function useBansEntry({ conversation, may }: ConversationInfo) {
     const { bans, has_more } = await client.bans(conversation, { after, limit: PAGE });
     open(
       <Sheet title={t.bans} hint={bans.length === 0 ? t.noBans : undefined}>
-        {bans.map(({ user_id: id }) => (
-          <Ban key={id} id={id} lift={() => client.groups.unban(conversation, [id])} />
+        {bans.map(({ user_id: id, ...ban }) => (
+          <Ban key={id} id={id} lift={mayLiftBan(ban) ? () => client.groups.unban(conversation, [id]) : undefined} />
         ))}
         {has_more && <More show={() => show(bans.at(-1)?.user_id)} />}
       </Sheet>,
@@ -26,13 +27,14 @@ export function useBansEntry({ conversation, may }: ConversationInfo) {
   return may.moderate && entry("bans", "block", () => show());
 }
 
-function Ban({ id, lift }: { id: string; lift: () => unknown }) {
+function Ban({ id, lift }: { id: string; lift?: () => unknown }) {
   const [t, name, { ask }] = [useTexts(), useSender(id), useDialogs()];
   return (
     <ListItem
       label={name}
       picture={<UserAvatar id={id} />}
-      onPress={() => ask({ title: name, action: t.unban, run: lift })}
+      detail={!lift && t.banLocked}
+      onPress={lift && (() => ask({ title: name, action: t.unban, run: lift }))}
     />
   );
 }

@@ -1,7 +1,13 @@
 // Menu entries that the list and the details share.
 
 import type { KeptChange } from "tertulia-client";
-import { MUTE_SECONDS, conversationActions, mutedUntilMs, removeConversation } from "tertulia-client/views";
+import {
+  MUTE_SECONDS,
+  conversationActions,
+  leaveHintOf,
+  mutedUntilMs,
+  removeConversation,
+} from "tertulia-client/views";
 import { useClient, type ConversationInfo, type ConversationRow } from "tertulia-react";
 
 import { useDialogs } from "../ui/dialogs";
@@ -27,7 +33,9 @@ export function useKeeping() {
         danger("deleteChat", "trash", t.deleteChatTitle, t.clearHint, () => removeConversation(client, conversation)),
       leave:
         conversationActions(client, conversation).leave &&
-        danger("leave", "signOut", t.leaveTitle, t.leaveHint, () => client.groups.leave(conversation)),
+        danger("leave", "signOut", t.leaveTitle, t[leaveHintOf(client, conversation)], () =>
+          client.groups.leave(conversation),
+        ),
     };
   };
 }

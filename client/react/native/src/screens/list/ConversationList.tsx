@@ -30,6 +30,8 @@ export interface ConversationListProps {
   onBack?: () => void;
   onSearch?: () => void;
   onNew?: () => void;
+  /** Its button is shown only to users who are in a team. */
+  onBrowse?: () => void;
   onArchive?: () => void;
   onSettings?: () => void;
 }
@@ -41,6 +43,7 @@ export function ConversationList({
   onBack,
   onSearch,
   onNew,
+  onBrowse,
   onArchive,
   onSettings,
 }: ConversationListProps) {
@@ -48,6 +51,7 @@ export function ConversationList({
   const [keeping, { choose, entry, offered }] = [useKeeping(), useDialogs()];
   const { items, archivedCount, archivedUnread = 0, isLoading } = useConversations({ archived, type });
   const start = useClientValue(({ features }) => features.opensDirect || features.createsGroups) ? onNew : undefined;
+  const browses = useClientValue(({ features }) => features.browsesGroups);
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
   const openMenu = useStable((chat: ConversationRow) => {
     const [{ conversation, isMarkedUnread }, { pin, mute, archive, leave, remove }] = [chat, keeping(chat)];
@@ -72,6 +76,17 @@ export function ConversationList({
     [t, today, open, openMenu],
   );
   const hasArchive = !!onArchive && archivedCount > 0;
+  const browse = browses && onBrowse && (
+    <ListItem
+      label={t.browseGroups}
+      picture={
+        <View style={styles.shelf}>
+          <Icon name="people" />
+        </View>
+      }
+      onPress={onBrowse}
+    />
+  );
   const above = (
     <>
       {onSearch && (
@@ -80,12 +95,13 @@ export function ConversationList({
           <Text tone="quiet">{t.search}</Text>
         </Touch>
       )}
+      {browse}
       {hasArchive && (
         <ListItem
           label={t.archived}
           note={archivedUnread > 0 ? t.unread(archivedUnread) : String(archivedCount)}
           picture={
-            <View style={styles.archive}>
+            <View style={styles.shelf}>
               <Icon name="archive" />
             </View>
           }
@@ -124,7 +140,10 @@ export function ConversationList({
       ) : isLoading ? (
         <Waiting />
       ) : (
-        empty
+        <>
+          {browse}
+          {empty}
+        </>
       )}
     </Screen>
   );
@@ -133,7 +152,7 @@ export function ConversationList({
 const useStyles = themed(() => ({
   content: { paddingTop: 4, paddingBottom: 88 },
   search: { marginHorizontal: 16, marginBottom: 8 },
-  archive: { width: 52, alignItems: "center" },
+  shelf: { width: 52, alignItems: "center" },
   start: {
     position: "absolute",
     end: 16,

@@ -22,6 +22,8 @@ import { useChatsNamed } from "./matching";
 export interface SearchProps {
   /** Searches only this conversation. */
   conversationId?: string;
+  /** Searches only conversations of this `type`. */
+  type?: string;
   onOpen: (conversationId: string, at?: MessagePlace) => void;
   onBack?: () => void;
 }
@@ -49,11 +51,11 @@ function Hit({ hit, onOpen }: Pick<SearchProps, "onOpen"> & { hit: FoundMessage 
   );
 }
 
-export function Search({ conversationId, onOpen, onBack }: SearchProps) {
+export function Search({ conversationId, type, onOpen, onBack }: SearchProps) {
   const [t, styles] = [useTexts(), useStyles()];
   const [text, setText] = useState("");
-  const { hits, source, isLoading, error, hasMore, loadMore } = useSearch(text, { conversationId });
-  const named = useChatsNamed(text);
+  const { hits, source, isLoading, error, hasMore, loadMore } = useSearch(text, { conversationId, type });
+  const named = useChatsNamed(text, type);
   const chats = conversationId || !text.trim() ? [] : named;
   const label = conversationId ? t.searchChat : t.search;
   const above = (
@@ -71,11 +73,13 @@ export function Search({ conversationId, onOpen, onBack }: SearchProps) {
       {hits.length > 0 && <SectionTitle>{source === "device" ? t.messagesOnDevice : t.messages}</SectionTitle>}
     </>
   );
+  // A page can be empty although there are more, if all its hits were of other types.
+  const further = hasMore ? { label: t.searchFurther, onPress: loadMore } : undefined;
   const nothing = () => {
     if (isLoading) return <Loading />;
     if (error) return <ErrorState error={error} onRetry={loadMore} />;
     return text.trim() ? (
-      <EmptyState icon="search" title={t.noResults} hint={t.noResultsHint} />
+      <EmptyState icon="search" title={t.noResults} hint={t.noResultsHint} action={further} />
     ) : (
       <EmptyState icon="search" hint={t.searchHint} />
     );
@@ -99,7 +103,13 @@ export function Search({ conversationId, onOpen, onBack }: SearchProps) {
           renderItem={({ item }) => <Hit hit={item} onOpen={onOpen} />}
           ListHeaderComponent={above}
           ListFooterComponent={
-            isLoading ? <Loading /> : error && <Button kind="link" label={t.retry} onPress={loadMore} />
+            isLoading ? (
+              <Loading />
+            ) : error ? (
+              <Button kind="link" label={t.retry} onPress={loadMore} />
+            ) : (
+              further && <Button kind="link" {...further} />
+            )
           }
           onEndReached={hasMore && !error ? loadMore : undefined}
           keyboardShouldPersistTaps="handled"

@@ -1,5 +1,6 @@
 import { StyleSheet, View } from "react-native";
 import type { Outgoing } from "tertulia-client";
+import { failureText } from "tertulia-client/views";
 import { useClient } from "tertulia-react";
 
 import { part } from "../parts";
@@ -7,7 +8,6 @@ import { Button } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { errorText } from "../words/sentences";
 
 /** Errors for which a retry would fail in the same way. */
 const PERMANENT = ["encrypted", "bad_request", "too_large", "empty_file", "file_missing"];
@@ -23,7 +23,8 @@ export const SendFailure = part("SendFailure", function SendFailure({ outgoing }
   // Sending a held message again changes nothing, and hiding it does not take it back.
   const isHeld = reason?.moderation?.kind === "held";
   const hasFailed = state === "failed" && !isHeld;
-  const why = state === "failed" ? errorText(t, reason) : t.delayed(t.format.clock(delayedUntilMs ?? Date.now()));
+  const why =
+    state === "failed" ? failureText(client, t, outgoing) : t.delayed(t.format.clock(delayedUntilMs ?? Date.now()));
   return (
     <View style={styles.failure}>
       <Text role="alert" size="small" tone={hasFailed ? "bad" : "quiet"} style={styles.text}>

@@ -6,6 +6,7 @@ import { Thread } from "../chat/Thread";
 import { GroupDetails } from "../details/GroupDetails";
 import { Media } from "../details/Media";
 import { Settings } from "../details/Settings";
+import { BrowseGroups } from "../list/BrowseGroups";
 import { ConversationList } from "../list/ConversationList";
 import { NewConversation } from "../list/NewConversation";
 import { Search } from "../list/Search";
@@ -13,6 +14,8 @@ import type { ChatPlace } from "./places";
 
 export interface ChatScreenProps {
   place: ChatPlace;
+  /** Lists, searches and browses only conversations of this `type`. */
+  type?: string;
   /** Whether it is the screen on top. */
   focused: boolean;
   /** Without it, the screen has no back button. */
@@ -28,6 +31,7 @@ const chatAt = (id: string, at?: MessagePlace): ChatPlace =>
 /** The screen of any place in the chat, wired to the others. */
 export function ChatScreen({
   place: { id, view, messageId, seq },
+  type,
   focused,
   onBack,
   onPush,
@@ -41,22 +45,26 @@ export function ChatScreen({
     case undefined:
       return (
         <ConversationList
+          type={type}
           onOpen={push}
           onBack={onBack}
           onSearch={() => onPush({ id: "search" })}
           onNew={() => onPush({ id: "new" })}
+          onBrowse={() => onPush({ id: "groups" })}
           onArchive={() => onPush({ id: "archive" })}
           onSettings={() => onPush({ id: "settings" })}
         />
       );
     case "archive":
-      return <ConversationList archived onOpen={push} onBack={onBack} />;
+      return <ConversationList archived type={type} onOpen={push} onBack={onBack} />;
     case "new":
       return <NewConversation onOpen={replace} onBack={onBack} />;
+    case "groups":
+      return <BrowseGroups type={type} onOpen={replace} onBack={onBack} />;
     case "settings":
       return <Settings onSignedOut={onSignIn} onBack={onBack} />;
     case "search":
-      return <Search onOpen={push} onBack={onBack} />;
+      return <Search type={type} onOpen={push} onBack={onBack} />;
   }
   const shared = { conversationId: id, onBack };
   const open = (view: string, messageId?: string) => onPush({ id, view, messageId });

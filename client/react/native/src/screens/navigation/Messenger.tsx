@@ -25,13 +25,15 @@ export interface MessengerProps extends ScreensOptions {
   ref?: Ref<MessengerHandle>;
   /** Pass `false` while it is out of sight, as in another tab. It then marks nothing as read, and ignores the back button. */
   focused?: boolean;
+  /** Lists, searches and browses only conversations of this `type`. */
+  type?: string;
 }
 
 /** All screens, with a stack between them. */
-export function Messenger({ ref, focused, ...options }: MessengerProps) {
+export function Messenger({ ref, focused, type, ...options }: MessengerProps) {
   return (
     <ScreensProvider {...options}>
-      <Stack ref={ref} focused={focused} onSignIn={options.onSignIn} banners={options.banners} />
+      <Stack ref={ref} type={type} focused={focused} onSignIn={options.onSignIn} banners={options.banners} />
     </ScreensProvider>
   );
 }
@@ -52,7 +54,7 @@ function useLinks(open: OpenChat) {
   }, [follow]);
 }
 
-function Stack({ ref, focused = true, onSignIn, banners = true }: MessengerProps) {
+function Stack({ ref, focused = true, type, onSignIn, banners = true }: MessengerProps) {
   const [{ scheme }, overlay, client] = [useTheme(), useOverlay(), useClient()];
   const [routes, setRoutes] = useState([LIST]);
   // A guest's link survives the sign-in, but the next user must not start on the last user's screen.
@@ -82,6 +84,7 @@ function Stack({ ref, focused = true, onSignIn, banners = true }: MessengerProps
       <Layer key={chatPath(place)} isTop={isTop} onBack={onBack}>
         <ChatScreen
           place={place}
+          type={type}
           focused={focused && isTop}
           onBack={onBack}
           onPush={(next) => go([...routes.slice(0, index + 1), next])}

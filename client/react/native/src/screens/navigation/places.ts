@@ -2,7 +2,7 @@
 
 /** As in the path `/chat/ID/VIEW/MESSAGE_ID/SEQ`, all of whose parts are optional. */
 export interface ChatPlace {
-  /** A conversation's id, or `new`, `search`, `archive` or `settings`. Without it, the list. */
+  /** A conversation's id, or `new`, `groups`, `search`, `archive` or `settings`. Without it, the list. */
   id?: string;
   /** `details`, `media`, `search`, `thread` or `at`. Without it, the messages. */
   view?: string;

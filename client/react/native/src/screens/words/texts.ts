@@ -34,6 +34,9 @@ type Later =
   | ("severalJoined" | "severalLeft" | "blockedMessage" | "show" | "pins" | "deleteChat" | "deleteChatTitle")
   | ("poll" | "question" | "pollOption" | "multipleAnswers" | "chooseOne" | "chooseSeveral" | "pollClosed" | "voters")
   | ("votes" | "showVotes" | "hideVotes" | "closePoll" | "closePollTitle" | "closePollHint" | "provisionalResult")
+  | ("browseGroups" | "filterGroups" | "noOpenGroups" | "moreGroups" | "joinGroup")
+  | ("joining" | "openGroup" | "joinForbidden" | "joinGone" | "leaveOpenHint")
+  | ("banLocked" | "searchFurther" | "nameRefused" | "pictureRefused" | "profileSanctioned")
   | ("lateVote" | "pollReset" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">

@@ -1,0 +1,10 @@
+/**
+ * Saves the fields of a form that have changed and are not locked. A locked field, or under a sanction even an unchanged
+ * name, would make the server refuse all of them.
+ * @param {Client} client
+ * @param {ProfileChange} form
+ */
+export function saveProfile(client: Client, form: ProfileChange): Promise<void>;
+export function mayEditProfile(client: Client, field: keyof ProfileChange): boolean;
+export type ProfileChange = Parameters<Client["setProfile"]>[0];
+import type { Client } from "../index.js";

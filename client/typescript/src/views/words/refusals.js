@@ -1,0 +1,47 @@
+// Refusals whose code says too little without what the user was doing.
+
+import { errorText } from "./sentences.js";
+
+/** @import { Client, Outgoing } from "../../index.js" */
+/** @import { Words } from "./values.js" */
+
+/**
+ * @param {Words} t
+ * @param {unknown} error
+ * @param {Partial<Words["errors"]>} texts in place of the usual ones
+ */
+const reworded = (t, error, texts) => errorText({ ...t, errors: { ...t.errors, ...texts } }, error);
+
+/**
+ * Why a change of the user's profile was refused.
+ * @param {Words} t
+ * @param {unknown} error
+ * @param {{ name?: string, avatar_url?: string }} change
+ */
+export function profileErrorText(t, error, { name, avatar_url: picture }) {
+  return reworded(t, error, {
+    sanctioned: t.profileSanctioned,
+    ...(picture && { forbidden: t.pictureRefused }),
+    ...(picture && !name && { refused: t.pictureRefused }),
+    ...(name && !picture && { refused: t.nameRefused }),
+  });
+}
+
+/**
+ * @param {Words} t
+ * @param {unknown} error
+ */
+export const joinErrorText = (t, error) => reworded(t, error, { forbidden: t.joinForbidden, not_found: t.joinGone });
+
+/**
+ * Why something in the outbox has failed.
+ * @param {Client} client
+ * @param {Words} t
+ * @param {Outgoing} item
+ */
+export function failureText(client, t, { type, data, reason, conversationId }) {
+  if (type === "conversation:join" && !data.code) return joinErrorText(t, reason);
+  if (type === "conversation:rename") return reworded(t, reason, { refused: t.nameRefused });
+  const isFirst = data.to !== undefined && !client.conversation(conversationId)?.exists;
+  return reworded(t, reason, isFirst ? { not_found: t.readOnly.not_opened } : {});
+}

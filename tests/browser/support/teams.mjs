@@ -1,0 +1,51 @@
+// A new team on the cluster at TERTULIA_URL, whose app owns the names.
+
+import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { User, unique } from "./stage.mjs";
+
+const app = Object.assign(new User(), { account: { token: process.env.TERTULIA_API_KEY } });
+
+// A new cluster reaches the level that has teams within seconds.
+for (const endMs = Date.now() + 60_000; ; await sleep(200)) {
+  try {
+    await app.call("PATCH", "/v1/app/users/01ARZ3NDEKTSV4RRFFQ69G5FAV", { name: "Bot", teamless: true });
+    break;
+  } catch (error) {
+    if (Date.now() > endMs) throw error;
+  }
+}
+
+/** Appends an event as the back end. */
+export const append = (path, body, method = "POST") =>
+  app.call(method, `/v1/app${path}`, { temp_id: randomUUID(), ...body });
+
+export class Team {
+  name = unique();
+
+  async user(name) {
+    const [user, login, team] = [new User(), unique(), this.name];
+    const account = await user.call("POST", "/v1/dev/login", { name: login, team });
+    await app.call("PATCH", `/v1/app/users/${account.user.user_id}`, { name, team });
+    return Object.assign(user, { name, id: account.user.user_id, account: { ...account, login, team } });
+  }
+
+  /** Creates an open group of the app, and resolves with its path. */
+  async group(name, members = [], more = {}) {
+    const settings = { team: this.name, open: true, app_owned: true, history: "all", ...more };
+    const { message } = await append("/conversations", { name, user_ids: members.map((it) => it.id), settings });
+    return `/conversations/${message.conversation_id}`;
+  }
+
+  /** General, Design of the type `project`, and Board, from which `user` is banned. Another team has a group too. */
+  async sampleGroups(user, colleague) {
+    const general = await this.group("General", [colleague], { description: "News and questions for everybody" });
+    const design = await this.group("Design", [colleague], { type: "project" });
+    await append(`${await this.group("Board")}/bans`, { user_ids: [user.id] });
+    await append(`${general}/messages?as_user=${colleague.id}`, { content: "The budget for lunch" });
+    await append(`${design}/messages?as_user=${colleague.id}`, { content: "The budget for icons" });
+    await new Team().group("Elsewhere");
+    return { general };
+  }
+}
