@@ -21,7 +21,9 @@ impl Conversation {
 
 /// Refuses what would cross a team's edge. An outsider gets the same answer as for somebody who does not exist.
 pub(super) fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
-    let (begins, is_user) = (!has_begun(context.conversation), append.authority == Authority::Member);
+    let can_begin =
+        append.direct_peer.is_some() || matches!(append.action, Action::Create { .. } | Action::OpenDirect(_));
+    let (begins, is_user) = (can_begin && !has_begun(context.conversation), append.authority == Authority::Member);
     let adds = is_user && matches!(append.action, Action::Add { .. } | Action::Join { .. });
     if !(begins || adds) || !context.config.teams.are_on() || append.is_imported() {
         return Ok(());
