@@ -22,6 +22,9 @@ impl Translator {
         let members = self.users("members", &line.members)?;
         let at_ms = line.at.as_ref().map(|at| self.ms("at", at)).transpose()?;
         if line.kind == ConversationKind::Direct {
+            if line.app_owned == Some(true) {
+                return Err("`app_owned`: allowed only in a group".to_owned());
+            }
             let pair = match members[..] {
                 [user] => DirectPair::new(user, user),
                 [user, other] => DirectPair::new(user, other),

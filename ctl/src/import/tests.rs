@@ -62,6 +62,31 @@ fn a_group_above_the_limit_of_one_event_is_made_by_several() {
 }
 
 #[test]
+fn a_user_keeps_their_team_and_the_apps_data() {
+    let fields = |line| translator().line(Line::parse(line).unwrap()).unwrap().profile.unwrap().change.fields.value();
+    let user = fields(r#"{"type":"user","id":1,"team":7,"app_data":{"verified":true}}"#);
+    assert_eq!((user.team.as_deref(), user.teamless), (Some("7"), None));
+    assert_eq!(serde_json::to_string(&user.app_data).unwrap(), r#"{"verified":true}"#);
+    let bot = fields(r#"{"type":"user","id":2,"teamless":true}"#);
+    assert_eq!((bot.team, bot.teamless), (None, Some(true)));
+}
+
+#[test]
+fn whatever_can_begin_a_conversation_has_its_team() {
+    let mut translator = translator();
+    entries(&mut translator, r#"{"type":"conversation","id":"g","kind":"direct","members":[1,2],"team":"a"}"#).unwrap();
+    let group = r#"{"type":"conversation","id":"e","kind":"group","name":"All","members":[],"at":1714557600,"team":"b","app_owned":true}"#;
+    for (line, expected) in [
+        (r#"{"type":"update",AT,"opens":true}"#, (Some("a"), None)),
+        (r#"{"type":"message",AT,"id":"m","sender":1,"content":"a"}"#, (Some("a"), None)),
+        (group, (Some("b"), Some(true))),
+    ] {
+        let first = entries(&mut translator, line).unwrap()[0].fields.value().first_settings.value();
+        assert_eq!((first.team.as_deref(), first.app_owned), expected, "{line}");
+    }
+}
+
+#[test]
 fn no_message_is_taken_for_an_id_that_two_conversations_have() {
     let mut translator = translator();
     let direct = |peer| format!(r#"{{"type":"conversation","id":7,"kind":"direct","members":[1,{peer}]}}"#);
@@ -97,6 +122,10 @@ fn a_line_that_means_nothing_is_refused_by_its_field() {
         (r#"{"type":"update",AT,"settings":{"picture_url":"ftp://a"}}"#, "`settings.picture_url`: expected an http"),
         (r#"{"type":"member",AT,"user":1,"change":"role"}"#, "missing field `role`"),
         (r#"{"type":"user","id":1,"name":"a\u0000","name_from_token":true}"#, "`name`: must not contain control"),
+        (r#"{"type":"user","id":1,"team":"a","teamless":true}"#, "expected `team` or `teamless`"),
+        (r#"{"type":"user","id":1,"team":"a\u0000"}"#, "`team`: "),
+        (r#"{"type":"conversation","id":"f","kind":"direct","members":[1,4],"team":"a\u0000"}"#, "`team`: "),
+        (r#"{"type":"conversation","id":"f","kind":"direct","members":[1,4],"app_owned":true}"#, "`app_owned`: "),
         (r#"{"type":"merge",AT,"from":1,"into":1}"#, "`into`: expected another"),
         (r#"{"type":"message",AT,"id":"n","sender":1,"content":"a","timer":{"after_s":0,"from":"sending"}}"#, "`timer"),
         (r#"{"type":"mark","conversation":"g","user":1}"#, "expected `read`"),

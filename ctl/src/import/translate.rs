@@ -8,8 +8,7 @@ use std::{
 use tertulia_shard_map::{ConversationId, DirectPair, Generations, UserId, derived_group_id};
 use tertulia_wire::{
     EventKind, Open,
-    client::ErrorReply,
-    client::SettingsChange,
+    client::{ErrorReply, SettingsChange},
     cluster::{ImportAction, ImportEntry, ImportKey, ImportProfile, Imported, MessageName},
     teams::check_team,
 };
@@ -122,7 +121,6 @@ impl Translator {
                     Some(creation) => {
                         begin_with(creation, SettingsChange { team, app_owned, ..SettingsChange::default() })
                     }
-                    None if app_owned.is_some() => return Err("`app_owned`: allowed only in a group".to_owned()),
                     None => self.direct_teams.extend(team.map(|team| (conversation, team))),
                 }
                 return Ok(Translated { profile: None, entries, declared: Some((line.id, conversation)) });
