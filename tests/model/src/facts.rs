@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::steps::{Chat, No, Penalty, Role, Timer, User};
+use crate::steps::{Chat, No, Penalty, Role, Team, Timer, User};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Query {
@@ -15,6 +15,11 @@ pub enum Query {
     /// Downloads the file of a message.
     File(No),
     Inbox(User),
+    /// The user's conversations, without those that are hidden until their first message.
+    Listed(User),
+    OpenGroups,
+    TeamChats(Team),
+    TeamUsers(Team),
     Search,
     Scheduled,
     Blocks(User),
@@ -127,6 +132,17 @@ pub enum Fact {
         has_failed: bool,
     },
     Person(User),
+    Ban(User, LiftedBy),
+    UserData(No),
+    Listed(Chat),
+    OpenGroup {
+        chat: Chat,
+        name: Option<No>,
+        description: Option<No>,
+        members: u64,
+    },
+    /// A record of this type lacks the team of its conversation or user.
+    WrongTeam(String),
     MergedInto(User),
     Sanction {
         reason: No,
@@ -142,6 +158,13 @@ pub enum Fact {
     Announced,
 }
 
+/// Who can lift a ban.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LiftedBy {
+    Admins,
+    Backend,
+}
+
 /// The content of a message or an edit.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Body {
@@ -154,6 +177,7 @@ pub struct Body {
     pub app_data: Option<No>,
     pub is_encrypted: bool,
     pub is_masked: bool,
+    pub is_locked: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -171,6 +195,9 @@ pub struct Settings {
     pub closed: Option<No>,
     pub is_slow: bool,
     pub shares_history: bool,
+    pub is_app_owned: bool,
+    pub is_hidden_until_message: bool,
+    pub team: Option<Team>,
 }
 
 impl Default for Settings {
@@ -188,6 +215,9 @@ impl Default for Settings {
             closed: None,
             is_slow: false,
             shares_history: false,
+            is_app_owned: false,
+            is_hidden_until_message: false,
+            team: None,
         }
     }
 }

@@ -8,7 +8,8 @@ use crate::{
     model::Model,
     pools::{EXTRAS, Pools},
     steps::{
-        Action, Action::*, Change, Chat, Extra, Lines, No, PEOPLE, Penalty, Step, Time, Timer, User, Via, WhoAddsMe,
+        Action, Action::*, Change, Chat, Extra, Lines, List, No, PEOPLE, Penalty, Step, Strangers, TEAMS, Time, Timer,
+        User, Via, WhoAddsMe,
     },
 };
 
@@ -18,6 +19,8 @@ const STEPS_PER_PHASE: usize = 22;
 const JOBS_MAX: usize = 3;
 /// Of the steps that must be refused, this share is taken.
 const REFUSALS_TAKEN: f64 = 0.2;
+/// With teams, this share of users' steps is tried by somebody of another team instead, however it must end.
+const BY_OUTSIDERS: f64 = 0.15;
 
 const USER: &[Via] = &[Via::Socket, Via::Socket, Via::Rest];
 const ANYBODY: &[Via] = &[Via::Socket, Via::Socket, Via::Socket, Via::Rest, Via::Rest, Via::Backend];
@@ -29,9 +32,13 @@ const APP: &[Via] = &[];
 type Row = (f64, &'static [Via], fn(&mut Pools<'_>) -> Option<Action>);
 
 /// Every seed has these.
-const BASICS: [Row; 2] = [
+const BASICS: [Row; 6] = [
     (1.0, ANYBODY, |p| p.people().map(Create)),
     (60.0, ANYBODY, |p| p.destination().map(|chat| Send(chat, p.extras(chat)))),
+    (5.0, MOSTLY_BACKEND, |p| send(p, |_, _| Some(Extra::Locked))),
+    (1.5, &[Via::Backend], |p| Some(LockBan(p.group()?, vec![p.person()?]))),
+    (1.5, MOSTLY_BACKEND, |p| Some(CreateWith(p.people()?.split_off(1), Change::AppOwned))),
+    (1.0, MOSTLY_BACKEND, |p| update(p, |_, _| Some(Change::AppOwned))),
 ];
 
 const FEATURES: &[Row] = &[
@@ -54,7 +61,7 @@ const FEATURES: &[Row] = &[
     (6.0, ANYBODY, |p| Some(Add(p.group()?, p.people()?))),
     (2.5, ANYBODY, |p| Some(Remove(p.group()?, p.people()?))),
     (3.0, ANYBODY, |p| Some(Ban(p.group()?, p.people()?))),
-    (3.0, ANYBODY, |p| p.group().and_then(|chat| Some(Unban(chat, *p.any(&p.model.chats[&chat].bans)?)))),
+    (3.0, ANYBODY, |p| p.group().and_then(|chat| Some(Unban(chat, *p.any(p.model.chats[&chat].bans.keys())?)))),
     (2.0, ANYBODY, |p| Some(SetRole(p.group()?, p.person()?, p.role()?))),
     (6.0, USER, |p| {
         let chat = p.group()?;
@@ -122,6 +129,22 @@ const FEATURES: &[Row] = &[
     (5.0, MOSTLY_BACKEND, |p| send(p, |_, _| Some(Extra::AppData))),
     (1.0, MOSTLY_BACKEND, |p| p.own_message().map(|no| Edit(no, vec![Extra::AppData]))),
     (3.0, ANYBODY, |p| send(p, |_, _| Some(Extra::Link))),
+    (1.5, MOSTLY_BACKEND, |p| p.own_message().map(|no| Edit(no, vec![Extra::Locked]))),
+    (2.0, ANYBODY, |p| Some(Unban(p.group()?, p.person()?))),
+    (1.0, USER, |p| p.any([List::Mask, List::Hold, List::Refuse]).map(TakeListedName)),
+    (0.7, APP, |p| p.person().map(SetUserData)),
+];
+
+/// Every seed with teams has these too.
+const WITH_TEAMS: [Row; 8] = [
+    (6.0, USER, |_| Some(SetProfile(WhoAddsMe::Everybody))),
+    (6.0, ANYBODY, |p| Some(CreateWith(p.people()?, Change::Open(true)))),
+    (8.0, USER, |p| p.group().map(|chat| Join(chat, p.invitation(chat)))),
+    (8.0, MOSTLY_BACKEND, |p| Some(Add(p.group()?, vec![p.any(PEOPLE)?]))),
+    (8.0, ANYBODY, |p| Some(Send(Chat::between(p.by, p.any(PEOPLE)?), Vec::new()))),
+    (2.0, APP, |p| Some(OpenDirect(p.direct()?, None))),
+    (4.0, APP, |p| Some(Merge(p.person()?, p.any(PEOPLE)?))),
+    (1.0, APP, |p| Some(Admit(p.any(TEAMS)?, p.any([true, false])?))),
 ];
 
 fn send(p: &mut Pools<'_>, extra: fn(&mut Pools<'_>, Chat) -> Option<Extra>) -> Option<Action> {
@@ -142,10 +165,13 @@ pub fn plan(seed: u64) -> Vec<Step> {
     let rng = &mut StdRng::seed_from_u64(seed);
     let mut favour = || [0.0, 0.0, 1.0, 1.0, 4.0][rng.random_range(0..5)];
     let chances = EXTRAS.map(|(chance, _)| chance * favour());
-    let rows: Vec<Row> = FEATURES.iter().map(|row| (row.0 * favour(), row.1, row.2)).chain(BASICS).collect();
+    let mut rows: Vec<Row> = FEATURES.iter().map(|row| (row.0 * favour(), row.1, row.2)).chain(BASICS).collect();
     let mut plan = Plan { model: Model::new(), steps: Vec::new() };
     if seed % 8 == 5 {
-        plan.as_app(HideStrangers);
+        plan.as_app(Hide(Strangers::Everybody));
+    } else if seed % 8 == 1 {
+        plan.as_app(Hide(Strangers::Outsiders));
+        rows.extend(WITH_TEAMS);
     }
     for phase in 1..=PHASES {
         while plan.steps.len() < phase * STEPS_PER_PHASE {
@@ -190,10 +216,12 @@ impl Plan {
         }
         let via = ways.choose(rng).copied().unwrap_or(Via::Backend);
         let by = if ways.is_empty() || via == Via::Backend && rng.random_bool(0.4) { User::App } else { by };
+        let crosses = self.model.has_teams() && via != Via::Backend && rng.random_bool(BY_OUTSIDERS);
+        let by = if crosses { *PEOPLE.choose(rng).filter(|it| self.model.are_apart(by, **it))? } else { by };
         let mut step = Step { no: self.next(), by, via, action, seen: None };
         step.seen = self.seen(&step);
         let (model, objections) = self.model.after(&step)?;
-        if objections.is_empty() || objections.contains("held") || rng.random_bool(REFUSALS_TAKEN) {
+        if objections.is_empty() || objections.contains("held") || crosses || rng.random_bool(REFUSALS_TAKEN) {
             self.push(step, model);
         }
         Some(())

@@ -37,52 +37,29 @@ use futures_util::{StreamExt, stream};
 use self::{
     failure::Failure,
     stage::{Depth, Stage},
-    steps::{Step, hides_strangers},
+    steps::{Step, Strangers},
 };
 
 /// Scans, and listings of the development bucket, take longer with each seed that a cluster has seen.
-const SEEDS_PER_STAGE: usize = 25;
+const SEEDS_PER_STAGE: usize = 26;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
-/// Played beside the seeds, in which these seldom succeed: a user's removal of exactly one member over REST, the lifting of a ban,
-/// scheduled messages that slow mode holds back, the erasure of an edit that a change of `app_data` has repeated, and writes that
-/// start the timer of one message and not of the next.
-const RARE_STEPS: &str = r#"
-    {"no":1,"by":"Ana","via":"Socket","do":{"Create":["Bea","Cai"]}}
-    {"no":2,"by":"Ana","via":"Rest","do":{"Remove":[1,["Bea"]]}}
-    {"no":3,"by":"Cai","via":"Socket","do":{"Send":[1,[]]}}
-    {"no":4,"by":"Ana","via":"Rest","do":{"Ban":[1,["Bea","Cai"]]}}
-    {"no":5,"by":"Ana","via":"Rest","do":{"Unban":[1,"Bea"]}}
-    {"no":6,"by":"Ana","via":"Socket","do":{"Add":[1,["Bea","Cai"]]}}
-    {"no":7,"by":"Ana","via":"Socket","do":{"Update":[1,{"SlowMode":true}]}}
-    {"no":8,"by":"Bea","via":"Socket","do":{"Send":[1,[]]}}
-    {"no":9,"by":"Bea","via":"Socket","do":{"Schedule":[1,[],"Tomorrow"]}}
-    {"no":10,"by":"App","via":"Backend","do":{"Due":9}}
-    {"no":11,"by":"Bea","via":"Socket","do":{"Cancel":9}}
-    {"no":12,"by":"Bea","via":"Socket","do":{"Schedule":[1,[],"Tomorrow"]}}
-    {"no":13,"by":"App","via":"Backend","do":{"Due":12}}
-    {"no":14,"by":"App","via":"Backend","do":"Wait"}
-    {"no":15,"by":"Bea","via":"Socket","do":{"Send":[1,[]]}}
-    {"no":16,"by":"App","via":"Backend","do":{"SetAppData":15}}
-    {"no":17,"by":"Bea","via":"Socket","do":{"Edit":[15,[]]}}
-    {"no":18,"by":"Cai","via":"Backend","do":{"Edit":[15,[]]}}
-    {"no":19,"by":"App","via":"Backend","do":{"SetAppData":15}}
-    {"no":20,"by":"Bea","via":"Socket","do":{"Edit":[15,[]]}}
-    {"no":21,"by":"App","via":"Backend","do":{"Erase":"Cai"}}
-    {"no":22,"by":"Dan","via":"Socket","do":{"Send":[["Dan","Eva"],[]]}}
-    {"no":23,"by":"Dan","via":"Socket","do":{"Update":[["Dan","Eva"],{"Timer":"reading"}]}}
-    {"no":24,"by":"Dan","via":"Socket","do":{"Send":[["Dan","Eva"],[]]}}
-    {"no":25,"by":"Dan","via":"Socket","do":{"Send":[["Dan","Eva"],[{"Thread":22},{"Mention":"Eva"}]]}}
-    {"no":26,"by":"Eva","via":"Socket","do":{"Send":[["Dan","Eva"],[{"Thread":22}]]},"seen":24}
-    {"no":27,"by":"Eva","via":"Rest","do":{"React":22},"seen":22}
-    {"no":28,"by":"Eva","via":"Rest","do":{"Edit":[26,[]]},"seen":22}
-    {"no":29,"by":"Eva","via":"Rest","do":{"Delete":26},"seen":22}
-    {"no":30,"by":"App","via":"Backend","do":"Check"}"#;
+/// Played beside the seeds, for what seldom succeeds in them.
+const WRITTEN_PLANS: [(&str, &str); 3] = [
+    // A user's removal of exactly one member over REST, the lifting of a ban, scheduled messages that slow mode holds back, the
+    // erasure of an edit that a change of `app_data` has repeated, and writes that start the timer of one message and not of the next.
+    ("rare", include_str!("../plans/rare.jsonl")),
+    // An empty group of the app, locks, bans of merged users, and what follows the deletion of a direct conversation.
+    ("ownership", include_str!("../plans/ownership.jsonl")),
+    // Each way across a team's edge, and a bot that serves both teams.
+    ("teams", include_str!("../plans/teams.jsonl")),
+];
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.
 pub async fn run(seeds: Range<u64>) -> Vec<String> {
-    let (apart, usual): (Vec<_>, Vec<_>) = plans(seeds).into_iter().partition(|(_, steps)| hides_strangers(steps));
-    let by_configuration: [(Vec<_>, Vec<_>); 2] = [usual, apart].map(|all| all.into_iter().unzip());
+    let plans = plans(seeds);
+    let by_configuration: [(Vec<_>, Vec<_>); 3] = [Strangers::Outsiders, Strangers::Everybody, Strangers::Nobody]
+        .map(|strangers| plans.iter().filter(|(_, steps)| Strangers::of(steps) == strangers).cloned().unzip());
     let shares = by_configuration
         .iter()
         .flat_map(|(labels, plans)| labels.chunks(SEEDS_PER_STAGE).zip(plans.chunks(SEEDS_PER_STAGE)));
@@ -139,10 +116,20 @@ fn plans(seeds: Range<u64>) -> Vec<(String, Vec<Step>)> {
     let plan = |seed: u64| (seed.to_string(), generator::plan(seed));
     match env::var("MODEL_SEEDS") {
         Ok(list) => list.split(',').flat_map(range).map(plan).collect(),
-        Err(_) => seeds.map(plan).chain([("rare".into(), parse(RARE_STEPS))]).collect(),
+        Err(_) => seeds.map(plan).chain(WRITTEN_PLANS.map(written)).collect(),
     }
 }
 
 fn parse(steps: &str) -> Vec<Step> {
     serde_json::Deserializer::from_str(steps).into_iter().map(|step| step.expect("a step")).collect()
+}
+
+/// Panics at a step whose outcome the model leaves open, because the driver would skip it.
+fn written((name, text): (&str, &str)) -> (String, Vec<Step>) {
+    let (mut model, steps) = (model::Model::new(), parse(text));
+    for step in &steps {
+        model = model.after(step).unwrap_or_else(|| panic!("the plan `{name}` cannot take {step:?}")).0;
+        model.expire();
+    }
+    (name.into(), steps)
 }

@@ -53,6 +53,7 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("conversation:remove", ALL, SHARED),
     ("remove member", HTTP, SHARED),
     ("conversation:ban", ALL, SHARED),
+    ("lock ban", &[Backend], "POST /conversations/{conversation_id}/bans?locked=true"),
     ("conversation:unban", ALL, "DELETE /conversations/{conversation_id}/bans/{user_id}"),
     ("conversation:bans", ALL, SHARED),
     ("conversation:role", ALL, SHARED),
@@ -79,6 +80,11 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("unblock for", &[Backend], "DELETE /users/{user_id}/blocks/{other_id}"),
     ("blocks", &[Backend], "GET /users/{user_id}/blocks"),
     ("feed", &[Backend], "GET /feed"),
+
+    ("group:browse", USER, "POST /group/browse"),
+    ("change team", &[Backend], "PUT /teams/{team}"),
+    ("all conversations", &[Backend], "GET /directory/conversations"),
+    ("all users", &[Backend], "GET /directory/users"),
 
     ("profile:get", ALL, SHARED),
     ("profile:set", USER, SHARED),
@@ -136,10 +142,6 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
     (
         "they change only which notifications are sent, which the model leaves open",
         &["DELETE /v1/devices/{device_id}", "PUT /v1/notifications/quiet-hours", "PUT /v1/notifications/previews"],
-    ),
-    (
-        "they list all worlds at once; `app::directory` tests them",
-        &["GET /v1/app/directory/conversations", "GET /v1/app/directory/users"],
     ),
     (
         "keys are opaque to the server and belong to no conversation; `safety::personal::canary` erases them",

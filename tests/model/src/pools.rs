@@ -105,6 +105,7 @@ impl Pools<'_> {
         let timer = Change::Timer(Some(Timer::Reading));
         self.any([
             Change::Type,
+            Change::HiddenUntilMessage,
             Change::Custom,
             Change::Closed(true),
             Change::Closed(false),

@@ -23,7 +23,7 @@ pub async fn shrink(mut failure: Failure) -> Failure {
         [|it| variant(&it.action), |it| (it.no / 8).to_string(), |it| it.no.to_string()];
     for group_of in groupings {
         let mut groups = BTreeMap::<String, BTreeSet<No>>::new();
-        for step in failure.steps.iter().rev().skip(1).filter(|it| it.action != Action::HideStrangers) {
+        for step in failure.steps.iter().rev().skip(1).filter(|it| !matches!(it.action, Action::Hide(_))) {
             groups.entry(group_of(step)).or_default().insert(step.no);
         }
         // First each group alone; then more and more of those together that were not needed.

@@ -11,7 +11,7 @@ use std::{
 use futures_util::{StreamExt, stream};
 use serde_json::{Value, json};
 use tertulia_shard_map::{SlotCount, UserId};
-use tertulia_test_support::{Builder, Cluster, Member, target_folder};
+use tertulia_test_support::{Builder, Cluster, Member, eventually_within, target_folder};
 use tokio_postgres::{Row, types::ToSql};
 
 use crate::{
@@ -25,12 +25,14 @@ use crate::{
     observers::Observers,
     round_trip,
     scan::Scanner,
-    steps::{Step, hides_strangers},
+    steps::{Step, Strangers},
 };
 
 pub const API_KEY: &str = "tertulia_test";
 const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
 pub const SLOTS: u32 = 4;
+/// Of users who belong to no world.
+const OWN_TEAM: &str = "stage";
 const WORLDS_AT_ONCE: usize = 25;
 /// Only a failing seed waits this long. A job that a loaded machine delays is tried again after 10 s.
 const TIMEOUT_S: u64 = 60;
@@ -63,12 +65,26 @@ fn small() -> Builder {
     builder.set("auth.api_keys.test", API_KEY_HASH).set("node.fanout_limit", FANOUT_LIMIT).set("log.level", "warn")
 }
 
+/// The harness's own wait signs in without a team. This request needs no user, and is held until a router has the level of teams.
+async fn wait_for_level(cluster: &Cluster) {
+    let path = format!("/v1/app/directory/users?team={OWN_TEAM}");
+    for router in cluster.members().into_iter().filter(|it| matches!(it, Member::Router(_))) {
+        let is_taken =
+            async || cluster.ask_as(API_KEY, router, "GET", &path, None).await.ok().filter(|it| it.status == 200);
+        eventually_within("the level of teams", Duration::from_secs(TIMEOUT_S), is_taken).await;
+    }
+}
+
 impl Stage {
     /// For plans like this one.
     pub async fn start(plan: &[Step]) -> Self {
         let observers = Observers::start().await;
+        let strangers = Strangers::of(plan);
+        let base = || {
+            if strangers == Strangers::Outsiders { small().set("conversations.teams", "from_token") } else { small() }
+        };
         let mut builder = observers
-            .configure(small())
+            .configure(base())
             .nodes(2)
             .stores(2)
             .patient_with_moves()
@@ -76,7 +92,7 @@ impl Stage {
             .workers(1)
             .with_bucket()
             .set("attachments.content_types", "application/json")
-            .set("conversations.users_open_direct", !hides_strangers(plan))
+            .set("conversations.users_open_direct", strangers != Strangers::Everybody)
             .set("search.people", true)
             .set("cache.profiles", true)
             .set("retention.group.messages", GROUPS_KEEP_MESSAGES)
@@ -92,8 +108,8 @@ impl Stage {
             let key = |name| format!("moderation.lists.{list}.{name}");
             builder = builder.set(&key("action"), list).set(&key("words"), list);
         }
-        let (cluster, copy) = tokio::join!(builder.start(), small().start());
-        tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
+        let (cluster, copy) = tokio::join!(builder.start(), base().start());
+        tokio::join!(wait_for_level(&cluster), wait_for_level(&copy));
         let timeout_s = env::var("MODEL_PATIENCE_S").map_or(TIMEOUT_S, |it| it.parse().expect("a number of seconds"));
         Self {
             stores: [cluster.sql(1).await, cluster.sql(2).await],
@@ -136,7 +152,7 @@ impl Stage {
             let user = users.find(|it| slots.of_user(*it).to_string() == slot).expect("each slot has users");
             let message = json!({ "to": user, "temp_id": format!("{temp_id} {}", now_ms()), "content": "now" });
             let body = json!({ "send_at_ms": now_ms(), "message": message }).to_string();
-            let token = self.cluster.token(&format!("id:{user}")).await;
+            let token = self.cluster.login_in_team(&user.to_string(), Some(OWN_TEAM)).token;
             // The caller repeats this while the message waits.
             let _ = self.cluster.ask_as(&token, Member::Router(1), "POST", "/v1/schedule", Some(&body)).await;
         }

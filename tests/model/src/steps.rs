@@ -30,6 +30,47 @@ pub enum User {
 
 pub const PEOPLE: [User; 5] = [User::Ana, User::Bea, User::Cai, User::Dan, User::Eva];
 
+/// Where there are teams, this user has none and serves both.
+pub const BOT: User = User::Eva;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Team {
+    /// Ana and Bea.
+    Red,
+    /// Cai and Dan.
+    Blue,
+}
+
+pub const TEAMS: [Team; 2] = [Team::Red, Team::Blue];
+
+/// Whom the cluster's configuration makes a stranger.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Strangers {
+    #[default]
+    Nobody,
+    /// `users_open_direct` is off.
+    Everybody,
+    /// `teams = "from_token"`.
+    Outsiders,
+}
+
+impl Strangers {
+    pub fn of(steps: &[Step]) -> Self {
+        match steps.first().map(|it| &it.action) {
+            Some(Action::Hide(strangers)) => *strangers,
+            _ => Self::Nobody,
+        }
+    }
+
+    pub fn team(self, user: User) -> Option<Team> {
+        match (self, user) {
+            (Self::Outsiders, User::Ana | User::Bea) => Some(Team::Red),
+            (Self::Outsiders, User::Cai | User::Dan) => Some(Team::Blue),
+            _ => None,
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Via {
     Socket,
@@ -124,6 +165,8 @@ pub enum Action {
     Add(Chat, Vec<User>),
     Remove(Chat, Vec<User>),
     Ban(Chat, Vec<User>),
+    /// A ban that only the back end can lift.
+    LockBan(Chat, Vec<User>),
     Unban(Chat, User),
     SetRole(Chat, User, Role),
     /// With an invitation, or without.
@@ -134,6 +177,10 @@ pub enum Action {
     /// With a new token, which has a name.
     SignIn(Lines),
     SetProfile(WhoAddsMe),
+    /// A name with a word from one of moderation's lists.
+    TakeListedName(List),
+    /// A profile's `app_data`.
+    SetUserData(User),
     RegisterDevice,
     Watch(User),
     Unwatch(User),
@@ -154,9 +201,11 @@ pub enum Action {
     Erase(User),
     /// The first into the second.
     Merge(User, User),
+    /// Whether the team admits new users, which changes nothing for those that it has.
+    Admit(Team, bool),
 
-    /// Only as the first step: the cluster has `users_open_direct` off.
-    HideStrangers,
+    /// Only as the first step: it chooses the cluster's configuration.
+    Hide(Strangers),
     /// Ends a phase: everybody reads everything, and the cluster is scanned.
     Check,
 }
@@ -169,7 +218,15 @@ impl Action {
             Edit(..) | Delete(_) | React(_) | Unreact(..) | Create(_) | CreateWith(..) | Rename(_) | Update(..)
         ) || matches!(
             self,
-            Add(..) | Remove(..) | Ban(..) | Unban(..) | SetRole(..) | Join(..) | Leave(_) | SetAppData(_)
+            Add(..)
+                | Remove(..)
+                | Ban(..)
+                | LockBan(..)
+                | Unban(..)
+                | SetRole(..)
+                | Join(..)
+                | Leave(_)
+                | SetAppData(_)
         )
     }
 }
@@ -185,6 +242,7 @@ pub enum Extra {
     Mention(User),
     Custom,
     AppData,
+    Locked,
     /// A link card.
     Link,
     Encrypted,
@@ -236,6 +294,8 @@ pub enum Change {
     /// Of half an hour.
     SlowMode(bool),
     SharesHistory(bool),
+    AppOwned,
+    HiddenUntilMessage,
     Pin(No),
     Unpin(No),
     Invite(Time),
@@ -290,10 +350,6 @@ pub enum WhoAddsMe {
     #[default]
     Everybody,
     Nobody,
-}
-
-pub fn hides_strangers(steps: &[Step]) -> bool {
-    steps.first().is_some_and(|it| it.action == Action::HideStrangers)
 }
 
 /// The name of an enum's variant.

@@ -3,11 +3,11 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{Driver, list, text};
+use super::{Driver, list, names::Names, text};
 use crate::{
     canary::{self, Canary},
     clock::HALF_AN_HOUR_S,
-    facts::{Body, Fact, Facts, Query, Settings},
+    facts::{Body, Fact, Facts, LiftedBy, Query, Settings},
     steps::{Chat, No, Timer, User},
 };
 
@@ -20,7 +20,7 @@ impl Driver<'_> {
             Query::Details(_) => {
                 let pins = list(&answer["settings"]["pinned"]).iter().map(|it| step(&it["message_id"]).map(Fact::Pin));
                 let name = written(&answer["name"]).map(|no| Some(Fact::Name(no)));
-                pins.chain(name).chain([settings(&answer["settings"]).map(Fact::Settings)]).collect()
+                pins.chain(name).chain([settings(&self.names, &answer["settings"]).map(Fact::Settings)]).collect()
             }
             Query::Members(_) => {
                 each("members").map(|it| Some(Fact::Member(self.user(&it["user_id"])?, read(&it["role"])?))).collect()
@@ -58,15 +58,33 @@ impl Driver<'_> {
             Query::Streams(_) => each("streams").map(|it| written(&it["text"]).map(Fact::Live)).collect(),
             Query::Heard(no) => Some((*answer == true).then_some(Fact::Live(no)).into_iter().collect()),
             Query::Feed(_) => self.copy(list(answer)),
-            Query::Bans(_) => each("bans").map(|it| self.user(&it["user_id"]).map(Fact::Person)).collect(),
+            Query::Bans(_) => each("bans")
+                .map(|it| {
+                    let lifted_by = if it["locked"] == true { LiftedBy::Backend } else { LiftedBy::Admins };
+                    Some(Fact::Ban(self.user(&it["user_id"])?, lifted_by))
+                })
+                .collect(),
+            Query::Listed(_) | Query::TeamChats(_) => each("conversations")
+                .filter(|it| it["left_seq"].is_null())
+                .map(|it| self.chat(it).map(Fact::Listed))
+                .collect(),
+            Query::OpenGroups => each("groups")
+                .map(|it| {
+                    let (name, description) = (written(&it["name"]), written(&it["description"]));
+                    Some(Fact::OpenGroup { chat: self.chat(it)?, name, description, members: it["members"].as_u64()? })
+                })
+                .collect(),
             Query::Blocks(_) | Query::Online(..) => {
                 each("user_ids").map(|it| self.user(it).map(Fact::Person)).collect()
             }
             Query::Profile(_) => {
                 let heir = self.user(&answer["merged_into"]).map(Fact::MergedInto);
-                Some(written(&answer["name"]).map(Fact::Name).into_iter().chain(heir).collect())
+                let data = written(&answer["app_data"]["text"]).map(Fact::UserData);
+                Some(written(&answer["name"]).map(Fact::Name).into_iter().chain(heir).chain(data).collect())
             }
-            Query::People => each("users").map(|it| self.user(&it["user_id"]).map(Fact::Person)).collect(),
+            Query::People | Query::TeamUsers(_) => {
+                each("users").map(|it| self.user(&it["user_id"]).map(Fact::Person)).collect()
+            }
             Query::Sanctions(_) => each("sanctions")
                 .filter(|it| it["active"] == true)
                 .map(|it| {
@@ -129,6 +147,7 @@ impl Driver<'_> {
             has_link: event["link"]["title"].is_string(),
             app_data: written(&event["app_data"]["text"]),
             is_encrypted: event["ciphertext"].is_string(),
+            is_locked: event["locked"] == true,
             is_masked: text(&event["content"]).ends_with('*'),
         })
     }
@@ -203,7 +222,7 @@ impl Driver<'_> {
     }
 }
 
-fn settings(settings: &Value) -> Option<Settings> {
+fn settings(names: &Names, settings: &Value) -> Option<Settings> {
     if settings.is_null() {
         return Some(Settings::default());
     }
@@ -224,6 +243,9 @@ fn settings(settings: &Value) -> Option<Settings> {
         closed: written(&settings["closed_reason"]).filter(|_| settings["closed"] == true),
         is_slow: settings["slow_mode_s"].as_u64() > Some(0),
         shares_history: settings["history"] == "all",
+        is_app_owned: settings["app_owned"] == true,
+        is_hidden_until_message: settings["hidden_until_message"] == true,
+        team: names.team_of(&settings["team"]),
     })
 }
 

@@ -83,6 +83,26 @@ impl Driver<'_> {
         }
     }
 
+    /// Nothing of one team is in any frame or response for the other, not even for a moment or in an error.
+    pub(super) fn check_edge(&mut self) {
+        let received = [std::mem::take(&mut self.transport.answered), self.transport.heard.clone()].concat();
+        for user in PEOPLE {
+            self.refuse_foreign(user, received.iter().filter(|it| it.0 == user).map(|it| &it.1));
+        }
+    }
+
+    fn refuse_foreign<'t>(&mut self, user: User, received: impl IntoIterator<Item = &'t String>) {
+        let foreign = self.model.foreign(user);
+        for text in received.into_iter().filter(|_| !foreign.is_empty()) {
+            if let Some((_, canary)) = canary::find(text.as_bytes()).find(|(_, it)| foreign.contains(it)) {
+                self.fail(
+                    format!("a user gets another team's {}", variant(&canary)),
+                    format!("{user:?} receives {canary:?} in {text}"),
+                );
+            }
+        }
+    }
+
     /// A frame can be late, so it may have whatever its user could ever read.
     pub(super) fn check_frames(&mut self) {
         for (user, frame) in std::mem::take(&mut self.transport.heard) {
@@ -101,6 +121,12 @@ impl Driver<'_> {
                 "message.unread" => self.names.user_of(&self.model, &data["user_id"]),
                 _ => None,
             };
+            if let Some(user) = reader {
+                self.refuse_foreign(user, [&body.to_string()]);
+            }
+            if data["seq"].is_u64() && self.chat(data).is_some() && !self.has_right_team(&body) {
+                self.fail(format!("`{kind}` has a wrong team"), body.to_string());
+            }
             let mut allowed = self.lately_readable.get(&reader.unwrap_or(User::App)).cloned().unwrap_or_default();
             allowed.extend(PEOPLE.map(Canary::Id));
             for leak in self.leaks(&format!("`{kind}`"), &body.to_string(), &allowed) {
@@ -114,7 +140,7 @@ impl Driver<'_> {
     pub async fn check_copy(&mut self) {
         self.transport = Transport::new(self.stage, &self.stage.copy);
         for user in PEOPLE {
-            self.transport.sign_in(user, self.names.subject(user), None).await;
+            self.sign_in(user, None).await;
         }
         for &chat in self.model.chats.keys() {
             let page =
@@ -131,6 +157,7 @@ impl Driver<'_> {
         }
         let queries = self.model.import();
         self.agree(queries).await;
+        self.check_edge();
     }
 
     pub fn leaks(&self, place: &str, text: &str, allowed: &BTreeSet<Canary>) -> Vec<Failure> {

@@ -52,6 +52,7 @@ impl Driver<'_> {
         let (mut facts, mut chats) = (Facts::new(), BTreeMap::<Chat, ConversationCopy>::new());
         for record in records {
             let data = &record["data"];
+            facts.extend((!self.has_right_team(record)).then(|| Fact::WrongTeam(text(&record["type"]).into())));
             match text(&record["type"]) {
                 "user.erased" => facts.extend([Fact::Erased(self.user(&data["pseudonym"])?)]),
                 "user.merged" => facts.extend([Fact::Merged(self.user(&data["user_id"])?)]),
@@ -74,6 +75,16 @@ impl Driver<'_> {
             }
         }
         Some(facts)
+    }
+
+    /// Whether a record or a webhook has the team of its conversation, or else of its user.
+    pub(super) fn has_right_team(&self, record: &Value) -> bool {
+        let data = &record["data"];
+        let team = match self.chat(data) {
+            Some(chat) => self.model.chats[&chat].settings.team,
+            None => self.user(&data["pseudonym"]).or(self.user(&data["user_id"])).and_then(|it| self.model.team(it)),
+        };
+        record["team"] == Value::from(team.map(|team| self.names.team(team)))
     }
 
     fn apply(&self, copy: &mut ConversationCopy, kind: &str, data: &Value) -> Option<()> {

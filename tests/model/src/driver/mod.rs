@@ -28,7 +28,7 @@ use crate::{
     failure::Failure,
     model::{Model, Objections},
     stage::Stage,
-    steps::{Action, Change, Chat, No, PEOPLE, Step, User, Via, variant},
+    steps::{Action, BOT, Change, Chat, No, PEOPLE, Step, Strangers, User, Via, variant},
 };
 
 pub struct Driver<'a> {
@@ -69,8 +69,13 @@ impl<'a> Driver<'a> {
         };
         stage.clock.begin_world().await;
         let (calm, mut disturbances) = (stage.disturbances.before_step(stage).await, stage.disturbances.count());
+        driver.model.strangers = Strangers::of(steps);
+        if driver.model.has_teams() {
+            let bot = driver.of_user(BOT, json!({ "teamless": true }));
+            driver.transport.as_app("change user", bot).await.expect("the back end declares a bot");
+        }
         for user in PEOPLE {
-            driver.transport.sign_in(user, driver.names.subject(user), None).await;
+            driver.sign_in(user, None).await;
             driver.transport.call(user, Via::Socket, &Request("ping", json!({}))).await.expect("a new user connects");
             let phone = json!({ "token": driver.phone(user), "platform": "android", "app_version": "1", "provider": "webhook", "withdraw": true });
             driver
@@ -100,6 +105,11 @@ impl<'a> Driver<'a> {
         // Closes the sockets.
         driver.transport = Transport::new(stage, &stage.cluster);
         driver
+    }
+
+    async fn sign_in(&mut self, user: User, name: Option<&str>) {
+        let team = self.model.team(user).map(|team| self.names.team(team));
+        self.transport.sign_in(user, self.names.subject(user), name, team).await;
     }
 
     async fn take(&mut self, step: &Step, next: Model, objections: &Objections) {
@@ -134,6 +144,7 @@ impl<'a> Driver<'a> {
         if step.action == Action::Check {
             self.check_storage().await;
         }
+        self.check_edge();
         self.check_frames();
         self.check_observers();
         if step.action == Action::Check {
@@ -177,8 +188,8 @@ impl<'a> Driver<'a> {
             queries.extend(chats.into_iter().map(Query::History));
         }
         match step.action {
-            Action::Create(_) | Action::CreateWith(..) | Action::Add(..)
-                if self.model.hides_strangers && step.by != User::App =>
+            Action::Create(_) | Action::CreateWith(..) | Action::Add(..) | Action::Ban(..) | Action::Unban(..)
+                if self.model.strangers != Strangers::Nobody && step.by != User::App =>
             {
                 queries.extend([Query::Inbox(step.by)]);
             }

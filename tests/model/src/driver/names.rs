@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, DirectPair, UserId};
+use tertulia_wire::teams::team_record;
 
 use crate::{
     canary::{Canary, World},
     model::Model,
-    steps::{Chat, No, PEOPLE, User},
+    steps::{Chat, No, PEOPLE, TEAMS, Team, User},
 };
 
 pub struct Names {
@@ -55,6 +56,14 @@ impl Names {
         format!("{}-{no}", self.world)
     }
 
+    pub fn team(&self, team: Team) -> String {
+        format!("{team:?} {}", self.world)
+    }
+
+    pub fn team_of(&self, id: &Value) -> Option<Team> {
+        TEAMS.into_iter().find(|team| *id == self.team(*team))
+    }
+
     /// The id in the user's tokens.
     pub fn subject(&self, user: User) -> &str {
         &self.users[&user].text
@@ -91,9 +100,10 @@ impl Names {
         self.seqs.insert(no, event["seq"].clone());
     }
 
-    /// Of the world's users and conversations.
+    /// Of the world's users, teams and conversations.
     pub fn all_ids(&self, model: &Model) -> impl Iterator<Item = String> {
         let users = PEOPLE.iter().flat_map(|user| [self.users[user].text.clone(), self.users[user].pseudonym.clone()]);
-        users.chain(model.chats.keys().map(|chat| self.chat(*chat).to_string()))
+        let teams = TEAMS.map(|team| team_record(&self.team(team)).to_string());
+        users.chain(teams).chain(model.chats.keys().map(|chat| self.chat(*chat).to_string()))
     }
 }

@@ -21,7 +21,7 @@ impl Driver<'_> {
             }
             Action::SignIn(lines) => {
                 let name = self.names.text(step.no) + if lines == Lines::Two { "\nand more" } else { "" };
-                self.transport.sign_in(step.by, self.names.subject(step.by), Some(&name)).await;
+                self.sign_in(step.by, Some(&name)).await;
             }
             Action::Repeat(no) => self.repeat(no).await,
             Action::Due(no) => self.send_scheduled(no).await?,

@@ -43,12 +43,24 @@ impl Driver<'_> {
             "profile:get" => Ok(list(&answer["users"]).first().cloned().unwrap_or_default()),
             "download" | "evidence" => self.transport.in_bucket("GET", &answer["url"], None).await,
             "export" => Ok(list(&answer["parts"]).iter().flat_map(|part| unzip(&self.object(&part["url"]))).collect()),
+            "all conversations" => self.with_later_pages(request, answer, "conversations").await,
+            "all users" => self.with_later_pages(request, answer, "users").await,
             "report" => {
                 answer["announced"] = self.stage.observers.is_announced(&answer["report_id"]).into();
                 Ok(answer)
             }
             _ => Ok(answer),
         }
+    }
+
+    async fn with_later_pages(&mut self, mut request: Request, mut page: Value, field: &str) -> Reply {
+        let mut items = list(&page[field]).to_vec();
+        while page["next_cursor"].is_string() {
+            request.1["cursor"] = page["next_cursor"].take();
+            page = self.transport.call(User::App, Via::Backend, &request).await?;
+            items.extend_from_slice(list(&page[field]));
+        }
+        Ok(json!({ field: items }))
     }
 
     fn requests(&self, reader: User, query: Query) -> Vec<Request> {
@@ -74,7 +86,12 @@ impl Driver<'_> {
                 self.in_chat(self.model.messages[&no].chat, json!({ "seq": self.names.seqs[&no], "index": 0 })),
             ),
             Query::Inbox(user) if is_app => one("conversations", self.of_user(user, none())),
+            Query::Inbox(user) if self.model.may_have_hidden(user) => one("sync", json!({ "rev": 0 })),
             Query::Inbox(_) => vec![Request("sync", json!({ "rev": 0 })), Request("own conversations", none())],
+            Query::Listed(_) => one("own conversations", none()),
+            Query::OpenGroups => one("group:browse", json!({ "limit": 50 })),
+            Query::TeamChats(team) => one("all conversations", json!({ "team": self.names.team(team) })),
+            Query::TeamUsers(team) => one("all users", json!({ "team": self.names.team(team) })),
             Query::Search => one("search:messages", everything()),
             Query::Scheduled => one("schedule:list", none()),
             Query::Previews(user) => {

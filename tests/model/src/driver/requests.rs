@@ -100,6 +100,7 @@ impl Driver<'_> {
                 _ => once("conversation:remove", self.in_chat(chat, users(members))),
             },
             Action::Ban(chat, ref members) => once("conversation:ban", self.in_chat(chat, users(members))),
+            Action::LockBan(chat, ref members) => once("lock ban", self.in_chat(chat, users(members))),
             Action::Unban(chat, user) if step.via == Via::Socket => {
                 once("conversation:unban", self.in_chat(chat, users(&[user])))
             }
@@ -117,7 +118,17 @@ impl Driver<'_> {
 
             Action::SignIn(_) => Request("ping", json!({})),
             Action::SetProfile(who) => {
-                Request("profile:set", json!({ "name": canary, "custom": { "text": canary }, "who_adds_me": who }))
+                let avatar = format!("https://example.org/{canary}");
+                Request(
+                    "profile:set",
+                    json!({ "name": canary, "avatar_url": avatar, "custom": { "text": canary }, "who_adds_me": who }),
+                )
+            }
+            Action::TakeListedName(list) => {
+                Request("profile:set", json!({ "name": format!("{canary} {}", text(&json!(list))) }))
+            }
+            Action::SetUserData(user) => {
+                Request("change user", self.of_user(user, json!({ "app_data": { "text": canary } })))
             }
             Action::RegisterDevice => Request(
                 "register device",
@@ -149,8 +160,11 @@ impl Driver<'_> {
             Action::Export(user) => Request("start export", self.of_user(user, json!({}))),
             Action::Erase(user) => Request("start erasure", self.of_user(user, json!({}))),
             Action::Merge(from, into) => Request("start merge", self.of_user(from, json!({ "into": self.id(into) }))),
+            Action::Admit(team, admits) => {
+                Request("change team", json!({ "team": self.names.team(team), "admits_new_users": admits }))
+            }
 
-            Action::Repeat(_) | Action::Due(_) | Action::Wait | Action::HideStrangers | Action::Check => return None,
+            Action::Repeat(_) | Action::Due(_) | Action::Wait | Action::Hide(_) | Action::Check => return None,
         })
     }
 
@@ -178,6 +192,7 @@ impl Driver<'_> {
             Extra::Mention(user) => json!({ "mentions": [self.id(user)] }),
             Extra::Custom => json!({ "custom": { "text": canary } }),
             Extra::AppData => json!({ "app_data": { "text": canary } }),
+            Extra::Locked => json!({ "locked": true }),
             Extra::Link => json!({ "link": { "url": "https://example.org", "title": canary } }),
             Extra::Encrypted => {
                 json!({ "ciphertext": canary, "nonce": "n", "tag": "t", "key_version": "1", "algorithm": "a" })
@@ -219,6 +234,8 @@ impl Driver<'_> {
             Change::Closed(false) => set(json!({ "closed": false, "closed_reason": "" })),
             Change::SlowMode(is_slow) => set(json!({ "slow_mode_s": if is_slow { HALF_AN_HOUR_S } else { 0 } })),
             Change::SharesHistory(shares) => set(json!({ "history": if shares { "all" } else { "joined" } })),
+            Change::AppOwned => set(json!({ "app_owned": true })),
+            Change::HiddenUntilMessage => set(json!({ "hidden_until_message": true })),
             Change::Pin(message) => json!({ "pin": self.names.ids[&message] }),
             Change::Unpin(message) => json!({ "unpin": self.names.ids[&message] }),
             Change::Invite(until) => json!({ "invite": { "code": self.code(no), "expires_at_ms": self.time(until) } }),

@@ -63,6 +63,8 @@ pub struct Transport<'a> {
     sessions: BTreeMap<User, Session>,
     /// Every frame that the sockets have received, including pushes.
     pub heard: Vec<(User, String)>,
+    /// Every response to a user's request over REST.
+    pub answered: Vec<(User, String)>,
 }
 
 struct Session {
@@ -74,13 +76,15 @@ struct Session {
 
 impl<'a> Transport<'a> {
     pub fn new(stage: &'a Stage, cluster: &'a Cluster) -> Self {
-        Self { stage, cluster, sessions: BTreeMap::new(), heard: Vec::new() }
+        Self { stage, cluster, sessions: BTreeMap::new(), heard: Vec::new(), answered: Vec::new() }
     }
 
     /// The user's next request has a new token.
-    pub async fn sign_in(&mut self, user: User, subject: &str, name: Option<&str>) {
-        let login =
-            self.cluster.login_with_claims(&format!("id:{subject}"), json!({ "sub": subject, "name": name })).await;
+    pub async fn sign_in(&mut self, user: User, subject: &str, name: Option<&str>, team: Option<String>) {
+        let login = self
+            .cluster
+            .login_with_claims(&format!("id:{subject}"), json!({ "sub": subject, "name": name, "team": team }))
+            .await;
         let rest_is_current = self.sessions.get(&user).map_or_else(Instant::now, |it| it.rest_is_current);
         self.sessions
             .insert(user, Session { subject: subject.to_owned(), token: login.token, socket: None, rest_is_current });
@@ -163,7 +167,7 @@ impl<'a> Transport<'a> {
         }
     }
 
-    async fn by_http(&self, by: User, via: Via, route: &str, fields: &Value) -> Reply {
+    async fn by_http(&mut self, by: User, via: Via, route: &str, fields: &Value) -> Reply {
         let (method, mut path, body) = routes::fill(route, fields);
         let mut token = API_KEY;
         match self.sessions.get(&by) {
@@ -177,6 +181,7 @@ impl<'a> Transport<'a> {
         let body = body.map(|body| body.to_string());
         let response = self.cluster.ask_as(token, Member::Router(1), method, &path, body.as_deref()).await;
         let response = response.map_err(|_| Refusal::no_answer())?;
+        self.answered.extend((via == Via::Rest).then(|| (by, response.body.clone())));
         let answer = serde_json::from_str(&response.body).unwrap_or_default();
         if response.status < 300 { Ok(answer) } else { Err(Refusal::of(answer)) }
     }

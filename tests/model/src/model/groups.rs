@@ -3,13 +3,14 @@
 use std::cmp::Reverse;
 
 use super::{Actor, Conversation, FANOUT_LIMIT, Member, Model, defined};
-use crate::steps::{Change, Chat, No, Role, Time, User, WhoAddsMe};
+use crate::steps::{Change, Chat, No, Role, Team, Time, User, WhoAddsMe};
 
 impl Model {
     /// Requires membership, and returns the actor's role.
     pub(super) fn enter(&mut self, actor: Actor, chat: Chat) -> Option<Role> {
         let role = self.chats.get(&chat)?.members.get(&actor.user).map(|it| it.role);
         if actor.is_backend {
+            defined(self.stays_inside(actor, chat))?;
             self.refuse_if(!self.exists(chat), "not_found");
             return (role.is_some() || !chat.is_direct() || actor.user == User::App).then_some(Role::Owner);
         }
@@ -29,26 +30,31 @@ impl Model {
         if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user).filter(|_| is_reading) {
             member.read = self.now;
         }
+        self.chats.get_mut(&chat)?.represented.extend(actor.is_backend.then_some(actor.user));
         let is_bound = !actor.is_backend && self.member(chat, actor.user).is_some();
         self.refuse_if(is_bound && self.chats[&chat].settings.closed.is_some(), "forbidden");
         self.enter(actor, chat)
     }
 
     /// The same for a change of a group, which needs a role and cannot be shadowed.
-    fn manage(&mut self, actor: Actor, chat: Chat, lowest: Role) -> Option<Role> {
+    pub(super) fn manage(&mut self, actor: Actor, chat: Chat, lowest: Role) -> Option<Role> {
         let (role, is_shadowed) = (self.append(actor, chat)?, self.mind_sanctions(actor, chat));
         self.refuse_if(role < lowest || is_shadowed || chat.is_direct(), "forbidden");
         Some(role)
     }
 
-    pub(super) fn create(&mut self, actor: Actor, users: &[User]) -> Option<()> {
+    pub(super) fn create(&mut self, actor: Actor, users: &[User], change: Option<Change>) -> Option<()> {
         let (chat, name) = (Chat::Group(self.now), Some(self.text_of(User::App)));
         let creator = Some(actor.user).filter(|it| *it != User::App);
-        let users: Vec<User> = creator.into_iter().chain(self.willing(actor, users)?).collect();
+        let users: Vec<User> = creator.into_iter().chain(self.willing(actor, self.team(actor.user), users)?).collect();
         self.chats.insert(chat, Conversation { name, texts: [self.now].into(), ..Conversation::default() });
         self.admit(chat, &users)?;
-        self.chats.get_mut(&chat)?.members.get_mut(users.first()?)?.role = Role::Owner;
-        self.manage(actor, chat, Role::Owner).map(drop)
+        self.chats.get_mut(&chat)?.settings.team = users.iter().find_map(|user| self.team(*user));
+        if change != Some(Change::AppOwned) {
+            self.chats.get_mut(&chat)?.members.get_mut(users.first()?)?.role = Role::Owner;
+        }
+        self.manage(actor, chat, Role::Owner)?;
+        change.map_or(Some(()), |change| self.ensure(actor, chat, change))
     }
 
     pub(super) fn rename(&mut self, actor: Actor, chat: Chat) -> Option<()> {
@@ -59,15 +65,15 @@ impl Model {
     }
 
     pub(super) fn add(&mut self, actor: Actor, chat: Chat, users: &[User]) -> Option<()> {
-        self.manage(actor, chat, self.chats.get(&chat).filter(|it| !it.members.is_empty())?.settings.who_adds)?;
+        self.manage(actor, chat, self.chats.get(&chat).filter(|it| it.can_grow())?.settings.who_adds)?;
         let new: Vec<User> = users.iter().copied().filter(|user| self.member(chat, *user).is_none()).collect();
-        let mut willing = self.willing(actor, &new)?;
+        let mut willing = self.willing(actor, self.chats[&chat].settings.team, &new)?;
         willing.retain(|user| !self.is_banned(chat, *user));
         self.refuse_if(willing.is_empty(), if new.is_empty() { "no_change" } else { "forbidden" });
         self.admit(chat, &willing)
     }
 
-    fn willing(&self, actor: Actor, users: &[User]) -> Option<Vec<User>> {
+    fn willing(&self, actor: Actor, team: Option<Team>, users: &[User]) -> Option<Vec<User>> {
         let is_merged = |user: &User| self.accounts[user].merged_into.is_some();
         let agrees = |user: &User| {
             let account = &self.accounts[user];
@@ -75,7 +81,7 @@ impl Model {
         };
         defined(!actor.is_backend || !users.iter().any(is_merged))?;
         let mut willing = Vec::new();
-        for user in users {
+        for user in users.iter().filter(|it| actor.is_backend || self.belongs_to(**it, team)) {
             willing.extend((actor.is_backend || agrees(user) && self.may_reach(actor.user, *user)?).then_some(user));
         }
         Some(willing)
@@ -97,7 +103,9 @@ impl Model {
                 || has_role && !self.accounts[user].is_disabled && self.accounts[user].penalty(chat).is_none()
         };
         let is_invited = invitation.and_then(|no| group.invitations.get(&no)).is_some_and(may_add);
-        let is_admitted = (is_invited || group.settings.is_open) && !group.members.is_empty();
+        let is_admitted = (is_invited || group.settings.is_open)
+            && group.can_grow()
+            && self.belongs_to(actor.user, group.settings.team);
         let is_member = group.members.contains_key(&actor.user);
         let is_banned = self.is_banned(chat, actor.user);
         self.refuse_if((is_member || is_admitted) && group.settings.closed.is_some(), "forbidden");
@@ -116,30 +124,6 @@ impl Model {
         self.chats.get_mut(&chat).map(|group| group.part(users))
     }
 
-    fn is_banned(&self, chat: Chat, user: User) -> bool {
-        self.accounts[&user].former.iter().chain([&user]).any(|it| self.chats[&chat].bans.contains(it))
-    }
-
-    pub(super) fn ban(&mut self, actor: Actor, chat: Chat, users: &[User]) -> Option<()> {
-        let users = &Vec::from_iter(users.iter().map(|user| self.heir(*user)));
-        let own = self.manage(actor, chat, Role::Admin)?;
-        let highest = users.iter().filter_map(|user| self.member(chat, *user)).map(|it| it.role).max();
-        self.refuse_if(!actor.is_backend && users.contains(&actor.user), "bad_request");
-        self.refuse_if(users.iter().all(|user| self.chats[&chat].bans.contains(user)), "no_change");
-        self.refuse_if(own < Role::Owner && highest > Some(Role::Member), "forbidden");
-        self.chats.get_mut(&chat)?.bans.extend(users);
-        self.chats.get_mut(&chat).map(|group| group.part(users))
-    }
-
-    pub(super) fn unban(&mut self, actor: Actor, chat: Chat, user: User) -> Option<()> {
-        self.manage(actor, chat, Role::Admin)?;
-        let heir = self.heir(user);
-        self.refuse_if(!self.is_banned(chat, heir), "no_change");
-        let former = &self.accounts[&heir].former;
-        self.chats.get_mut(&chat)?.bans.retain(|it| *it != heir && !former.contains(it));
-        Some(())
-    }
-
     pub(super) fn leave(&mut self, actor: Actor, chat: Chat) -> Option<()> {
         self.append(actor, chat)?;
         self.refuse_if(chat.is_direct(), "forbidden");
@@ -153,7 +137,10 @@ impl Model {
         let has_owner = members.values().any(|it| it.role == Role::Owner);
         self.refuse_if(before.is_none(), "bad_request");
         self.refuse_if(before == Some(role), "no_change");
-        self.refuse_if(!has_owner, "forbidden");
+        self.refuse_if(
+            if self.chats[&chat].settings.is_app_owned { role == Role::Owner } else { !has_owner },
+            "forbidden",
+        );
         Some(())
     }
 
@@ -174,6 +161,8 @@ impl Model {
             Change::Closed(is_closed) => it.settings.closed = is_closed.then(|| self.text_of(User::App)),
             Change::SlowMode(is_slow) => it.settings.is_slow = is_slow,
             Change::SharesHistory(shares) => it.settings.shares_history = shares,
+            Change::AppOwned => it.settings.is_app_owned = true,
+            Change::HiddenUntilMessage => it.settings.is_hidden_until_message = true,
             Change::Pin(no) | Change::Unpin(no) => {
                 self.messages.get(&no).filter(|it| it.chat == chat && !self.may_have_expired(it) && !it.is_shadowed)?;
                 it.pins.remove(&no);
@@ -209,9 +198,9 @@ impl Model {
             Change::KeepMessages(_) => (for_rules, actor.is_backend),
             Change::Open(_) | Change::WhoWrites(_) | Change::WhoAdds(_) | Change::WhoChanges(_) => (for_rules, false),
             Change::SlowMode(_) | Change::SharesHistory(_) => (for_rules, false),
-            Change::Type | Change::Closed(_) => {
+            Change::Type | Change::Closed(_) | Change::HiddenUntilMessage | Change::AppOwned => {
                 self.refuse_if(!actor.is_backend, "forbidden");
-                (for_rules, true)
+                (for_rules, change != Change::AppOwned)
             }
             Change::Invite(_) | Change::Withdraw(_) => (settings.who_adds, false),
         };
@@ -226,10 +215,17 @@ impl Model {
 }
 
 impl Conversation {
-    /// If the last owner is among those who go, the most senior member takes over.
+    /// An empty group would have no owner, unless that is the app.
+    pub(super) fn can_grow(&self) -> bool {
+        !self.members.is_empty() || self.settings.is_app_owned
+    }
+
+    /// If the last owner is among those who go, the most senior member takes over, unless the app owns the group.
     pub(super) fn part(&mut self, users: &[User]) {
         self.former_members.extend(users.iter().filter_map(|user| Some((*user, self.members.remove(user)?.read))));
-        if let Some(senior) = self.members.values_mut().min_by_key(|it| (Reverse(it.role), it.since)) {
+        if !self.settings.is_app_owned
+            && let Some(senior) = self.members.values_mut().min_by_key(|it| (Reverse(it.role), it.since))
+        {
             senior.role = Role::Owner;
         }
     }

@@ -3,14 +3,16 @@
 use super::{Member, Model};
 use crate::{
     facts::Query,
-    steps::{Chat, User},
+    steps::{BOT, Chat, Strangers, User},
 };
 
 impl Model {
     /// Forgets what the manual says an export leaves out, and returns what the copy must answer.
     pub fn import(&mut self) -> Vec<(User, Query)> {
-        // The copy has the default configuration.
-        self.hides_strangers = false;
+        // The copy has the default configuration, but for teams.
+        if !self.has_teams() {
+            self.strangers = Strangers::Nobody;
+        }
         // The counts of a row include messages that are left out.
         let recounted = self.messages.values().filter(|it| self.may_have_expired(it)).map(|it| it.chat);
         self.recounted = recounted.collect();
@@ -51,16 +53,22 @@ impl Model {
         let left_out: Vec<Chat> = self.chats.keys().copied().filter(|it| is_left_out(*it)).collect();
         self.recounted.extend(&left_out);
         let mut queries = self.queries();
-        queries.retain(|(_, query)| match query {
+        queries.retain(|(reader, query)| match query {
             Query::History(chat) | Query::Details(chat) | Query::Members(chat) => !left_out.contains(chat),
+            // Who knows the bot depends on conversations and former members that may be left out.
+            Query::Profile(user) => !self.has_teams() || *reader == User::App || ![*reader, *user].contains(&BOT),
+            // An erased user is imported as a disabled one.
+            Query::TeamUsers(_) => self.accounts.values().all(|it| !it.is_erased),
             Query::Thread(_)
             | Query::Inbox(_)
             | Query::Blocks(_)
             | Query::Reactors(_)
-            | Query::Profile(_)
+            | Query::OpenGroups
+            | Query::TeamChats(_)
             | Query::Sanctions(_) => true,
             _ => false,
         });
+        self.left_out = left_out;
         queries
     }
 }

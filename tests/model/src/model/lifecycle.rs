@@ -11,6 +11,10 @@ impl Model {
         self.chats.get(&chat).is_some_and(|it| !it.is_deleted)
     }
 
+    pub(super) fn is_deleted(&self, chat: Chat) -> bool {
+        self.chats.get(&chat).is_some_and(|it| it.is_deleted)
+    }
+
     /// Whether the message went with its conversation.
     pub(super) fn is_purged(&self, message: &Message) -> bool {
         message.at < self.chats[&message.chat].deleted_at
@@ -22,7 +26,9 @@ impl Model {
 
     /// Begins a direct conversation, for the first time or after its deletion.
     pub(super) fn meet(&mut self, chat: Chat) -> Option<&mut Conversation> {
+        let team = chat.pair()?.into_iter().find_map(|user| self.team(user));
         let it = self.chats.entry(chat).or_default();
+        it.settings.team = team;
         it.members = chat.pair()?.map(|user| (user, Member::new(it.deleted_at))).into();
         it.former_members.clear();
         it.is_deleted = false;
@@ -49,11 +55,17 @@ impl Model {
     /// A merge continues a conversation of the app's at once.
     pub(super) fn open_continuation(&mut self, chat: Chat) -> Option<()> {
         let (old, new) = (&self.chats[&chat], self.continuation(chat));
-        let (Settings { r#type, closed, timer, keep_messages, .. }, [one, other]) = (old.settings.clone(), new.pair()?);
-        let is_the_apps = old.is_opened || closed.is_some() || r#type.is_some();
-        if (is_the_apps || self.hides_strangers && !old.is_deleted) && one != other && !self.chats.contains_key(&new) {
+        let Settings { r#type, closed, timer, keep_messages, is_hidden_until_message, team, .. } = old.settings;
+        let [one, other] = new.pair()?;
+        let is_the_apps = old.is_opened
+            || closed.is_some()
+            || r#type.is_some()
+            || is_hidden_until_message
+            || self.need_introduction(one, other) && !old.is_deleted;
+        if is_the_apps && one != other && !self.chats.contains_key(&new) {
             let it = self.meet(new)?;
-            it.settings = Settings { r#type, closed, timer, keep_messages, ..Settings::default() };
+            it.settings =
+                Settings { r#type, closed, timer, keep_messages, is_hidden_until_message, team, ..Settings::default() };
             it.texts.extend(r#type.into_iter().chain(closed));
             it.is_opened = true;
         }
@@ -81,7 +93,8 @@ impl Model {
         self.release_now(files);
         old.part(&Vec::from_iter(old.members.keys().copied()));
         let Conversation { former_members, messages, is_continued, texts, .. } = old;
-        let tombstone = Conversation { is_deleted: true, deleted_at: self.now, ..Conversation::default() };
+        let settings = Settings { team: old.settings.team, ..Settings::default() };
+        let tombstone = Conversation { settings, is_deleted: true, deleted_at: self.now, ..Conversation::default() };
         self.chats.insert(chat, Conversation { former_members, messages, is_continued, ..tombstone });
         self.lasting.retain(|no, _| !texts.contains(no) || self.chats.values().any(|it| it.texts.contains(no)));
         for account in self.accounts.values_mut() {

@@ -33,6 +33,22 @@ impl Model {
         facts
     }
 
+    /// Whether `GET /v1/conversations` has the conversation. `None` if it has begun again after a deletion, and has messages since,
+    /// but none that counts and that the user can read.
+    pub(super) fn is_listed(&self, user: User, chat: Chat) -> Option<bool> {
+        let it = &self.chats[&chat];
+        if !it.settings.is_hidden_until_message || it.deleted_at == 0 {
+            return Some(!it.settings.is_hidden_until_message || it.messages > 0);
+        }
+        let since = Vec::from_iter(self.messages_in(chat).map(|(_, it)| it).filter(|it| !self.is_purged(it)));
+        let is_revealed = since.iter().any(|it| !it.is_silent && !it.is_shadowed && self.shows(user, it));
+        (is_revealed || since.is_empty()).then_some(is_revealed)
+    }
+
+    pub fn may_have_hidden(&self, user: User) -> bool {
+        self.chats.values().any(|it| it.settings.is_hidden_until_message && it.members.contains_key(&user))
+    }
+
     pub(super) fn badge(&self, user: User) -> Fact {
         let counted = self.chats.keys().filter(|chat| !self.accounts[&user].muted.contains(chat));
         Fact::Badge(counted.flat_map(|chat| self.unread_visible(user, *chat)).count() as u64)

@@ -31,6 +31,8 @@ impl Model {
                 Extra::Forward(no) => {
                     let original = self.messages.get(&no).filter(|it| self.shows(actor.user, it))?;
                     defined(edits.is_none() && !extras.contains(&Extra::File))?;
+                    // The bot and the app repeat nothing in another team.
+                    defined(!self.has_teams() || self.team(actor.user).is_some() || original.chat == chat)?;
                     (it.body.forwarded_from, it.body.file) = (Some(original.actor.user), original.body.file);
                 }
                 Extra::Thread(no) => {
@@ -41,6 +43,7 @@ impl Model {
                 Extra::Mention(user) => it.body.mention = Some(user),
                 Extra::Custom => it.body.has_custom = true,
                 Extra::AppData => it.body.app_data = Some(self.now),
+                Extra::Locked => it.body.is_locked = true,
                 Extra::Link => {
                     defined(!extras.contains(&Extra::Encrypted))?;
                     it.body.has_link = true;
@@ -74,15 +77,19 @@ impl Model {
 
     pub(super) fn commit(&mut self, writing: &Writing) -> Option<()> {
         let Writing { actor, chat, temp_id, .. } = *writing;
+        let mut is_to_stranger = false;
         if writing.edits.is_none() && self.begins(actor, chat) {
-            let is_own_choice = !actor.is_backend && chat.peer_of(actor.user) != Some(actor.user);
-            self.refuse_if(self.hides_strangers && is_own_choice, "forbidden");
+            is_to_stranger = !actor.is_backend && self.need_introduction(actor.user, chat.peer_of(actor.user)?);
+            self.refuse_if(is_to_stranger, if self.has_teams() { "not_found" } else { "forbidden" });
             self.meet(chat)?;
         }
         defined(self.exists(chat) || !self.has_merged_user(chat))?;
         let role = self.append(actor, chat)?;
         self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
-        self.mind_blocks(actor, chat);
+        // A block would reveal that the stranger exists.
+        if !is_to_stranger {
+            self.mind_blocks(actor, chat);
+        }
         let is_new = self.temp_ids.insert((chat, actor.user, temp_id));
         self.refuse_if(!is_new, "conflict");
         match writing.edits {
@@ -146,6 +153,10 @@ impl Model {
     fn edit(&mut self, writing: &Writing, no: No) -> Option<()> {
         let (actor, mut body) = (writing.actor, writing.body.clone());
         let before = self.target(actor, no)?;
+        let keeps_data = before.body.app_data.is_some() && body.app_data.is_none();
+        self.refuse_if(keeps_data && body.is_encrypted && !before.body.is_encrypted, "forbidden");
+        self.refuse_if(before.body.is_locked && !actor.is_backend, "forbidden");
+        body.is_locked |= before.body.is_locked;
         body.app_data = body.app_data.or(before.body.app_data);
         let is_shadowed = self.mind_sanctions(actor, before.chat) || before.is_shadowed;
         let is_allowed = actor.is_backend || self.is_own(actor.user, &before);
@@ -189,6 +200,7 @@ impl Model {
         self.refuse_if(!is_reached || self.may_have_expired(&message), "not_found");
         self.refuse_if(!message.is_live(), "no_change");
         self.refuse_if(!is_admin && !self.is_own(actor.user, &message), "forbidden");
+        self.refuse_if(message.body.is_locked && !actor.is_backend, "forbidden");
         self.empty(no, |it| it.is_deleted = true);
         Some(())
     }

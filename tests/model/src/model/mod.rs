@@ -4,6 +4,7 @@
 //! the manual gives them no order. It returns `None` where the manual leaves the outcome open, or the step names something that
 //! does not exist. Such a step is not taken.
 
+mod bans;
 mod expiry;
 mod groups;
 mod import;
@@ -17,6 +18,7 @@ mod schedule;
 mod secrets;
 mod state;
 mod strangers;
+mod teams;
 mod views;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +26,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use self::state::*;
 use crate::{
     canary::Canary,
-    steps::{Action, Chat, Extra, No, PEOPLE, Step, TempId, Time, User, Via},
+    facts::LiftedBy,
+    steps::{Action, Chat, Extra, No, PEOPLE, Step, Strangers, Team, TempId, Time, User, Via, WhoAddsMe},
 };
 
 /// `node.fanout_limit` of the cluster.
@@ -43,7 +46,11 @@ pub struct Model {
     pub scheduled: BTreeMap<No, Scheduled>,
     pub reports: BTreeMap<No, Report>,
     pub files: BTreeMap<No, File>,
-    pub hides_strangers: bool,
+    pub strangers: Strangers,
+    /// The team of each step's user.
+    step_teams: BTreeMap<No, Team>,
+    /// Users whose id somebody outside their team has given to the cluster, which may repeat it.
+    named_outside: BTreeSet<User>,
     /// The steps other than `Send` that have made an event by a request with a `temp_id`.
     pub repeatable: BTreeSet<No>,
     /// Erased users whose id a token or a repeated request has named since, so that routers may show it.
@@ -55,6 +62,8 @@ pub struct Model {
     evidence: BTreeSet<(Canary, User)>,
     /// Conversations whose rows an import may have changed.
     recounted: BTreeSet<Chat>,
+    /// Conversations that an export may have left out.
+    left_out: Vec<Chat>,
     live: Option<Live>,
     now: No,
     /// Whether this step's sender has not seen all messages.
@@ -92,6 +101,7 @@ impl Model {
             done.see(actor, &step.action, seen)?;
         }
         done.perform(actor, &step.action)?;
+        defined(!is_backend || matches!(step.action, Action::Due(_)) || !done.mixes_teams())?;
         done.repeatable.extend(step.action.is_repeatable().then_some(step.no));
         let objections = std::mem::take(&mut done.objections);
         if objections.contains("held") {
@@ -105,6 +115,7 @@ impl Model {
     fn begin(&mut self, actor: Actor, action: &Action) -> Option<()> {
         let is_named = |user: &User| *user == actor.user || matches!(action, Action::Retry(_) | Action::Repeat(_));
         self.named_again.extend(PEOPLE.into_iter().filter(|user| self.accounts[user].is_erased && is_named(user)));
+        self.note_origin(actor, action)?;
         match action {
             Action::Send(_, extras) | Action::Edit(_, extras) | Action::Schedule(_, extras, _)
                 if extras.contains(&Extra::File) =>
@@ -124,7 +135,10 @@ impl Model {
         match *action {
             Action::Send(..) | Action::Edit(..) => {
                 let writing = self.compose(actor, action)?;
-                self.refuse_if(writing.body.app_data.is_some() && !actor.is_backend, "forbidden");
+                self.refuse_if(
+                    (writing.body.app_data.is_some() || writing.body.is_locked) && !actor.is_backend,
+                    "forbidden",
+                );
                 self.screen(&writing);
                 self.commit(&writing)
             }
@@ -136,7 +150,7 @@ impl Model {
             Action::Repeat(no) => defined(self.repeatable.contains(&no)),
             Action::Read(no) => self.read(actor, no),
             Action::Delivered(no) => self.enter_as_user(actor, self.messages.get(&no)?.chat),
-            Action::Typing(chat) => self.chats.get(&chat).map(drop),
+            Action::Typing(chat) => defined(self.chats.contains_key(&chat) && self.stays_inside(actor, chat)),
             Action::Draft(chat) => self.draft(actor, chat),
             Action::Mute(chat, until) => self.mute(actor.user, chat, until),
             Action::Signal(chat, only) => self.signal(actor, chat, only),
@@ -148,17 +162,15 @@ impl Model {
             Action::Due(no) => self.send_scheduled(no),
             Action::Wait => self.wait(),
 
-            Action::Create(ref users) => self.create(actor, users),
-            Action::CreateWith(ref users, change) => {
-                self.create(actor, users)?;
-                self.ensure(actor, Chat::Group(self.now), change)
-            }
+            Action::Create(ref users) => self.create(actor, users, None),
+            Action::CreateWith(ref users, change) => self.create(actor, users, Some(change)),
             Action::OpenDirect(chat, change) => self.open(actor, chat, change),
             Action::DeleteChat(chat) => self.delete_chat(chat),
             Action::Rename(chat) => self.rename(actor, chat),
             Action::Add(chat, ref users) => self.add(actor, chat, users),
             Action::Remove(chat, ref users) => self.remove(actor, chat, users),
-            Action::Ban(chat, ref users) => self.ban(actor, chat, users),
+            Action::Ban(chat, ref users) => self.ban(actor, chat, users, LiftedBy::Admins),
+            Action::LockBan(chat, ref users) => self.ban(actor, chat, users, LiftedBy::Backend),
             Action::Unban(chat, user) => self.unban(actor, chat, user),
             Action::SetRole(chat, user, role) => self.set_role(actor, chat, user, role),
             Action::Join(chat, invitation) => self.join(actor, chat, invitation),
@@ -167,6 +179,11 @@ impl Model {
 
             Action::SignIn(_) => self.sign_in(actor.user),
             Action::SetProfile(who_adds_me) => self.set_profile(actor.user, who_adds_me),
+            Action::TakeListedName(_) => {
+                self.objections.insert("refused");
+                self.set_profile(actor.user, WhoAddsMe::Everybody)
+            }
+            Action::SetUserData(user) => self.set_user_data(user),
             Action::RegisterDevice => self.register_device(actor.user),
             Action::Watch(_) | Action::Unwatch(_) => Some(()),
             Action::Block(user) => self.blocks(actor, user).map(|blocks| blocks.extend([user])),
@@ -183,9 +200,10 @@ impl Model {
             Action::Export(user) => self.export(user),
             Action::Erase(user) => self.erase(user),
             Action::Merge(from, into) => self.merge(from, into),
+            Action::Admit(..) => defined(self.has_teams()),
 
-            Action::HideStrangers => {
-                self.hides_strangers = true;
+            Action::Hide(strangers) => {
+                self.strangers = strangers;
                 defined(self.chats.is_empty())
             }
             Action::Check => self.search_everywhere(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Account, Actor, Fate, Member, Message, Model, defined};
-use crate::steps::{Chat, Penalty, User, WhoAddsMe};
+use crate::steps::{Chat, PEOPLE, Penalty, User, WhoAddsMe};
 
 impl Model {
     pub(super) fn authenticate(&mut self, actor: Actor) -> Option<()> {
@@ -33,6 +33,14 @@ impl Model {
     pub(super) fn set_profile(&mut self, user: User, who_adds_me: WhoAddsMe) -> Option<()> {
         let (name, account) = (self.text_of(user), self.account(user));
         (account.name, account.has_own_name, account.who_adds_me) = (Some(name), true, who_adds_me);
+        let penalty = account.sanctions.values().filter(|it| it.chat.is_none()).map(|it| it.penalty).max();
+        self.refuse_if(penalty == Some(Penalty::Write), "sanctioned");
+        self.refuse_if(penalty == Some(Penalty::Shadow), "forbidden");
+        Some(())
+    }
+
+    pub(super) fn set_user_data(&mut self, user: User) -> Option<()> {
+        self.in_use(user)?.app_data = Some(self.text_of(user));
         Some(())
     }
 
@@ -100,10 +108,12 @@ impl Model {
     pub(super) fn merge(&mut self, from: User, into: User) -> Option<()> {
         let (old, heir) = (self.accounts[&from].clone(), self.accounts[&into].clone());
         defined(from != into && old.merged_into.is_none())?;
-        if old.is_erased || heir.is_disabled {
+        if old.is_erased || heir.is_disabled || self.are_apart(from, into) {
             self.objections.insert("failed");
             return Some(());
         }
+        // The manual does not say whether a member who has inherited a ban passes the membership on.
+        defined(self.chats.keys().all(|chat| self.member(*chat, from).is_none() || !self.is_banned(*chat, from)))?;
         let retired = self.account(from);
         (retired.merged_into, retired.is_disabled, retired.name) = (Some(into), true, heir.name.or(old.name));
         retired.blocks.clear();
@@ -128,9 +138,12 @@ impl Model {
         }
         self.account(into).former.extend(old.former.into_iter().chain([from]));
         self.account(into).blocks.extend(old.blocks);
-        for account in self.accounts.values_mut() {
-            if account.blocks.remove(&from) {
-                account.blocks.insert(into);
+        for user in PEOPLE {
+            // An outsider who has never met the user must not learn of the merge.
+            let may_know =
+                !self.are_apart(user, from) || self.chats.keys().any(|it| it.is_direct() && *it == it.of(user, from));
+            if may_know && self.account(user).blocks.remove(&from) {
+                self.account(user).blocks.insert(into);
             }
         }
         self.account(into).blocks.remove(&into);
@@ -143,9 +156,11 @@ impl Model {
 
         for (no, mut it) in self.scheduled.clone() {
             if it.writing.actor.user == from && !it.has_failed {
-                defined(self.chats.get(&it.writing.chat).is_none_or(|it| !it.is_deleted))?;
                 self.scheduled.remove(&no);
-                (it.writing.actor.user, it.writing.chat) = (into, self.continuation(it.writing.chat));
+                it.writing.actor.user = into;
+                if !self.is_deleted(it.writing.chat) {
+                    it.writing.chat = self.continuation(it.writing.chat);
+                }
                 it.writing.thread.take_if(|_| it.writing.chat.is_direct());
                 let is_bound = it.writing.if_last_message_no.is_some() && it.writing.chat.is_direct();
                 self.scheduled.extend((!it.writing.body.is_encrypted && !is_bound).then_some((no, it)));
@@ -155,8 +170,9 @@ impl Model {
     }
 
     fn hand_over_conversations(&mut self, from: User, into: User) {
+        let barred = Vec::from_iter(self.chats.keys().copied().filter(|chat| self.is_banned(*chat, into)));
         for (chat, conversation) in &mut self.chats {
-            if conversation.bans.contains(&into) {
+            if barred.contains(chat) {
                 conversation.part(&[from]);
             }
             let Some(old) = conversation.members.remove(&from) else { continue };

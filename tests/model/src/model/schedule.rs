@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Actor, Model, Scheduled, Writing, defined};
-use crate::steps::{List, No, Time};
+use crate::steps::{List, No, Penalty, Time};
 
 impl Model {
     pub(super) fn schedule(&mut self, writing: Writing, time: Time) -> Option<()> {
@@ -29,6 +29,12 @@ impl Model {
         let (mut sent, mut writing) = (self.clone(), self.scheduled.get(&no)?.writing.clone());
         sent.scheduled.remove(&no);
         let continued = self.continuation(writing.chat);
+        if continued != writing.chat && self.is_deleted(writing.chat) {
+            let sender = &self.accounts[&writing.actor.user];
+            self.refuse_if(sender.is_disabled || sender.penalty(writing.chat) >= Some(Penalty::Write), "forbidden");
+            self.objections.insert("not_found");
+            return Some(());
+        }
         if continued != writing.chat {
             defined(!writing.body.is_encrypted && self.exists(writing.chat))?;
             (writing.chat, writing.thread) = (continued, None);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Actor;
 use crate::{
     canary::Canary,
-    facts::{Body, Settings},
+    facts::{Body, LiftedBy, Settings},
     steps::{Chat, List, No, Penalty, Role, TempId, Timer, User, WhoAddsMe},
 };
 
@@ -13,6 +13,7 @@ use crate::{
 pub struct Account {
     pub name: Option<No>,
     pub has_own_name: bool,
+    pub app_data: Option<No>,
     pub who_adds_me: WhoAddsMe,
     pub is_disabled: bool,
     pub is_erased: bool,
@@ -51,7 +52,10 @@ pub struct Conversation {
     pub members: BTreeMap<User, Member>,
     /// With how far they had read.
     pub former_members: BTreeMap<User, No>,
-    pub bans: BTreeSet<User>,
+    /// Under the ids that they named.
+    pub bans: BTreeMap<User, LiftedBy>,
+    /// Those in whose name the back end has acted here.
+    pub represented: BTreeSet<User>,
     pub settings: Settings,
     pub pins: BTreeSet<No>,
     /// With their creators.

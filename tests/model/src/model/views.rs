@@ -3,7 +3,7 @@
 use super::{Message, Model};
 use crate::{
     facts::{Consumer, Fact, Facts, Query},
-    steps::{Chat, No, PEOPLE, Role, User},
+    steps::{Chat, No, PEOPLE, Role, Strangers, TEAMS, User},
 };
 
 pub(super) fn passes_shadow(reader: User, author: User, is_shadowed: bool) -> bool {
@@ -39,6 +39,16 @@ impl Model {
                 (user, Query::Search),
                 (any(&[user, user, User::App]), Query::Previews(user)),
             ]);
+            all.extend(self.may_have_hidden(user).then_some((user, Query::Listed(user))));
+            if self.has_teams() {
+                all.extend([(user, Query::OpenGroups), (user, Query::People)]);
+                all.extend(
+                    TEAMS
+                        .into_iter()
+                        .flat_map(|it| [Query::TeamChats(it), Query::TeamUsers(it)])
+                        .map(|it| (User::App, it)),
+                );
+            }
             // An empty list is asked for only now and then.
             let is_due = |query: &Query| user == any(&users) || !self.answer(user, *query).is_empty();
             all.extend([Query::Scheduled, Query::Blocks(user)].into_iter().filter(is_due).map(|it| (user, it)));
@@ -48,6 +58,16 @@ impl Model {
                 everybody.iter().partition(|it| self.since(**it, chat).is_some());
             let former = strangers.iter().filter(|it| conversation.former_members.contains_key(it));
             all.extend(readers.iter().chain(former).chain(strangers.first()).map(|it| (*it, Query::History(chat))));
+            let outsiders = Vec::from_iter(
+                strangers.iter().copied().filter(|it| !self.belongs_to(*it, conversation.settings.team)),
+            );
+            if !outsiders.is_empty() {
+                let outsider = any(&outsiders);
+                all.extend(
+                    [Query::History(chat), Query::Details(chat), Query::Members(chat), Query::Online(chat, outsider)]
+                        .map(|it| (outsider, it)),
+                );
+            }
             let one = any(&readers);
             all.push((one, Query::Details(chat)));
             if self.exists(chat) {
@@ -75,10 +95,20 @@ impl Model {
         }
         for user in PEOPLE {
             let account = &self.accounts[&user];
-            if account.name.is_some() || account.is_disabled {
+            if account.name.or(account.app_data).is_some() || account.is_disabled {
                 // The manual does not say who knows a merged account.
-                let is_open = self.hides_strangers && account.merged_into.is_some();
-                all.push((if is_open { User::App } else { any(&everybody) }, Query::Profile(user)));
+                let is_open = self.strangers == Strangers::Everybody && account.merged_into.is_some();
+                let readers = match self.strangers {
+                    Strangers::Nobody => vec![any(&everybody)],
+                    _ if is_open => vec![User::App],
+                    _ => everybody.clone(),
+                };
+                all.extend(
+                    readers
+                        .into_iter()
+                        .filter(|it| self.may_look_up(*it, user).is_some())
+                        .map(|it| (it, Query::Profile(user))),
+                );
             }
             if account.is_erased || !account.sanctions.is_empty() {
                 all.push((User::App, Query::Sanctions(user)));
@@ -102,7 +132,11 @@ impl Model {
         let all = || self.messages.iter().map(|(no, it)| (*no, it));
         let shown = || all().filter(|(_, it)| self.shows(reader, it));
         match query {
-            Query::History(chat) if self.since(reader, chat).is_none() => not_found(),
+            Query::History(chat) | Query::Details(chat) | Query::Members(chat) | Query::Online(chat, _)
+                if self.since(reader, chat).is_none() =>
+            {
+                not_found()
+            }
             Query::History(chat) => self.history(reader, chat),
             Query::Details(chat) if !self.exists(chat) => not_found(),
             Query::Details(chat) => {
@@ -122,6 +156,13 @@ impl Model {
             Query::File(no) | Query::Reactors(no) if !self.shows(reader, &self.messages[&no]) => not_found(),
             Query::File(no) => self.messages[&no].body.file.map(Fact::File).into_iter().collect(),
             Query::Inbox(user) => self.inbox(reader, user),
+            Query::Listed(user) => {
+                let own = self.chats.keys().copied().filter(|chat| self.member(*chat, user).is_some());
+                own.filter(|chat| self.is_listed(user, *chat) == Some(true)).map(Fact::Listed).collect()
+            }
+            Query::OpenGroups => self.open_groups(reader),
+            Query::TeamChats(team) => self.chats_of(team),
+            Query::TeamUsers(team) => self.users_of(team),
             Query::Search => {
                 shown().filter(|(_, it)| it.is_searchable()).map(|(_, it)| Fact::Hit(it.body.text)).collect()
             }
@@ -135,17 +176,23 @@ impl Model {
             Query::Online(chat, _) if self.chats[&chat].is_large => [Fact::Refused("forbidden".into())].into(),
             Query::Streams(_) | Query::Heard(_) => self.live_for(reader).map(Fact::Live).into_iter().collect(),
             Query::Feed(_) => self.copy_by_feed(),
-            Query::Bans(chat) => self.chats[&chat].bans.iter().copied().map(Fact::Person).collect(),
+            Query::Bans(chat) => self.chats[&chat].bans.iter().map(|(user, by)| Fact::Ban(*user, *by)).collect(),
             Query::Blocks(user) => self.accounts[&user].blocks.iter().copied().map(Fact::Person).collect(),
-            Query::Profile(user) if !self.may_look_up(reader, user) => Facts::new(),
+            Query::Profile(user) if self.may_look_up(reader, user) == Some(false) => Facts::new(),
             Query::Profile(user) => {
                 let it = &self.accounts[&user];
-                it.name.map(Fact::Name).into_iter().chain(it.merged_into.map(Fact::MergedInto)).collect()
+                [it.name.map(Fact::Name), it.app_data.map(Fact::UserData), it.merged_into.map(Fact::MergedInto)]
+                    .into_iter()
+                    .flatten()
+                    .collect()
             }
-            Query::People if self.hides_strangers => [Fact::Refused("forbidden".into())].into(),
+            Query::People if self.strangers == Strangers::Everybody => [Fact::Refused("forbidden".into())].into(),
             Query::People => {
                 let named = self.accounts.iter().filter(|(_, it)| it.name.is_some() && !it.is_disabled);
-                named.map(|(user, _)| Fact::Person(*user)).collect()
+                named
+                    .filter(|(user, _)| self.belongs_to(**user, self.team(reader)))
+                    .map(|(user, _)| Fact::Person(*user))
+                    .collect()
             }
             Query::Sanctions(user) => {
                 let sanctions = self.accounts[&user].sanctions.iter();
@@ -176,7 +223,9 @@ impl Model {
                     || self.messages.get(no).is_some_and(|it| !self.is_surplus(it) && !self.is_purged(it))
             }
             // A stranger is left out of a list, and not found alone.
-            (Query::Profile(_), Fact::Refused(code)) => self.hides_strangers && code == "not_found",
+            (Query::Profile(_), Fact::Refused(code)) => self.strangers != Strangers::Nobody && code == "not_found",
+            (Query::Listed(user), Fact::Listed(chat)) => self.is_listed(user, *chat).is_none(),
+            (Query::TeamChats(_), Fact::Listed(chat)) => self.left_out.contains(chat),
             (_, Fact::Pin(no)) => may_have_expired(no) && self.messages[no].is_deleted,
             // Empty messages count only while history has them.
             (_, Fact::Thread { first, .. }) => {
