@@ -5,12 +5,12 @@ use std::time::Duration;
 use axum::{
     body::Bytes,
     extract::{FromRequest, FromRequestParts, Request, rejection::BytesRejection},
-    http::{HeaderMap, StatusCode, header, request::Parts},
+    http::{HeaderMap, Method, StatusCode, header, request::Parts},
 };
 use futures_util::FutureExt as _;
 use serde::{Deserializer, de::DeserializeOwned};
 use serde_json::Value;
-use tertulia_shard_map::InvalidExternalId;
+use tertulia_shard_map::{Blinding, InvalidExternalId};
 use tertulia_wire::client::{ErrorCode, settle};
 use tokio::time::timeout;
 
@@ -20,6 +20,14 @@ use super::Problem;
 pub const BODY_BYTES: usize = tertulia_wire::limits::CLIENT_FRAME_BYTES;
 /// The deadline for reading a body. With the cluster's time added, the request stays within the client port's limit.
 const BODY_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// Marks a request in which ids that come without their texts are [blinded](Blinding).
+#[derive(Clone, Copy)]
+pub struct Blinded;
+
+fn decoding<T>(mark: Option<Blinded>, decode: impl FnOnce() -> T) -> T {
+    if mark.is_some() { Blinding::read(decode).0 } else { decode() }
+}
 
 /// The ids in the path.
 pub struct Path<T>(pub T);
@@ -34,7 +42,10 @@ impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for Path<T>
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        match axum::extract::Path::<T>::from_request_parts(parts, state).await {
+        // Reading or deleting what a path names repeats no unknown id, and must work for an erased user.
+        let mark = parts.extensions.get().copied().filter(|_| ![Method::GET, Method::DELETE].contains(&parts.method));
+        let path = decoding(mark, || axum::extract::Path::<T>::from_request_parts(parts, state).now_or_never());
+        match path.ok_or_else(Problem::internal)? {
             Ok(axum::extract::Path(ids)) => Ok(Self(ids)),
             Err(error) if error.status().is_server_error() => Err(Problem::internal()),
             Err(error) => Err(wrong_value(format!("invalid path: {}", error.body_text()))),
@@ -46,7 +57,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        match axum::extract::Query::<T>::try_from_uri(&parts.uri) {
+        match decoding(parts.extensions.get().copied(), || axum::extract::Query::<T>::try_from_uri(&parts.uri)) {
             Ok(axum::extract::Query(query)) => Ok(Self(query)),
             Err(error) => Err(wrong_value(format!("invalid query: {}", error.body_text()))),
         }
@@ -57,7 +68,9 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
-        read(&json_object(request).boxed().await?).map(Self)
+        let mark = request.extensions().get().copied();
+        let body = json_object(request).boxed().await?;
+        decoding(mark, || read(&body)).map(Self)
     }
 }
 

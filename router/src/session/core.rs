@@ -11,6 +11,7 @@
 //! and calls to nodes ([`perform`](super::perform)), and the meaning of [`commands`](crate::commands).
 
 mod clock;
+mod decode;
 mod dispatch;
 mod hello;
 mod renew;
@@ -28,9 +29,7 @@ use tertulia_runtime::{clock::unix_ms, config::PushConfig, telemetry::traces::Tr
 use tertulia_shard_map::{Level, SessionId, SlotCount, UserId};
 use tertulia_wire::{
     SignIn, Trace,
-    client::{
-        self, ClientVersion, CloseCode, Command, CommandId, ErrorCode, ErrorReply, Format, Push, Reply, SetReceipts,
-    },
+    client::{ClientVersion, CloseCode, Command, CommandId, ErrorCode, ErrorReply, Format, Push, Reply, SetReceipts},
     cluster::{Authority, RelayOrigin, SessionDetails},
 };
 
@@ -306,26 +305,6 @@ impl Core {
         self.last_received = now.instant;
     }
 
-    /// Decodes a text or binary frame and handles its commands.
-    pub fn frame(&mut self, frame: &[u8], now: Now, effects: &mut Vec<Effect>) {
-        match client::decode_commands(self.format, frame) {
-            Ok(commands) => {
-                for decoded in commands {
-                    if matches!(self.phase, Phase::Closed) {
-                        return;
-                    }
-                    (self.trace, self.no_reply) = (decoded.trace, decoded.no_reply);
-                    match decoded.command {
-                        Ok(command) => self.command(decoded.id, command, now, effects),
-                        Err(error) => self.send_error(decoded.id, error, effects),
-                    }
-                    (self.trace, self.no_reply) = (None, false);
-                }
-            }
-            Err(error) => self.send_error(None, error.to_reply(), effects),
-        }
-    }
-
     /// Handles one command from any transport.
     pub fn command(&mut self, id: Option<CommandId>, command: Command, now: Now, effects: &mut Vec<Effect>) {
         let kind = command.type_name();
@@ -398,6 +377,15 @@ impl Core {
         matches!(self.phase, Phase::Active { .. })
     }
 
+    /// Whether a command that creates an event is still being carried out.
+    pub fn is_writing(&self) -> bool {
+        self.is_active() && self.write_order.has_events()
+    }
+
+    fn has_teams(&self) -> bool {
+        self.shared.moderation.conversations().teams.are_on()
+    }
+
     /// Closes the session, unless it is closed already.
     pub fn close(&mut self, code: CloseCode, effects: &mut Vec<Effect>) {
         if !matches!(self.phase, Phase::Closed) {
@@ -455,7 +443,7 @@ impl Core {
     }
 
     /// Sends an error that the metrics do not count as a failed command.
-    pub fn send_error(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
+    fn send_error(&self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
         self.shared.meter.count_error(&error);
         effects.push(Effect::Reply { id, reply: Reply::Error(error) });
     }

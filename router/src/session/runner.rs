@@ -2,11 +2,11 @@
 
 use std::{
     collections::VecDeque,
-    future::Future,
+    future::{Future, poll_fn},
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use bytes::Bytes;
@@ -24,6 +24,9 @@ use crate::{
     commands::{Outcome, Routed},
     metrics::RESYNCS,
 };
+
+/// How long the writes of a client that has left are carried on.
+const LINGER: Duration = Duration::from_secs(3);
 
 /// Starts a job, and returns its trace and its future.
 pub trait Start: Fn(Ticket, Job, Instant, Option<Trace>) -> (Trace, Self::Running) + Send + Unpin {
@@ -58,6 +61,30 @@ impl<S: Start> Runner<S> {
     pub fn take_pushes(&self, room: usize, pushes: &mut VecDeque<Queued>) -> Taken {
         self.push_queue.take(if self.core.is_active() { room } else { 0 }, pushes)
     }
+
+    /// Completes the writes that need several calls or wait for another, after the connection has ended.
+    pub async fn finish_writes(&mut self) {
+        let finished = poll_fn(|cx| {
+            self.poll_work(cx);
+            if self.core.is_writing() { Poll::Pending } else { Poll::Ready(()) }
+        });
+        let _finished_or_not = Box::pin(tokio::time::timeout(LINGER, finished)).await;
+    }
+}
+
+/// A session without a connection.
+impl<S: Start> Transport<S> for Runner<S> {
+    const ECHOES_IDS: bool = false;
+
+    fn runner(&mut self) -> &mut Self {
+        self
+    }
+
+    fn is_paused(&self) -> bool {
+        false
+    }
+
+    fn write(&mut self, _: Write) {}
 }
 
 /// A client may close its connection right after a mark.
@@ -109,8 +136,7 @@ pub trait Transport<S: Start> {
         self.runner().effects = effects;
     }
 
-    /// Passes the outcomes of finished jobs to the core. A job's call is sent when it is first polled, so this must also
-    /// follow the last commands of a client that has left.
+    /// Passes the outcomes of finished jobs to the core.
     fn poll_work(&mut self, cx: &mut Context<'_>) {
         while !self.runner().work.is_empty() && !self.is_paused() {
             let Poll::Ready(Some((ticket, outcome))) = self.runner().work.poll_next_unpin(cx) else { return };

@@ -12,7 +12,7 @@ use tertulia_wire::{
 use tokio_tungstenite::WebSocketStream;
 
 use super::{
-    Runner, Start,
+    Runner, Start, Transport as _,
     core::{Core, Job, Now, Shared},
     detaches::{DetachGuard, Detacher},
     driver::Driver,
@@ -53,8 +53,11 @@ impl Sessions {
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
         let open = self.open(id, format, trace);
         let runner = self.runner(Core::new(self.shared.clone(), id, format, bearer, now), &open.push_queue, trace);
-        let driver = Box::pin(Driver::new(socket, runner, now));
-        async move { open.end(driver.await) }
+        let mut driver = Box::new(Driver::new(socket, runner, now));
+        async move {
+            open.end((&mut *driver).await);
+            driver.runner().finish_writes().await;
+        }
     }
 
     pub(crate) fn runner(

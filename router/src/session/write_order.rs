@@ -30,6 +30,8 @@ pub struct Pending {
     pub ordered: Ordered,
     /// Whether more than one owner may have to be asked.
     pub has_steps: bool,
+    /// Whether it will need further steps if its direct conversation has not begun.
+    pub may_begin: bool,
     /// Set if moderation must act on the command, which then has several steps.
     pub finding: Option<Box<Finding>>,
     pub received: Instant,
@@ -45,6 +47,10 @@ pub struct Pending {
 impl Pending {
     fn conversation(&self) -> ConversationId {
         self.ordered.conversation()
+    }
+
+    fn runs_alone(&self, begun: Option<ConversationId>) -> bool {
+        self.has_steps || self.may_begin && begun != Some(self.conversation())
     }
 }
 
@@ -70,6 +76,8 @@ pub enum End {
 #[derive(Default)]
 pub struct WriteOrder {
     pending: Vec<Pending>,
+    /// The last conversation in which a command that [may begin](Pending::may_begin) it has succeeded.
+    begun: Option<Box<ConversationId>>,
 }
 
 impl WriteOrder {
@@ -89,7 +97,8 @@ impl WriteOrder {
     /// Adds a command. If this returns `InFlight`, the caller must start it now.
     pub fn accept(&mut self, mut new: Pending) -> State {
         let conversation = new.conversation();
-        let holds_up = |it: &Pending| it.state != State::InFlight || it.has_steps || new.has_steps;
+        let begun = self.begun.as_deref().copied();
+        let holds_up = |it: &Pending| it.state != State::InFlight || it.runs_alone(begun) || new.runs_alone(begun);
         let closed = self.pending.iter().any(|it| it.conversation() == conversation && holds_up(it));
         new.state = if closed { State::Waiting } else { State::InFlight };
         let state = new.state;
@@ -112,6 +121,17 @@ impl WriteOrder {
         self.position(ticket).map(|at| &self.pending[at])
     }
 
+    pub fn has_events(&self) -> bool {
+        self.pending.iter().any(|it| matches!(it.ordered, Ordered::Event { .. }))
+    }
+
+    /// Records that a command has succeeded, before it is finished.
+    pub fn succeeded(&mut self, ticket: Ticket) {
+        if let Some(conversation) = self.get(ticket).filter(|it| it.may_begin).map(Pending::conversation) {
+            self.begun = Some(Box::new(conversation));
+        }
+    }
+
     /// Later attempts are part of this trace.
     pub fn trace(&mut self, ticket: Ticket, trace: Trace) {
         if let Some(at) = self.position(ticket) {
@@ -129,7 +149,7 @@ impl WriteOrder {
                 End::Answered => {
                     let mut has_steps = false;
                     for (place, it) in rest.filter(|it| it.state == State::Waiting).enumerate() {
-                        has_steps |= it.has_steps;
+                        has_steps |= it.runs_alone(self.begun.as_deref().copied());
                         if has_steps && place > 0 {
                             break;
                         }
@@ -206,6 +226,7 @@ mod tests {
             self.write_order.accept(Pending {
                 finding: None,
                 has_steps: ordered.has_steps(),
+                may_begin: false,
                 ticket: Ticket(ticket),
                 id: None,
                 kind: "dm:send",

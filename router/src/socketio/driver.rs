@@ -165,7 +165,6 @@ impl<S: Start> Driver<S> {
         if self.status.is_gone || self.status.has_left {
             // What the client sent before it left still counts. The inbox is bounded, and takes no more.
             self.take_commands(cx, usize::MAX);
-            self.poll_work(cx);
         }
         if self.status.is_gone {
             return Some(self.closing.as_ref().map_or(End::Client, |closing| closing.end));
@@ -202,10 +201,7 @@ impl<S: Start> Driver<S> {
             self.last_id += 1;
             let id = self.last_id;
             self.callbacks.extend(event.ack.map(|ack| (id, ack)));
-            self.step(|core, effects| match envelope::command(&event.arguments) {
-                Ok(command) => core.command(Some(id), command, Now::read(), effects),
-                Err(error) => core.send_error(Some(id), error, effects),
-            });
+            self.step(|core, effects| core.event(id, || envelope::command(&event.arguments), Now::read(), effects));
         }
         // This poll's budget is used up, but more commands may be queued.
         cx.waker().wake_by_ref();

@@ -6,7 +6,7 @@ use socketioxide::extract::SocketRef;
 use tertulia_wire::client::{Command, CommandId, ErrorReply, Format, Hello, Reply};
 
 use super::{driver::Driver, link::Link};
-use crate::session::{Core, Effect, Now, SessionTrace, Sessions, new_session_id};
+use crate::session::{Core, Effect, Now, SessionTrace, Sessions, Transport as _, new_session_id};
 
 /// The id of the implicit `hello` that connecting stands for. The client's commands count from 1.
 pub(super) const HELLO: CommandId = 0;
@@ -43,13 +43,13 @@ impl Admitted {
     pub(super) async fn run(self: Box<Self>, sessions: &Sessions, socket: SocketRef, link: Arc<Link>) {
         let (id, trace) = (self.core.id(), SessionTrace::new(link.trace));
         let open = sessions.open(id, Format::Json, trace);
-        let driver = {
+        let mut driver = {
             let Self { core, effects, hello, now } = *self;
             let mut runner = sessions.runner(core, &open.push_queue, trace);
             runner.effects = effects;
-            Box::pin(Driver::new(runner, hello, socket, link, now))
+            Box::new(Driver::new(runner, hello, socket, link, now))
         };
-        let end = driver.await;
-        open.end(end);
+        open.end((&mut *driver).await);
+        driver.runner().finish_writes().await;
     }
 }

@@ -9,6 +9,7 @@
 //!
 //! `Display` and `FromStr` are always the ULID of the bytes. Keys and logs therefore never hold an e-mail address.
 
+mod blinding;
 mod memo;
 #[cfg(test)]
 mod tests;
@@ -18,6 +19,7 @@ use std::{cell::RefCell, fmt, sync::Arc};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sha2::{Digest, Sha256};
 
+pub use self::blinding::Blinding;
 use crate::UserId;
 
 /// The longest user id, in bytes of UTF-8.
@@ -67,7 +69,7 @@ impl UserId {
 
     /// The inverse of [`text`](Self::text): like [`of_text`](Self::of_text), and takes a stand-in too.
     pub fn named(text: &str) -> Result<Self, InvalidExternalId> {
-        Self::of_stand_in(text).map_or_else(|| Self::of_text(text), Ok)
+        Self::of_stand_in(text).map(blinding::apply).map_or_else(|| Self::of_text(text), Ok)
     }
 
     fn of_stand_in(text: &str) -> Option<Self> {
@@ -163,6 +165,10 @@ impl de::Visitor<'_> for UserVisitor {
     }
 
     fn visit_bytes<E: de::Error>(self, bytes: &[u8]) -> Result<UserId, E> {
-        bytes.try_into().map(UserId::from_bytes).map_err(|_| E::invalid_length(bytes.len(), &"16 bytes"))
+        bytes
+            .try_into()
+            .map(UserId::from_bytes)
+            .map(blinding::apply)
+            .map_err(|_| E::invalid_length(bytes.len(), &"16 bytes"))
     }
 }

@@ -34,5 +34,5 @@ fn named_in(body: &MessageBody) -> impl Iterator<Item = UserId> {
 }
 
 pub(super) fn mapped(users: impl IntoIterator<Item = UserId>) -> Vec<UserId> {
-    users.into_iter().filter(|user| user.is_mapped()).collect()
+    users.into_iter().filter(|user| user.is_mapped() && !user.is_blinded()).collect()
 }

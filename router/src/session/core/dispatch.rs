@@ -10,7 +10,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, CommandId, ErrorReply, Reply, SignedOut},
-    cluster::{Call, IDLE_SESSIONS, Mark, Refusal, Typing},
+    cluster::{Action, Call, IDLE_SESSIONS, Mark, Refusal, Typing},
 };
 
 use super::{Core, Effect, Job, Now, OVERLOADED_RETRY_AFTER_MS, PendingQuery, Phase, typing::Throttle};
@@ -124,7 +124,14 @@ impl Core {
             }
             Ordered::Block(_) | Ordered::Keep(_) => None,
         };
+        let (joins, may_begin) = match &ordered {
+            Ordered::Event { append, .. } if self.has_teams() => {
+                (matches!(append.action, Action::Join { .. }), append.direct_peer.is_some())
+            }
+            _ => (false, false),
+        };
         let has_steps = finding.is_some()
+            || joins
             || ordered.has_steps()
             || !self.shared.stored_texts.lacking(ordered.mapped_users()).is_empty();
         let state = self.write_order.accept(Pending {
@@ -133,6 +140,7 @@ impl Core {
             kind,
             ordered,
             has_steps,
+            may_begin,
             finding,
             received: now.instant,
             deadline,
@@ -276,7 +284,6 @@ impl Core {
                 }
                 End::GivenUp
             }
-            // It runs again, alone. A write that is behind it will find that the conversation has begun.
             Outcome::Failed(Failure::Refused(Refusal::NeedsPeople)) => {
                 if let Some(&Pending { ordered: Ordered::Event { ref append, .. }, deadline, trace, .. }) =
                     self.write_order.hold(ticket)
@@ -286,7 +293,11 @@ impl Core {
                 }
                 return;
             }
-            _ => End::Answered,
+            Outcome::Answered(_) => {
+                self.write_order.succeeded(ticket);
+                End::Answered
+            }
+            Outcome::Failed(_) => End::Answered,
         };
         let mut release = Vec::new();
         let Some(done) = self.write_order.finish(ticket, end, &mut release) else { return };

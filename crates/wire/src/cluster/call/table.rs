@@ -60,8 +60,13 @@ calls! {
         }
         Mark(mark: Mark) -> Answer::Mark(Marked) as "mark"
             => { from: ROUTERS, level: if mark.cleared.get() > 0 { APP_RULES } else { ANY }, rate: None, users: [] }
-        Block(block: Block) -> Answer::Block as "block"
-            => { from: ROUTERS, level: ANY, rate: account(block.user), users: [block.user, block.peer] }
+        Block(block: Block) -> Answer::Block as "block" => {
+            from: ROUTERS,
+            level: ANY,
+            rate: account(block.user),
+            // Unblocking stores no new id, and must not fail for an unknown one.
+            users: [block.user, if block.change == BlockChange::Block { block.peer } else { block.user }]
+        }
         Conversation(read: ConversationRead) -> Answer::Conversation(ConversationRecord) as "conversation"
             => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
         Members(read: MembersRead) -> Answer::Members(MembersPage) as "members"

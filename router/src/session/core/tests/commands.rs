@@ -225,7 +225,7 @@ fn the_ack_shows_what_the_stored_event_will() {
     };
     let effects = it.done(ticket, appended(4));
     let [Effect::Reply { reply: Reply::Ack(ack), .. }] = &effects[..] else { panic!() };
-    assert_eq!(ack.message, client::Event::from_record(&record).unwrap());
+    assert_eq!(ack.message, tertulia_wire::client::Event::from_record(&record).unwrap());
 }
 
 #[test]

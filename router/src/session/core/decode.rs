@@ -1,0 +1,59 @@
+//! Turns a client's input into commands. With teams, ids that come without their texts are [blinded](Blinding).
+
+use tertulia_shard_map::Blinding;
+use tertulia_wire::client::{self, Command, CommandId, ErrorReply};
+
+use super::{Core, Effect, Now, Phase};
+
+impl Core {
+    /// Decodes a text or binary frame and handles its commands.
+    pub fn frame(&mut self, frame: &[u8], now: Now, effects: &mut Vec<Effect>) {
+        let (decoded, blinding) = self.decode(|| client::decode_commands(self.format, frame));
+        match decoded {
+            Ok(commands) => {
+                for decoded in commands {
+                    if matches!(self.phase, Phase::Closed) {
+                        return;
+                    }
+                    (self.trace, self.no_reply) = (decoded.trace, decoded.no_reply);
+                    match decoded.command {
+                        Ok(command) => self.command(decoded.id, unblinded(command, &blinding), now, effects),
+                        Err(error) => self.send_error(decoded.id, error, effects),
+                    }
+                    (self.trace, self.no_reply) = (None, false);
+                }
+            }
+            Err(error) => self.send_error(None, error.to_reply(), effects),
+        }
+    }
+
+    /// Decodes and handles one command of a transport that has its own framing.
+    pub fn event(
+        &mut self,
+        id: CommandId,
+        decode: impl FnOnce() -> Result<Command, ErrorReply>,
+        now: Now,
+        effects: &mut Vec<Effect>,
+    ) {
+        match self.decode(decode) {
+            (Ok(command), blinding) => self.command(Some(id), unblinded(command, &blinding), now, effects),
+            (Err(error), _) => self.send_error(Some(id), error, effects),
+        }
+    }
+
+    fn decode<T>(&self, decode: impl FnOnce() -> T) -> (T, Blinding) {
+        if self.has_teams() { Blinding::read(decode) } else { (decode(), Blinding::default()) }
+    }
+}
+
+/// These commands repeat no unknown id, and must work for an erased user, who has only a stand-in.
+fn unblinded(mut command: Command, blinding: &Blinding) -> Command {
+    let users = match &mut command {
+        Command::Profiles(it) => &mut it.user_ids[..],
+        Command::Unban(it) | Command::RemoveMembers(it) => &mut it.user_ids,
+        Command::Unblock(it) => std::slice::from_mut(&mut it.user_id),
+        _ => &mut [],
+    };
+    users.iter_mut().for_each(|user| blinding.undo(user));
+    command
+}
