@@ -5,6 +5,9 @@ SET LOCAL lock_timeout = '500ms';
 -- Those of `banned` whose ban only the back end lifts. NULL if there are none.
 ALTER TABLE conversation ADD COLUMN locked_bans uuid[];
 
+-- Whether a node has used the store with teams, and none has turned them off since.
+ALTER TABLE store_identity ADD COLUMN has_teams boolean NOT NULL DEFAULT false;
+
 -- The users of each team: see functions/directory.sql. It is filled with involvement, and like that is not moved.
 CREATE TABLE team_user (
     slot     integer NOT NULL,

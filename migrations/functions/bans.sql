@@ -19,6 +19,15 @@ BEGIN
         WHERE c.slot = x.slot AND c.id = x.conversation;
     END LOOP;
     INSERT INTO involvement SELECT * FROM unnest(b_slot, b_user, b_conversation) ON CONFLICT DO NOTHING;
+    -- Otherwise banning and lifting made-up ids would fill the table.
+    FOR x IN SELECT b.slot, b.conversation, array_agg(b.user_id) AS users
+             FROM unnest(b_slot, b_conversation, b_user, b_at) AS b (slot, conversation, user_id, at_ms) WHERE b.at_ms IS NULL GROUP BY 1, 2 LOOP
+        DELETE FROM involvement v WHERE v.slot = x.slot AND v.conversation_id = x.conversation
+            AND v.user_id = ANY (ARRAY(SELECT unnest(x.users)
+                                       EXCEPT SELECT unnest(c.banned) FROM conversation c WHERE c.slot = x.slot AND c.id = x.conversation))
+            AND NOT EXISTS (SELECT 1 FROM member m WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.user_id = v.user_id OFFSET 0)
+            AND NOT EXISTS (SELECT 1 FROM event e WHERE e.slot = x.slot AND e.conversation_id = x.conversation AND e.sender_id = v.user_id OFFSET 0);
+    END LOOP;
 END $$;
 
 -- The same, with whether only the back end can lift each ban.

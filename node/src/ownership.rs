@@ -52,6 +52,7 @@ pub struct Ownership {
     pub webhooks: WebhooksHandle,
     pub table: SlotTable,
     pub levels: Levels,
+    pub teams: tertulia_runtime::config::Teams,
 }
 
 /// Runs until `stop`, or until a store turns out to belong to another cluster.
@@ -90,7 +91,8 @@ pub async fn run(
 impl Ownership {
     async fn prepare(&self, store: &Store, map: &ShardMap) -> Result<(), StoreError> {
         let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
-        store.prepare(stamp, self.levels.layout_of_new_stores(map)).await
+        store.prepare(stamp, self.levels.layout_of_new_stores(map)).await?;
+        store.check_teams(self.teams).await
     }
 
     /// Migrates the map's other stores in advance, so that a take-over there is fast. Failures are retried when the
@@ -157,7 +159,7 @@ impl Ownership {
         while let Some(TakeOverStep { store, wanted, taken, rest }) = takes.next().await {
             let (taken, cursors) = match taken {
                 Ok(taken) => taken,
-                Err(error @ (StoreError::Foreign(_) | StoreError::Migration(_))) => {
+                Err(error @ (StoreError::Foreign(_) | StoreError::HasTeams | StoreError::Migration(_))) => {
                     return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
                 }
                 Err(error) => {

@@ -212,6 +212,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let peer_versions = PeerVersions::default();
     let levels = Levels { peer_versions: peer_versions.clone(), max: config.cluster.level_max.unwrap_or(LEVEL) };
     let ownership = Ownership {
+        teams: config.conversations.teams,
         writer,
         stores: stores.clone(),
         catalog: catalog.clone(),

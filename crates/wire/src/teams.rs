@@ -3,12 +3,20 @@
 use sha2::{Digest, Sha256};
 use tertulia_shard_map::UserId;
 
-use crate::{checks::check_text, errors::ErrorReply, limits::TEAM_BYTES};
+use crate::{
+    checks::{bad, check_text},
+    errors::ErrorReply,
+    limits::TEAM_BYTES,
+};
 
 /// The first bytes of the id of a team's record.
 const RECORD: &[u8; 6] = b"\0team\0";
 
 pub fn check_team(field: &str, team: &str) -> Result<(), ErrorReply> {
+    // HTTP clients remove these from a path.
+    if matches!(team, "." | "..") {
+        return Err(bad(format!("`data.{field}`: must not be `.` or `..`")));
+    }
     check_text(field, team, TEAM_BYTES)
 }
 

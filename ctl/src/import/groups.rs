@@ -1,10 +1,10 @@
 //! Translates the lines about conversations, their members and their settings.
 
-use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId, reserved_group_id};
 use tertulia_wire::{
     EventKind, Open, Role,
     client::{ConversationChange, RenameConversation},
-    cluster::{Action, HandOver, ImportAction, ImportEntry},
+    cluster::{Action, HandOver, ImportAction, ImportEntry, ImportKey},
     limits::{GROUP_CHANGE_USERS_MAX, GROUP_MEMBERS_MAX},
 };
 
@@ -46,7 +46,10 @@ impl Translator {
             return Err(format!("`members`: at most {GROUP_MEMBERS_MAX} are allowed"));
         }
         let sender = line.creator.as_ref().map_or(Ok(APP), |creator| self.user("creator", creator))?;
-        self.note(&line.id, Declared::Group)?;
+        let team = line.team.as_ref().filter(|_| !line.id.0.parse().is_ok_and(|id: ConversationId| !id.is_direct()));
+        let key = ImportKey::new(EventKind::Created, &line.id.0);
+        let of_team = team.map(|team| reserved_group_id(APP, &team.0, key.as_temp_id()));
+        self.note(&line.id, of_team.map_or(Declared::Group, Declared::TeamGroup))?;
         let header = Header { conversation: self.conversation(&line.id)?, sender, at_ms, id: Some("") };
         let others: Vec<UserId> = members.into_iter().filter(|user| *user != sender).collect();
         let (first, more) = others.split_at(others.len().min(GROUP_CHANGE_USERS_MAX));

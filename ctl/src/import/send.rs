@@ -76,8 +76,11 @@ impl<'a> Sender<'a> {
         self.await_level(profiles.iter().map(|(_, it)| it.level()).fold(APP_USERS, Level::max)).await?;
         let set = async |(user, lines): (UserId, Vec<(LinePosition, ImportProfile)>)| {
             let slot = self.map.borrow().slot_of_user(user);
-            for (_, profile) in lines {
-                self.ask(slot, profile).await?;
+            for (position, profile) in lines {
+                // Going on could add a user of one team to the groups of another.
+                self.ask(slot, profile)
+                    .await
+                    .with_context(|| format!("line {}, user {}", position.line, user.text()))?;
                 self.tally.borrow_mut().counts.users += 1;
             }
             Ok(())

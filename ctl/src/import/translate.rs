@@ -40,6 +40,8 @@ pub struct Translated {
 pub(super) enum Declared {
     Direct(ConversationId, DirectPair),
     Group,
+    /// A group whose id is derived from its team too, so that each team's file can have a `general`.
+    TeamGroup(ConversationId),
     /// Two different conversations have this id, so no later line can say which it means.
     Twice,
 }
@@ -220,7 +222,7 @@ impl Translator {
         let derived = || derived_group_id(APP, ImportKey::new(EventKind::Created, &id.0).as_temp_id());
         Ok(match (self.conversations.get(id.0.as_str()), id.0.parse::<ConversationId>()) {
             (Some(Declared::Twice), _) => return Err("`conversation`: two conversations have this id".to_owned()),
-            (Some(Declared::Direct(conversation, _)), _) => *conversation,
+            (Some(Declared::Direct(conversation, _) | Declared::TeamGroup(conversation)), _) => *conversation,
             (Some(Declared::Group), Ok(ulid)) if ulid.is_direct() => derived(),
             (_, Ok(ulid)) => ulid,
             (_, Err(_)) => derived(),

@@ -28,7 +28,9 @@ const IDS: &str = "SELECT * FROM directory_ids($1, $2, $3, $4, $5)";
 const USERS: &str = concat!(
     "SELECT want.ord, CASE WHEN p.disabled THEN is_erased($1, p.user_id) ELSE false END, ",
     profile_columns!(),
-    " FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
+    ", p.disabled AND EXISTS (SELECT 1 FROM personal_job j WHERE j.slot = $1 AND j.user_id = p.user_id AND j.kind = 1 \
+                              AND j.ended_at_ms IS NULL OFFSET 0) \
+     FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN profile p ON p.slot = $1 AND p.user_id = want.id WHERE slot_is_here($1)"
 );
 /// Reads one slot, by primary key, and the end of each log by the partition's index on (conversation_id, seq).
@@ -93,9 +95,16 @@ impl Store {
         Ok(ids)
     }
 
-    /// For each position, in order, the profile. `None` for an erased user.
+    /// For each position, in order, the profile. `None` for an erased user. One in a team stays until nothing is left to erase,
+    /// so that the team's erasure can wait for that.
     pub async fn listed_users(&self, at: &[DirectoryPosition]) -> Result<Vec<Option<ProfileRecord>>, StoreError> {
-        self.listed(USERS, at, |row| if row.try_get(1)? { Ok(None) } else { profiles::record(row, 2).map(Some) }).await
+        let read = |row: &Row| {
+            let (profile, is_erased, is_running): (_, bool, bool) =
+                (profiles::record(row, 2)?, row.try_get(1)?, row.try_get(8)?);
+            let has_remains = profile.team().is_some() && (is_running || profile.name.is_some());
+            Ok((!is_erased || has_remains).then_some(profile))
+        };
+        self.listed(USERS, at, read).await
     }
 
     /// For each position, in order, the conversation. `None` for one that is deleted, or has only a block.

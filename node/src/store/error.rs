@@ -25,6 +25,10 @@ pub enum StoreError {
     /// The store belongs to another cluster, or is another store, or was made for another number of slots.
     #[error("the store was initialised for {0}; check the [stores] configuration")]
     Foreign(String),
+    #[error(
+        "the store has teams, and `conversations.teams` is not set: set it as before, or to \"off\" to join all teams"
+    )]
+    HasTeams,
     /// No answer: a write may or may not be committed.
     #[error("the store does not answer")]
     Unavailable(#[source] Option<tokio_postgres::Error>),

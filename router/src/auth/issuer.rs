@@ -90,7 +90,7 @@ impl Issuer {
         }
         let (user, name) = (self.user(token)?, self.name(token, rules)?);
         let team = match rules.teams {
-            Teams::Off => TeamClaim::NotNeeded,
+            Teams::Unset | Teams::Off => TeamClaim::NotNeeded,
             Teams::FromBackEnd => TeamClaim::NotRead,
             Teams::FromToken => self.team(token)?.map_or(TeamClaim::Absent, |team| TeamClaim::Named(team.into())),
         };

@@ -144,7 +144,7 @@ impl Steps<'_> {
         let is_hidden = |row: &&InboxRow| {
             found.get(&row.conversation).is_some_and(|it| {
                 it.fields.get().is_some_and(|fields| fields.hidden_until_message)
-                    && (row.last_message_no.get() == 0 || it.last_message.is_none())
+                    && (row.last_message_no.get() == 0 || row.unread() == 0 && it.last_message.is_none())
             })
         };
         rows.iter().filter(is_hidden).map(|it| it.conversation).collect()

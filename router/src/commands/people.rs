@@ -1,9 +1,9 @@
 //! Looks up the people whom a write names. A conversation's owner decides on bans and teams, but knows only ids.
 
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::cluster::{
-    Action, Append, Appended, BANS, FORMER_IDS_MAX, MembersRead, Person, Reader, Refusal, TEAMS, call,
+    APP_OWNERSHIP, Action, Append, Appended, BANS, FORMER_IDS_MAX, MembersRead, Person, Reader, Refusal, TEAMS, call,
 };
 
 use super::{Failure, steps::Steps};
@@ -16,8 +16,14 @@ pub(super) const fn concerns_bans(append: &Append) -> bool {
 impl Steps<'_> {
     /// Sends an append, with its people if the owner needs them.
     pub async fn append(&self, mut append: Append) -> Result<Appended, Failure> {
-        if concerns_bans(&append) && (matches!(append.action, Action::Ban { .. }) || self.has_bans(&append).await?) {
+        if concerns_bans(&append)
+            && (matches!(append.action, Action::Ban { .. })
+                || self.first_ban(append.conversation, None).await?.is_some())
+        {
             self.add_people(&mut append).await?;
+            if self.routes.level() < APP_OWNERSHIP {
+                self.resolve_for_older_nodes(&mut append).await?;
+            }
         }
         match self.ask(Key::Conversation(append.conversation), append.clone()).await {
             Err(Failure::Refused(Refusal::NeedsPeople)) => self.append_with_people(append).await,
@@ -32,16 +38,39 @@ impl Steps<'_> {
         self.ask(Key::Conversation(append.conversation), append).await
     }
 
-    async fn has_bans(&self, &Append { conversation, .. }: &Append) -> Result<bool, Failure> {
+    /// Nodes of 0.4.0 ignore `people`, and compare only the ids that they are given.
+    async fn resolve_for_older_nodes(&self, append: &mut Append) -> Result<(), Failure> {
+        let mut merged = append.people().unwrap_or_default().to_vec();
+        merged.retain(|it| !it.former_ids.is_empty() && append.action.users().contains(&it.named));
+        for Person { named, id, former_ids, .. } in merged {
+            match &mut append.action {
+                Action::Ban { users } => users.iter_mut().filter(|it| **it == named).for_each(|it| *it = id),
+                Action::Unban { .. } => {
+                    append.terms.change(|it| it.former_ids.extend(former_ids.into_iter().chain([id])))
+                }
+                _ => {
+                    for former in former_ids {
+                        let before = former.to_u128().checked_sub(1).map(UserId::from_u128);
+                        if self.first_ban(append.conversation, before).await? == Some(former) {
+                            append.terms.change(|it| it.unwilling.push(id));
+                        }
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn first_ban(&self, conversation: ConversationId, after: Option<UserId>) -> Result<Option<UserId>, Failure> {
         self.routes.wait_for_map(self.deadline).await;
         if self.routes.level() < BANS || conversation.is_direct() {
-            return Ok(false);
+            return Ok(None);
         }
-        let read = MembersRead { conversation, reader: Reader::App, after: None, limit: 1 };
+        let read = MembersRead { conversation, reader: Reader::App, after, limit: 1 };
         match self.ask(Key::Conversation(conversation), call::list::Bans { read }).await {
-            Ok(page) => Ok(!page.bans.is_empty()),
+            Ok(page) => Ok(page.bans.first().map(|it| it.user_id)),
             // Ignore the refusal here: the command that follows gets the right one for its sender.
-            Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(false),
+            Err(Failure::Refused(Refusal::NotFound | Refusal::NotAllowed(_))) => Ok(None),
             Err(failure) => Err(failure),
         }
     }

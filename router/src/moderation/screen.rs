@@ -230,8 +230,15 @@ impl Finding {
 
 /// Refuses if any list matches, because names and reactions can be neither masked nor held.
 pub(super) fn refuse_any<'a>(rules: &Rules, texts: impl IntoIterator<Item = &'a String>) -> Option<Stop> {
-    let texts: Vec<Folded<'_>> = texts.into_iter().map(|text| Folded::new(text)).collect();
+    let texts: Vec<String> = texts.into_iter().flat_map(|text| [text.clone(), as_displayed(text)]).collect();
+    let texts: Vec<Folded<'_>> = texts.iter().map(|text| Folded::new(text)).collect();
     rules.lists.iter().find(|it| texts.iter().any(|text| it.list.is_in(text))).map(refuse)
+}
+
+/// Reverses what a right-to-left override makes a screen show backwards.
+fn as_displayed(text: &str) -> String {
+    let parts = text.split('\u{202c}').map(|part| part.split_once('\u{202e}').unwrap_or((part, "")));
+    parts.flat_map(|(before, overridden)| before.chars().chain(overridden.chars().rev())).collect()
 }
 
 /// For what cannot be shown to its sender alone.

@@ -9,8 +9,8 @@ use tertulia_wire::{
     EventRecord,
     client::ProfileFields,
     cluster::{
-        Answer, Append, Call, InboxPosition, InboxRead, InboxRow, Involvement, PersonalJob, PersonalJobKind,
-        ProfileRecord, Refusal,
+        Answer, Append, Call, ConversationLabel, InboxPosition, InboxRead, InboxRow, Involvement, PersonalJob,
+        PersonalJobKind, ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
@@ -48,11 +48,13 @@ impl Calls {
         }
     }
 
+    pub async fn label(&self, conversation: ConversationId) -> anyhow::Result<Option<ConversationLabel>> {
+        let label = self.0.label(conversation, Instant::now() + CALL_TIMEOUT, None).await;
+        label.or_else(|unanswered| bail!(error_of(unanswered.into()).message))
+    }
+
     pub async fn is_deleted(&self, conversation: ConversationId) -> anyhow::Result<bool> {
-        match self.0.label(conversation, Instant::now() + CALL_TIMEOUT, None).await {
-            Ok(label) => Ok(label.is_some_and(|it| it.is_deleted)),
-            Err(unanswered) => bail!(error_of(unanswered.into()).message),
-        }
+        Ok(self.label(conversation).await?.is_some_and(|it| it.is_deleted))
     }
 
     async fn call(&self, key: Key, call: Call) -> anyhow::Result<Answer> {

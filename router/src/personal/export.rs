@@ -240,7 +240,11 @@ impl Export<'_> {
         let slots: Vec<_> = calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
             for involvement in calls.involvements(slot, user).await? {
-                if let Some(at_ms) = involvement.banned_at_ms {
+                // Anybody can ban any id, which must not show a group of another team.
+                if let Some(at_ms) = involvement.banned_at_ms
+                    && let Some(group) = calls.label(involvement.conversation).await?
+                    && (involvement.has_events || group.team == calls.profile_fields(user).await?.team)
+                {
                     self.line("ban", || json!({ "conversation_id": involvement.conversation, "created_at_ms": at_ms }))
                         .await?;
                 }

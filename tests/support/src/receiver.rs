@@ -236,8 +236,15 @@ fn verify(key: &hmac::Key, headers: &HeaderMap, body: &[u8]) -> Result<(String, 
     let body: Value = serde_json::from_slice(body).map_err(|error| error.to_string())?;
     let fields: Vec<&str> = body.as_object().into_iter().flatten().map(|(name, _)| name.as_str()).collect();
     let is_known = serde_json::from_value::<WebhookEvent>(body["type"].clone()).is_ok()
-        || matches!(body["type"].as_str(), Some("message.check" | "push.send"));
-    if fields.len() != 3 || !is_known || !body["timestamp"].is_i64() || !body["data"].is_object() {
+        || matches!(
+            body["type"].as_str(),
+            Some("message.check" | "profile.check" | "conversation.check" | "push.send")
+        );
+    if fields.len() != 3 + usize::from(body["team"].is_string())
+        || !is_known
+        || !body["timestamp"].is_i64()
+        || !body["data"].is_object()
+    {
         return Err(format!("expected a known type, a time and data, not {fields:?}"));
     }
     Ok((id.to_owned(), body))

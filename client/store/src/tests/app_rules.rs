@@ -55,6 +55,20 @@ fn a_deleted_conversation_leaves_no_byte_in_the_files_and_stays_encrypted() {
 }
 
 #[test]
+fn a_conversation_that_is_opened_again_can_wait_for_its_first_message() {
+    let (mut store, conversation, seq) = (store(), conversation(), Seq::new(2));
+    store.commit(&[taken(vec![message(1, "old")], None, WindowEnd::After)]).unwrap();
+    store.commit(&[Change::Cleared { conversation, seq }, Change::Deleted { conversation, seq }]).unwrap();
+    let joined = event(3, "joined", json!({ "message_no": 1, "members": [{ "user_id": ANA, "role": "member" }] }));
+    let opened =
+        event(4, "updated", json!({ "message_no": 1, "settings": { "seq": 4, "hidden_until_message": true } }));
+    for (events, listed) in [(vec![joined, opened], 0), (vec![message(5, "new")], 1)] {
+        store.commit(&[taken(events, None, WindowEnd::After)]).unwrap();
+        assert_eq!(store.reads().conversations(None, 10).unwrap().len(), listed);
+    }
+}
+
+#[test]
 fn clearing_takes_effect_offline_only_grows_and_keeps_unsent_messages() {
     let mut store = store();
     let edit = about(3, "edit", 1, json!({ "content": "uno", "message_no": 2 }));

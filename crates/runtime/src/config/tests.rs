@@ -50,6 +50,16 @@ fn refused(text: &str, variables: &[(&str, &str)], sets: &[&str]) -> String {
 }
 
 #[test]
+fn a_team_or_a_locked_name_never_comes_from_a_claim_that_users_write() {
+    const KEYS: &str = "auth.issuers.a.public_key_file=a.pem";
+    const NAME: &str = "auth.issuers.a.name_claim=user_metadata.name";
+    assert!(read(SMALLEST, &[], &[KEYS, NAME]).is_ok());
+    for set in ["profiles.users_edit=custom", "auth.issuers.a.team_claim=unsafe_metadata.team"] {
+        assert!(refused(SMALLEST, &[], &[KEYS, NAME, set]).contains("users can write the claim"), "{set}");
+    }
+}
+
+#[test]
 fn the_file_in_the_repository_shows_every_default() {
     let shown = read(REPOSITORY_FILE, &[], &[]).unwrap();
     let smallest = read(SMALLEST, &[], &[]).unwrap();

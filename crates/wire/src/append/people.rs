@@ -14,7 +14,8 @@ pub struct Person {
     /// Their present id, which differs if `named` was merged.
     pub id: UserId,
     pub former_ids: Vec<UserId>,
-    pub team: String,
+    /// Empty for a bot or staff, and `None` while it is undecided.
+    pub team: Option<String>,
 }
 
 impl Append {

@@ -243,7 +243,7 @@ impl ProfileRecord {
 
     /// What a conversation's owner needs to know of the user, who was named by this id or a former one.
     pub fn person(&self, named: UserId) -> super::Person {
-        let ProfileFields { former_ids, team, .. } = self.fields.value();
+        let (former_ids, team) = (self.fields.value().former_ids, self.team().map(str::to_owned));
         super::Person { named, id: self.user, former_ids, team }
     }
 }

@@ -1,9 +1,9 @@
 //! Appends a scheduled message. A direct one whose recipient was merged meanwhile goes to the remaining account (ADR
 //! 36).
 
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
-    cluster::{Action, Append, Appended, ConversationRead, Reader, Refusal},
+    cluster::{Action, Append, Appended, ConversationRead, HistoryRange, HistoryRead, Reader, Refusal},
     decode_message,
 };
 
@@ -25,6 +25,14 @@ pub(super) async fn append(
         };
         let Some((recipient, key)) = recipient(peers, &append).await? else { return Err(refusal) };
         let Some(successor) = merged_into(peers, recipient).await? else { return peers.append(append).await };
+        // An outsider must not learn of the merge.
+        if refusal == Refusal::NotFound && team(peers, append.sender).await? != team(peers, recipient).await? {
+            return Err(refusal);
+        }
+        // The conversation was deleted, so the message fails as it would have without the merge.
+        if refusal == Refusal::NotFound && has_events(peers, append.conversation).await? {
+            return Err(refusal);
+        }
         if matches!(&append.action, Action::Message { body } if decode_message(body).is_ok_and(|it| it.encrypted.is_some()))
         {
             return Err(Refusal::NotAllowed("the message is encrypted for an account that was merged".into()));
@@ -50,6 +58,19 @@ async fn recipient(peers: &Peers, append: &Append) -> Result<Option<(UserId, Opt
     Ok(peer_of(&record.view, sender).map(|peer| (peer, record.settings.value().key)))
 }
 
+/// Also true of a deleted conversation, which keeps its last event.
+async fn has_events(peers: &Peers, conversation: ConversationId) -> Result<bool, Refusal> {
+    let read = HistoryRead { conversation, reader: Reader::App, range: HistoryRange::Latest, limit: 1 };
+    match peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await {
+        Err(Refusal::NotFound) => Ok(false),
+        page => Ok(!page?.events.is_empty()),
+    }
+}
+
 async fn merged_into(peers: &Peers, user: UserId) -> Result<Option<UserId>, Refusal> {
     Ok(peers.profile(user).await?.and_then(|it| it.fields.get()?.merged_into))
+}
+
+async fn team(peers: &Peers, user: UserId) -> Result<String, Refusal> {
+    Ok(peers.profile(user).await?.map(|it| it.fields.value().team).unwrap_or_default())
 }

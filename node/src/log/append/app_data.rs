@@ -8,6 +8,10 @@ use tertulia_wire::{
     decode_message, encode_message,
 };
 
+pub(super) fn is_locked(append: &Append, body: &[u8]) -> bool {
+    append.authority == Authority::App && decode_message(body).is_ok_and(|it| it.locked)
+}
+
 /// Refuses a user's edit or deletion of a message that the back end has locked.
 pub(super) fn require_unlocked(current: &[u8], append: &Append) -> Result<(), Refusal> {
     if append.authority == Authority::Member && decode_message(current).is_ok_and(|it| it.locked) {

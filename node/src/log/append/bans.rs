@@ -33,7 +33,7 @@ fn person(append: &Append, user: UserId) -> Option<&Person> {
 
 fn ids_of(append: &Append, user: UserId) -> impl Iterator<Item = UserId> {
     let named = person(append, user).into_iter().flat_map(|it| it.former_ids.iter().chain([&it.id]));
-    // A session knows its own user's. Routers up to 0.4.0 also put there those of a user whose ban is lifted.
+    // A session knows its own user's. Below level 18, routers also put there those of a user whose ban is lifted.
     let own = append.terms.get().into_iter().flat_map(|terms| &terms.former_ids);
     named.chain(own).copied().chain([user])
 }

@@ -68,7 +68,8 @@ pub(super) fn commit(
     let timer = match (kind.behind_shadow().unwrap_or(kind), target) {
         // An imported message keeps its own timer. The conversation's current one would expire old history at once.
         (EventKind::Message, _) if append.is_imported() => append.terms.get().and_then(|it| it.imported_timer),
-        (EventKind::Message, _) => conversation.timer(),
+        // A user may have set the timer.
+        (EventKind::Message, _) => conversation.timer().filter(|_| !super::app_data::is_locked(append, &body)),
         (EventKind::Edit, Some(target)) => {
             context.details.target(context.id, target.id).and_then(|message| message.timer)
         }

@@ -48,9 +48,7 @@ pub(super) fn open(context: &mut CommandContext<'_, '_>, append: &Append) -> boo
     if has_begun(context.conversation) {
         return false;
     }
-    if it.settings.get().is_none_or(|it| it.team.is_none()) {
-        teams::assign(context.conversation, append);
-    }
+    teams::assign(context.conversation, append);
     begin(context);
     deletion::reopen(context, append.sender);
     context.conversation.settings.change(|settings| settings.key.clone_from(&it.key));

@@ -29,6 +29,9 @@ pub(super) fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result
         return Ok(());
     }
     append.people().ok_or(Refusal::NeedsPeople)?;
+    if !is_user {
+        return require_team(context.conversation, append);
+    }
     let own = team_of(append, append.sender);
     let crosses = match (&append.action, append.direct_peer) {
         (Action::Join { .. }, _) if context.conversation.member(append.sender).is_none() => {
@@ -37,7 +40,17 @@ pub(super) fn guard(context: &CommandContext<'_, '_>, append: &Append) -> Result
         (_, Some(peer)) => peer != append.sender && peer != APP && !is_same_team(own, team_of(append, peer)),
         _ => false,
     };
-    if is_user && crosses { Err(Refusal::NotFound) } else { Ok(()) }
+    if crosses { Err(Refusal::NotFound) } else { Ok(()) }
+}
+
+/// A conversation that began before any of its users had a team would be missing from that team's export and erasure.
+fn require_team(conversation: &Conversation, append: &Append) -> Result<(), Refusal> {
+    let is_undecided = |user| append.person(user).is_none_or(|it| it.team.is_none());
+    if conversation.team().is_empty() && of_new(append).is_none() && append.named_users().into_iter().any(is_undecided)
+    {
+        return Err(Refusal::NotAllowed("a user has no team yet; first give them a `team`, or `teamless`".into()));
+    }
+    Ok(())
 }
 
 /// Whether the sender may bring this user into the group.
@@ -52,7 +65,8 @@ pub(super) fn lets_add(context: &CommandContext<'_, '_>, append: &Append, user: 
 
 /// The team of a conversation that begins with this command: the given one, or that of the first user who has one.
 pub(super) fn of_new(append: &Append) -> Option<String> {
-    let given = append.first_settings().and_then(|it| it.team.clone());
+    let opening = if let Action::OpenDirect(it) = &append.action { it.settings.get() } else { None };
+    let given = opening.into_iter().chain(append.first_settings()).find_map(|it| it.team.clone());
     let users = if append.authority == Authority::App { append.named_users() } else { vec![append.sender] };
     given.or_else(|| users.into_iter().map(|user| team_of(append, user)).find(|it| !it.is_empty()).map(str::to_owned))
 }
@@ -75,5 +89,5 @@ pub(super) fn allow_change(conversation: &Conversation, change: &SettingsChange)
 }
 
 fn team_of(append: &Append, user: UserId) -> &str {
-    append.person(user).map_or("", |it| &it.team)
+    append.person(user).and_then(|it| it.team.as_deref()).unwrap_or_default()
 }

@@ -156,6 +156,20 @@ fn the_user_and_the_name_are_in_the_configured_claims() {
 }
 
 #[test]
+fn one_subject_is_another_user_in_each_team_and_a_locked_name_needs_its_claim() {
+    let issuer = IssuerConfig { team_claim: Some("o.id".to_owned()), user_per_team: true, ..with_secret(SECRET) };
+    let verifier =
+        verifier([issuer]).unwrap().with_rules(ClaimRules { teams: Teams::FromToken, has_locked_names: true });
+    let token = |team: Value| hs256(None, json!({"sub": "ana", "o": {"id": team}, "name": "Support"}), SECRET);
+    let identity = verifier.verify(&token(json!(7)), NOW_MS).unwrap();
+    assert_eq!((identity.team, identity.name), (TeamClaim::Named("7".into()), None));
+    assert_eq!(user(&verifier, &token(json!("acme"))), id("acme:ana"));
+    for wrong in [json!("a:b"), json!(""), json!("a\n"), json!("a".repeat(129)), json!(["a"]), Value::Null] {
+        assert_eq!(user(&verifier, &token(wrong)), Err(TokenError::Claim("o.id".to_owned())));
+    }
+}
+
+#[test]
 fn a_header_neither_brings_a_key_nor_demands_an_extension() {
     let stranger = KeyPair::generate().unwrap();
     let [x, y] = [1..33, 33..65].map(|part| URL_SAFE_NO_PAD.encode(&stranger.public_key_raw()[part]));

@@ -42,7 +42,10 @@ impl Merge<'_> {
 
     pub(super) async fn hand_over(&self, conversation: ConversationId, read: &Read) -> anyhow::Result<()> {
         let Self { from, into, .. } = *self;
-        let parties = if conversation.is_direct() { self.parties(conversation).await? } else { Vec::new() };
+        let mut parties = if conversation.is_direct() { self.parties(conversation).await? } else { Vec::new() };
+        for party in parties.iter_mut().filter(|it| it.blocks_peer && it.user != from) {
+            party.blocks_peer = !self.is_unmet_outsider(party.user, conversation).await?;
+        }
         let own = parties.iter().find(|it| it.user == from);
         // Blocks between the two merged accounts themselves are not carried over.
         let peer = parties.iter().find(|it| it.user != from && it.user != into);
@@ -83,6 +86,15 @@ impl Merge<'_> {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    /// Whether the user is of another team, and their conversation only holds a block. Moving that would show them the merge.
+    async fn is_unmet_outsider(&self, user: UserId, conversation: ConversationId) -> anyhow::Result<bool> {
+        let (context, calls) = (&self.attempt.context, &self.attempt.context.calls);
+        Ok(context.conversations.teams.are_on()
+            && calls.profile_fields(user).await?.team != calls.profile_fields(self.into).await?.team
+            && self.direct(conversation).await?.is_none()
+            && !calls.is_deleted(conversation).await?)
     }
 
     /// Lifts the old conversation's blocks once they are copied. Otherwise a later run would restore a block that was

@@ -31,8 +31,8 @@ pub async fn create_conversation_as_app(
     Ok((StatusCode::CREATED, Json(app.command(acting.as_user, command).await?)))
 }
 
-/// An id that users cannot take, for a team's group, or if somebody else has taken the usual one. A deletion keeps a
-/// conversation's creator, so a retry gets the same id.
+/// An id that users can neither take nor probe: with teams, for a group of the app, or if somebody else has taken the usual
+/// one. A deletion keeps a conversation's creator, so a retry gets the same id.
 async fn reserved_id(
     app: &AsApp,
     creator: UserId,
@@ -40,7 +40,10 @@ async fn reserved_id(
 ) -> Result<Option<ConversationId>, Problem> {
     let (ask, team) = (app.ask(), create.settings.as_ref().and_then(|it| it.team.as_deref()));
     let usual = ask.routes.label(derived_group_id(creator, &create.temp_id), ask.deadline, ask.trace);
-    let is_reserved = team.is_some() || usual.await?.is_some_and(|it| it.created_by != creator);
+    let has_teams = app.moderation().conversations().teams.are_on();
+    let is_reserved = team.is_some()
+        || create.settings.as_ref().is_some_and(|it| it.app_owned == Some(true))
+        || usual.await?.map_or(has_teams, |it| it.created_by != creator);
     Ok(is_reserved.then(|| reserved_group_id(creator, team.unwrap_or_default(), &create.temp_id)))
 }
 

@@ -130,7 +130,7 @@ impl Model {
             body: writing.body.clone(),
             edits: Vec::new(),
             reactions: [].into(),
-            timer: conversation.settings.timer,
+            timer: conversation.settings.timer.filter(|_| !writing.body.is_locked),
             is_shadowed,
             is_deleted: false,
             is_silent,

@@ -25,7 +25,9 @@ impl ConversationsConfig {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Teams {
+    /// Like `Off`, but a node refuses a store that was used with teams.
     #[default]
+    Unset,
     Off,
     FromToken,
     FromBackEnd,
@@ -33,12 +35,12 @@ pub enum Teams {
 
 impl Teams {
     pub const fn are_on(self) -> bool {
-        !matches!(self, Self::Off)
+        !matches!(self, Self::Unset | Self::Off)
     }
 
     pub const fn as_str(self) -> &'static str {
         match self {
-            Self::Off => "off",
+            Self::Unset | Self::Off => "off",
             Self::FromToken => "from_token",
             Self::FromBackEnd => "from_back_end",
         }
@@ -53,7 +55,7 @@ impl Default for ConversationsConfig {
             users_require_encryption: true,
             encryption: EncryptionPolicy::Unset,
             history: HistoryAccess::Joined,
-            teams: Teams::Off,
+            teams: Teams::Unset,
         }
     }
 }

@@ -156,7 +156,7 @@ pub struct KeyForDevice {
 pub async fn put_key_device(
     user: AsUser,
     Path(path): Path<KeyDevicePath>,
-    Body(body): Body<KeyDeviceUpload>,
+    Body(mut body): Body<KeyDeviceUpload>,
 ) -> Result<Json<KeysLeft>, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
@@ -164,6 +164,8 @@ pub async fn put_key_device(
     if path.device_id.is_recovery() && ask.level() < RECOVERY_DEVICES {
         return Err(Problem::new(ErrorCode::Unavailable, "recovery devices need a cluster at level 18"));
     }
+    // A refusal would leave the device unable to decrypt.
+    body.name.take_if(|name| ask.screen.is_some_and(|it| it.moderation.lists_word_of(name)));
     let put = body.of(DeviceAddress { user: user.id(), device: path.device_id });
     let detail = "this device id has different keys or was removed; use a new device id";
     let one_time_keys =

@@ -73,11 +73,14 @@ async fn lists_the_hook_and_sanctions_cover_names() {
     let cluster = &builder.set("moderation.hook.names", true).set("moderation.hook.unanswered", "retry").start().await;
     cluster.wait_for_level().await;
     let ana = Caller::user(cluster, "ana").await;
-    for (name, is_taken) in [("Ｓupport", false), ("Boss", false), ("Ana", true)] {
+    for (name, is_taken) in [("Ｓupport", false), ("Sup\u{202e}trop", false), ("Boss", false), ("Ana", true)] {
         assert_eq!(ana.ask("PATCH", "/profile", json!({ "name": name })).await.0 == 200, is_taken, "{name}");
         assert_eq!(ana.code("POST", "/conversations", json!({ "name": name })).await == "ok", is_taken, "{name}");
     }
     assert!(Caller::user(cluster, "support").await.get("/profile").await["name"].is_null(), "a token's name");
+    let device = json!({ "name": "Support", "identity_key": "i", "signing_key": "s", "signature": "x" });
+    ana.ok("PUT", "/keys/devices/01ARZ3NDEKTSV4RRFFQ69G5FAV", device).await;
+    assert!(each(&ana.get("/keys/devices").await["devices"], "name").is_empty());
     let sanction = json!({ "kind": "write", "reason": "spam" });
     assert_eq!(Caller::app(cluster).code("POST", "/users/ana/sanctions", sanction).await, "ok");
     assert_eq!(ana.ask("PATCH", "/profile", json!({ "name": "Buy now" })).await.0, 403);
@@ -92,9 +95,9 @@ async fn no_user_takes_or_inherits_a_group_of_the_app() {
     let take =
         async |id: String| ana.code("POST", "/conversations", json!({ "name": "mine", "conversation_id": id })).await;
     assert_eq!(take(derived_group_id(UserId::from_u128(0), "room").to_string()).await, "ok");
-    let create = async || app.group("room", &[], json!({ "open": true, "app_owned": true })).await;
-    let room = create().await;
-    assert_eq!(create().await, room);
+    let create = async || app.group("room", &["bea"], json!({})).await;
+    assert_eq!(create().await, create().await);
+    let room = app.group("empty", &[], json!({ "open": true, "app_owned": true })).await;
     assert_eq!(take(room.replace("/conversations/", "")).await, "bad_request");
     assert_eq!(ana.code("POST", &format!("{room}/join"), json!({})).await, "ok");
     assert_eq!(app.code("PATCH", &format!("{room}/members/ana"), json!({ "role": "owner" })).await, "forbidden");
@@ -123,10 +126,11 @@ async fn users_cannot_undo_a_locked_message_and_a_writer_reads_nothing() {
     restart_router(cluster, &[("auth.api_keys.w.hash", &hash), ("auth.api_keys.w.scopes", scopes)]).await;
     let (app, ana) = (Caller::app(cluster), Caller::user(cluster, "ana").await);
     let (writer, secret) = (Caller { token: "writer".to_owned(), ..Caller::app(cluster) }, json!({ "a": "secret" }));
-    let group = app.group("g", &["ana"], json!({ "app_data": secret })).await;
+    let group = app.group("g", &["ana"], json!({ "app_data": secret, "disappear_after_s": 600 })).await;
     let offer = async |locked: bool| {
         let body = json!({ "temp_id": locked.to_string(), "content": "offer", "app_data": secret, "locked": locked });
         let ack = app.ok("POST", &format!("{group}/messages?as_user=ana"), body).await;
+        assert_eq!(ack["message"]["timer"].is_null(), locked);
         format!("{group}/messages/{}", ack["message"]["id"].as_str().unwrap())
     };
     let (locked, open) = (offer(true).await, offer(false).await);

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 use tertulia_test_support::{Builder, Client, Cluster, Member, Receiver, client, eventually};
-use tertulia_wire::client::{Command, ErrorCode, Format, RenewSession, Reply};
+use tertulia_wire::client::{Command, ErrorCode, Format, Push, RenewSession, Reply};
 
 use super::{API_KEY_HASH, Caller, each, path_of};
-use crate::fixtures::commands::{FAR_MS, now_ms, schedule};
+use crate::fixtures::commands::{FAR_MS, command, now_ms, once, schedule, send};
 
 const TEAMS: &str = "conversations.teams";
 
@@ -172,8 +172,10 @@ async fn each_team_has_its_own_groups_in_lists_webhooks_and_the_feed() {
     for (event, team) in [("message.created", "a"), ("conversation.deleted", "b"), ("user.updated", "b")] {
         assert_eq!(eventually(event, async || receiver.taken(event).pop_first()).await.1["team"], team);
     }
-    let records = app.get("/feed?part=0&types=message.created,conversation.deleted").await;
-    assert_eq!(each(&records["records"], "team"), ["a", "b"]);
+    for (event, team) in [("message.created", "a"), ("conversation.deleted", "b")] {
+        let first = async || each(&app.get(&format!("/feed?part=0&types={event}")).await["records"], "team").pop();
+        assert_eq!(eventually(event, first).await, team);
+    }
     cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
@@ -202,4 +204,62 @@ async fn a_cluster_with_users_turns_teams_on() {
     assert_eq!(browsed(&abe).await, ["old"]);
     assert_eq!(abe.code("POST", &format!("{forgotten}/join"), json!({})).await, "not_found");
     assert_eq!(ada.status("/profile").await, 401);
+    assert_eq!(app.write("/users/ada", "it would belong to no team").await, "forbidden");
+
+    cluster.terminate(Member::Node(1)).await;
+    cluster.start(Member::Node(1));
+    eventually("the node to refuse the missing key", async || (!cluster.is_running(Member::Node(1))).then_some(()))
+        .await;
+}
+
+#[tokio::test]
+async fn writes_that_follow_a_join_or_precede_a_close_are_not_lost() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let [ana, abe, _] = people(cluster).await;
+    let group = abe.group("lunch", &[], json!({ "open": true })).await.replace("/conversations/", "").parse().unwrap();
+    let (mut anas, mut abes) = (hello(&ana).await.0, hello(&abe).await.0);
+    anas.begin(&once("conversation:join", group, json!({}))).await;
+    anas.begin(&send(group, json!({ "content": "here" }))).await;
+    for temp_id in ["1", "2"] {
+        anas.begin(&command("dm:send", &json!({ "to": "abe", "temp_id": temp_id, "content": "bye" }))).await;
+    }
+    anas.close().await;
+    for _ in 0..3 {
+        while !matches!(abes.push().await, Push::New(_)) {}
+    }
+}
+
+#[tokio::test]
+async fn neither_a_stand_in_nor_a_block_reveals_an_outsider() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let [_, _, ada] = people(cluster).await;
+    let stand_in = cluster.login_in_team("ana", None).user.pseudonym();
+    let note = |temp_id| json!({ "temp_id": temp_id, "content": "x", "mentions": [stand_in] });
+    let mut data = note("socket");
+    data["to"] = "ada".into();
+    let mut socket = hello(&ada).await.0;
+    socket.send_frame(json!({ "id": 9, "type": "dm:send", "data": data }).to_string().into_bytes()).await;
+    let notes = format!("{}/messages", path_of(&ada.ok("POST", "/users/ada/messages", note("rest")).await["message"]));
+    let both = eventually("both notes", async || Some(ada.get(&notes).await).filter(|it| it["last_seq"] == 2)).await;
+    ada.ok("PUT", &format!("/blocks/{stand_in}"), Value::Null).await;
+    for id in ["ana", "nobody"] {
+        ada.ok("DELETE", &format!("/blocks/{}", cluster.login_in_team(id, None).user.pseudonym()), Value::Null).await;
+    }
+    ada.ok("PUT", "/blocks/abe", Value::Null).await;
+    cluster.ctl_ok(&["user", "merge", "abe", "--into", "ana", "--yes"]);
+    let shown = json!([both, ada.get("/blocks").await]).to_string();
+    assert!(shown.contains("\"abe\"") && !shown.contains("\"ana\""), "{shown}");
+}
+
+#[tokio::test]
+async fn two_imported_teams_each_have_their_general() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let (file, at) = (cluster.folder().join("team.jsonl"), "2020-01-01T00:00:00Z");
+    for team in ["a", "b"] {
+        let group = json!({ "type": "conversation", "id": "general", "kind": "group", "name": team, "team": team, "members": [team], "at": at });
+        std::fs::write(&file, format!("{}\n{group}\n", json!({ "type": "user", "id": team, "team": team }))).unwrap();
+        cluster.ctl_ok(&["import", file.to_str().unwrap()]);
+        let listed = Caller::app(cluster).get(&format!("/directory/conversations?team={team}")).await;
+        assert_eq!(each(&listed["conversations"], "name"), [team]);
+    }
 }

@@ -56,6 +56,9 @@ async fn a_run_of_unread_messages_causes_one_webhook_after_the_delay_even_throug
     post(&writer.token, &place(&say(writer.user).await), json!({"content": "yes"})).await;
     expected.insert(id(writer.user, &say(writer.user).await));
 
+    // The app is no user.
+    say(UserId::from_u128(0)).await;
+
     // Neither a silent nor a deleted message starts a run.
     let group = json!({"temp_id": "g", "name": "Lunch", "user_ids": [away.user, reader.user]});
     let group = place(&ask(&cluster, &ana.token, "POST /v1/conversations", group).await["message"]);

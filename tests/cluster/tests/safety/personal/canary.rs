@@ -80,6 +80,7 @@ async fn leave_traces(cluster: &Cluster, ana: &Person<'_>, bea: &Person<'_>) -> 
     let held = json!({ "temp_id": "held", "content": said("lottery") });
     assert_eq!(ask(cluster, &ana.login.token, "POST", &in_group, Some(held)).await.1["moderation"]["kind"], "held");
     let foreign = bea.append("POST", "/v1/conversations", json!({ "name": "alone", "user_ids": ["carla"] })).await;
+    bea.append("POST", &format!("{}/bans", conversation(&foreign)), json!({ "user_ids": [ana.id] })).await;
     let by_app = format!("{}/messages?as_user={}", conversation(&foreign).replace("/v1", "/v1/app"), ana.id);
     // More than one call returns.
     for number in 0..70 {
@@ -187,6 +188,7 @@ fn the_export_has_all_of_it_and_nothing_of_others(cluster: &Cluster, ana: &Perso
         ("device", "android".to_owned(), 1),
         ("scheduled_message", said("scheduled"), 1),
         ("block", "carla".to_owned(), 1),
+        ("ban", "conversation_id".to_owned(), 1),
         ("key_device", said("key"), 1),
         ("key_backup", said("backup"), 1),
         ("key_backup_entry", said("entry"), 1),
