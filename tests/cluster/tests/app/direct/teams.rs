@@ -172,10 +172,12 @@ async fn each_team_has_its_own_groups_in_lists_webhooks_and_the_feed() {
     for (event, team) in [("message.created", "a"), ("conversation.deleted", "b"), ("user.updated", "b")] {
         assert_eq!(eventually(event, async || receiver.taken(event).pop_first()).await.1["team"], team);
     }
-    for (event, team) in [("message.created", "a"), ("conversation.deleted", "b")] {
-        let first = async || each(&app.get(&format!("/feed?part=0&types={event}")).await["records"], "team").pop();
-        assert_eq!(eventually(event, first).await, team);
+    let mut records = Vec::new();
+    for part in 0..app.get("/feed?part=0").await["parts"].as_u64().unwrap() {
+        let page = app.get(&format!("/feed?part={part}&types=message.created,conversation.deleted")).await;
+        records.extend(page["records"].as_array().unwrap().clone());
     }
+    assert_eq!(each(&records.into(), "team"), ["a", "b"]);
     cluster.ctl_ok(&["verify"]);
     cluster.assert_no_errors();
 }
