@@ -71,7 +71,8 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportS
             id: Some(event_name(id, row.try_get(2)?)),
             sender: names.user(sender),
             at: Time::of_ms(row.try_get(5)?),
-            on_behalf: row.try_get::<_, bool>(11)?.then_some(true),
+            // The column is also set with `keeps_unread` (ADR 40).
+            on_behalf: (row.try_get::<_, bool>(11)? && !row.try_get::<_, bool>(13)?).then_some(true),
             keeps_unread: row.try_get::<_, bool>(13)?.then_some(true),
             body: row.try_get(7)?,
         };

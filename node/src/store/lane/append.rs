@@ -61,7 +61,7 @@ pub struct NewEvent {
 impl NewEvent {
     /// The event's flags as the bit mask that the SQL function `flag_events` expects.
     fn flags(&self) -> i16 {
-        i16::from(self.record.is_on_behalf())
+        i16::from(!self.record.is_reading())
             + 2 * i16::from(self.record.is_silent())
             + 4 * i16::from(self.is_by_outsider)
             + 8 * i16::from(self.record.keeps_unread())
@@ -286,7 +286,7 @@ impl LaneConnection {
             &collect(events, |e| e.record.temp_id.as_str()),
             &collect(events, |e| e.payload_hash),
             &collect(events, |e| &e.record.body[..]),
-            &collect(events, |e| e.record.is_on_behalf()),
+            &collect(events, |e| !e.record.is_reading()),
             &collect(events, |e| e.record.keeps_unread()),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;

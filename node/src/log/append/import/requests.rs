@@ -78,7 +78,7 @@ impl<'a> Names<'a> {
             entry.fields.value();
         let mut terms = Terms {
             imported_timer: timer,
-            imported_keeps_unread: keeps_unread,
+            imported_keeps_unread: keeps_unread && !on_behalf,
             on_behalf,
             silent,
             settings,
