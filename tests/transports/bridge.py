@@ -53,6 +53,9 @@ async def drive(client, url, token):
             say({"id": number, **answer})
 
         await client.emit(command["type"], command.get("data"), callback=answered)
+    # `emit` only queues, and `disconnect` closes the socket without waiting for the queue.
+    if client.connected:
+        await client.eio.queue.join()
     await client.disconnect()
 
 

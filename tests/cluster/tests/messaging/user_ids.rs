@@ -87,7 +87,7 @@ async fn ids_come_back_on_every_way_out_of_a_process_that_has_never_read_them() 
     assert_eq!(members.collect::<BTreeSet<_>>(), BTreeSet::from([UUID, "a/b", "josé"]));
 
     // A stand-in that no store has a text for brings nobody into being.
-    let nobody = UserId::from_u128(u128::MAX);
+    let nobody = UserId::from_u128(u128::MAX - 1);
     let refused = ana.try_send(message(nobody, "n", "hello?")).await.expect_err("there is no such user");
     assert_eq!(refused.code, ErrorCode::BadRequest);
 

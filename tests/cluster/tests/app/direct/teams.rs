@@ -265,3 +265,23 @@ async fn two_imported_teams_each_have_their_general() {
         assert_eq!(each(&listed["conversations"], "name"), [team]);
     }
 }
+
+#[tokio::test]
+async fn after_a_pairs_first_message_each_costs_one_call() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let [ana, ..] = people(cluster).await;
+    assert_eq!(ana.write("/users/abe", "first").await, "ok");
+    let calls = async || {
+        let metrics = cluster.get(Member::Node(1), "/metrics").await.unwrap().body;
+        [r#"kind="append""#, r#"kind="profiles""#].map(|kind| {
+            let lines = metrics.lines().filter(|it| it.starts_with("tertulia_rpc_calls_total") && it.contains(kind));
+            lines.map(|it| it.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum::<u64>()
+        })
+    };
+    let mut socket = hello(&ana).await.0;
+    let [appends, profiles] = calls().await;
+    for number in 0..20 {
+        socket.send(cluster.login_in_team("abe", None).user, &format!("m{number}"), "hi").await;
+    }
+    eventually("one call for each", async || (calls().await == [appends + 20, profiles]).then_some(())).await;
+}

@@ -18,7 +18,7 @@ const TIME: Untried = Because("a setting of the rate limits, and no limit");
 const STREAMS: Untried = Tested("streams_are_bounded_and_expire", "node/src/log/append/tests/live.rs");
 
 /// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
-const UNTRIED: [(&str, Untried); 23] = [
+const UNTRIED: [(&str, Untried); 24] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
     ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
@@ -47,6 +47,13 @@ const UNTRIED: [(&str, Untried); 23] = [
         Tested(
             "an_encrypted_group_is_limited_and_the_operator_can_keep_it_from_users",
             "tests/cluster/tests/app/direct/encrypted.rs",
+        ),
+    ),
+    (
+        "TEAM_BYTES",
+        Tested(
+            "one_subject_is_another_user_in_each_team_and_a_locked_name_needs_its_claim",
+            "router/src/auth/tests/issuers.rs",
         ),
     ),
     ("BACKUP_ENTRIES_MAX", Tested("a_backup_is_read_as_it_was_put_and_can_be_emptied", "node/tests/store_keys.rs")),
