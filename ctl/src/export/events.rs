@@ -12,7 +12,7 @@ use tokio_postgres::Row;
 
 use super::{
     ExportState,
-    names::{Names, event_name},
+    names::Names,
     settings::Written,
     start::{Start, Starts},
 };
@@ -68,7 +68,7 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportS
             of,
             conversation: Id(of.to_string()),
             event_id: id,
-            id: Some(event_name(id, row.try_get(2)?)),
+            id: Some(names.event(id, row.try_get(2)?)),
             sender: names.user(sender),
             at: Time::of_ms(row.try_get(5)?),
             // The column is also set with `keeps_unread` (ADR 40).

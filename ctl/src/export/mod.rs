@@ -169,6 +169,7 @@ impl Exporter {
 
     async fn snapshot(&mut self, cluster: &Cluster<'_>, snapshot: &Snapshot<'_>) -> anyhow::Result<ControlFlow<()>> {
         self.so_far.left_out.count_rows(snapshot).await?;
+        self.names.begin_slot(snapshot).await?;
         let mut starts = Starts::default();
         for part in Part::ALL {
             let statement = of_slot(&snapshot.with_journal(part.statement()), snapshot.slot);

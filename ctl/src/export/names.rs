@@ -22,6 +22,9 @@ use crate::{
 /// Uses the partition's index on (id).
 const MESSAGES: &str =
     "SELECT e.conversation_id, e.id, e.temp_id FROM event_s{slot} e WHERE e.id = ANY ($1) AND {is_exported}";
+/// The imported events whose id an earlier one has too. Separate imports can give one id to events of two senders.
+const REPEATED: &str = "SELECT id FROM (SELECT e.id, row_number() OVER (PARTITION BY e.conversation_id, e.temp_id ORDER BY e.seq) \
+     FROM event_s{slot} e WHERE starts_with(e.temp_id, chr(1))) imported WHERE row_number > 1";
 /// Uses the primary key.
 const TEXTS: &str = "SELECT want.id, t.text FROM unnest($1::int[], $2::uuid[]) AS want (slot, id) \
      CROSS JOIN LATERAL (SELECT x.text FROM user_text x WHERE x.slot = want.slot AND x.user_id = want.id LIMIT 1) t";
@@ -34,6 +37,8 @@ pub struct Names {
     users: HashMap<UserId, String>,
     /// `None`: the export has no such message in that conversation.
     messages: HashMap<(ConversationId, EventId), Option<Id>>,
+    /// The slot's [`REPEATED`] events.
+    repeated: HashSet<EventId>,
     wanted_users: HashSet<UserId>,
     wanted_messages: HashSet<(ConversationId, EventId)>,
 }
@@ -44,6 +49,19 @@ pub fn event_name(id: EventId, temp_id: &str) -> Id {
 }
 
 impl Names {
+    pub async fn begin_slot(&mut self, snapshot: &Snapshot<'_>) -> anyhow::Result<()> {
+        self.repeated.clear();
+        for row in snapshot.client.query(&of_slot(REPEATED, snapshot.slot), &[]).await? {
+            self.repeated.extend(event(&row, 0)?);
+        }
+        Ok(())
+    }
+
+    /// Like [`event_name`], and unique in the conversation.
+    pub fn event(&self, id: EventId, temp_id: &str) -> Id {
+        if self.repeated.contains(&id) { Id(id.to_string()) } else { event_name(id, temp_id) }
+    }
+
     pub fn user(&mut self, user: UserId) -> Id {
         if !user.is_mapped() {
             return Id(user.to_string());
@@ -81,7 +99,7 @@ impl Names {
         if !ids.is_empty() {
             for row in snapshot.client.query(&of_slot(MESSAGES, snapshot.slot), &[&ids]).await? {
                 let id = event(&row, 1)?.context("an event has no id")?;
-                self.messages.insert((conversation(&row, 0)?, id), Some(event_name(id, row.try_get(2)?)));
+                self.messages.insert((conversation(&row, 0)?, id), Some(self.event(id, row.try_get(2)?)));
             }
         }
         let wanted = mem::take(&mut self.wanted_users);

@@ -7,7 +7,7 @@ use tertulia_test_support::{
 };
 use tertulia_wire::client::{Command, Reply};
 
-use super::{assert_sound, count, export, import, small, text_of};
+use super::{assert_sound, count, export, file_of, import, small, text_of};
 
 /// Everything that users do, in a direct conversation and a group.
 async fn chat(cluster: &Cluster) {
@@ -74,4 +74,22 @@ async fn an_export_gives_the_same_lines_in_another_cluster_and_changes_nothing_i
         assert_eq!(count(cluster, "member WHERE role = 2 AND left_seq IS NULL").await, 2);
         assert_sound(cluster).await;
     }
+}
+
+#[tokio::test]
+async fn messages_that_two_imports_gave_one_id_both_come_back() {
+    let (first, second) = tokio::join!(small().start(), small().start());
+    let at = "2024-05-01T10:00:00Z";
+    for sender in ["ana", "bea"] {
+        let lines = [
+            json!({"type": "conversation", "id": "g", "kind": "group", "name": "g", "members": ["ana", "bea"], "at": at}),
+            json!({"type": "message", "id": 1, "conversation": "g", "sender": sender, "at": at, "content": sender}),
+            json!({"type": "reaction", "id": 1, "conversation": "g", "message": 1, "sender": sender, "at": at, "emoji": "👍"}),
+        ];
+        import(&first, &file_of(lines)).await;
+    }
+    let lines = export(&first).await;
+    assert_eq!(import(&first, &lines).await, 0);
+    import(&second, &lines).await;
+    assert_eq!((export(&second).await, count(&second, "event").await), (lines, 5));
 }
