@@ -315,10 +315,14 @@ async fn with_rollbacks_while_people_chat(release: Release) {
     if release == Release::V0_1_0 {
         first_release_is_rejected(&cluster).await;
     }
-    friends.live().await;
-    friends.dora_is_told(&fcm).await;
     // An operator's command may be of any release.
     verify(cluster.first_binary("tertuliactl"));
+    friends.live().await;
+    friends.dora_is_told(&fcm).await;
+    // Before 0.3.0, `verify` takes every write for a read, which those with `seen_seq` are not.
+    if !matches!(release, Release::V0_1_0 | Release::V0_2_0) {
+        verify(cluster.first_binary("tertuliactl"));
+    }
     verify(cluster.binary("tertuliactl"));
 
     talking.end(&cluster, 1).await;
