@@ -28,7 +28,13 @@ pub fn reserved_group_id(creator: UserId, team: &str, temp_id: &str) -> Conversa
     ConversationId::from_u128(RESERVED << HASH_BITS | hash & ((1 << HASH_BITS) - 1))
 }
 
-/// Whether only the back end can create a group with this id.
+/// With teams, the id of a group that a user creates without one. Nobody else can create it, and so learn that it exists.
+pub fn own_group_id(creator: UserId, temp_id: &str) -> ConversationId {
+    // No team has a line break.
+    reserved_group_id(creator, "\n", temp_id)
+}
+
+/// Whether users cannot choose this id for a group.
 pub const fn is_reserved_group_id(id: ConversationId) -> bool {
     id.to_u128() >> HASH_BITS == RESERVED
 }

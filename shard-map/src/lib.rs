@@ -41,7 +41,7 @@ pub use device::device_id;
 pub use direct::DirectPair;
 pub use external_id::{Blinding, EXTERNAL_ID_BYTES, InvalidExternalId, with_missing_texts};
 pub use generations::Generations;
-pub use group::{derived_group_id, is_reserved_group_id, reserved_group_id};
+pub use group::{derived_group_id, is_reserved_group_id, own_group_id, reserved_group_id};
 pub use ids::{
     AttachmentId, ClusterId, ConversationId, DeviceId, DeviceMessageId, Epoch, EventId, Incarnation, InvalidId,
     JoinTokenId, KeyDeviceId, Level, MapVersion, MessageNo, MoveId, NodeId, QueuePosition, ReportId, Rev, RouterId,

@@ -15,7 +15,7 @@ use tokio::{
 use crate::{
     PeerName,
     clock::{unix_ms, unix_time},
-    config::Config,
+    config::{Config, Teams},
     rpc::{CallOptions, Client},
 };
 
@@ -80,10 +80,8 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
         PeerName::Worker(_) => vec![receivers],
         PeerName::Operator => Vec::new(),
     };
-    let of_all = [
-        ("conversations.teams", conversations.teams.as_str().to_owned()),
-        ("queue.enabled", config.queue.enabled.to_string()),
-    ];
+    let of_all =
+        [(Teams::KEY, conversations.teams.as_str().to_owned()), ("queue.enabled", config.queue.enabled.to_string())];
     let all = of_role.into_iter().chain(of_all);
     all.map(|(key, value)| (key.to_owned(), value)).collect()
 }

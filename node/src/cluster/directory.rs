@@ -142,6 +142,16 @@ impl Directory {
         in_order.into_values().map(|entry| (entry.connection.peer(), entry.listing.clone())).collect()
     }
 
+    /// One of the process's [settings](ProcessFacts::settings). If they are not known yet, this asks for them.
+    pub fn setting(&self, connection: &Connection, key: &str) -> Option<String> {
+        let entries = self.entries.lock();
+        let Some((_, facts)) = &entries.get(&connection.id())?.facts else {
+            let _sent_or_gone = connection.notify(Notice::Describe);
+            return None;
+        };
+        facts.settings.get(key).cloned()
+    }
+
     /// Has every router and worker run its checks. `None` for one that has not answered in time.
     pub async fn ask_for_findings(&self) -> BTreeMap<PeerName, Option<Vec<Check>>> {
         self.ask(&Notice::Check, FINDINGS_TIMEOUT, |entry| &entry.findings).await

@@ -138,6 +138,10 @@ impl NodeService {
             }
 
             // Users.
+            // Every sign-in needs one of these.
+            Call::Attach(_) | Call::Profiles { .. } if shared.may_ignore_teams(from) => {
+                reply.refuse(Refusal::NotServing)
+            }
             Call::Attach(attach) => pass(self.of_user(attach.user), reply, |slot, _, reply| {
                 shared.mailboxes.attach(slot, attach, from.clone(), reply)
             }),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tertulia_connect::has_password;
 use tertulia_runtime::{
     PeerName,
+    config::Teams,
     rpc::{Connection, Responder},
 };
 use tertulia_shard_map::{Change, StoreLocation, TopologyChange};
@@ -55,6 +56,9 @@ impl NodeService {
             }
             ProcessCall::Facts(facts) => {
                 shared.directory.described(from, facts);
+                if shared.may_ignore_teams(from) {
+                    tracing::warn!(router = %from.peer(), "refusing sign-ins: set `{}` on this router", Teams::KEY);
+                }
                 answer(reply, ProcessAnswer::Report);
             }
             ProcessCall::Describe { with_others } => {
@@ -74,6 +78,13 @@ impl NodeService {
 }
 
 impl Shared {
+    /// Whether there are teams, and this is a router that is not known to keep them apart.
+    pub(super) fn may_ignore_teams(&self, from: &Connection) -> bool {
+        self.config.conversations.teams.are_on()
+            && matches!(from.peer(), PeerName::Router(_))
+            && self.directory.setting(from, Teams::KEY).is_none_or(|teams| teams == Teams::Off.as_str())
+    }
+
     async fn describe(&self, with_others: bool) -> Vec<ProcessEntry> {
         let (sessions, troubles) = (Some(self.mailboxes.sessions()), self.refused_writes());
         let own = ProcessFacts { sessions, troubles, ..self.setup.facts(&self.config) };

@@ -29,7 +29,8 @@ const USERS: &str = concat!(
     "SELECT want.ord, CASE WHEN p.disabled THEN is_erased($1, p.user_id) ELSE false END, ",
     profile_columns!(),
     ", p.disabled AND EXISTS (SELECT 1 FROM personal_job j WHERE j.slot = $1 AND j.user_id = p.user_id AND j.kind = 1 \
-                              AND j.ended_at_ms IS NULL OFFSET 0) \
+                              AND j.ended_at_ms IS NULL OFFSET 0), \
+       p.disabled AND NOT EXISTS (SELECT 1 FROM user_text t WHERE t.slot = $1 AND t.user_id = p.user_id OFFSET 0) \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN profile p ON p.slot = $1 AND p.user_id = want.id WHERE slot_is_here($1)"
 );
@@ -102,7 +103,10 @@ impl Store {
             let (profile, is_erased, is_running): (_, bool, bool) =
                 (profiles::record(row, 2)?, row.try_get(1)?, row.try_get(8)?);
             let has_remains = profile.team().is_some() && (is_running || profile.name.is_some());
-            Ok((!is_erased || has_remains).then_some(profile))
+            // An import has no record of an erasure, only its result.
+            let was_erased =
+                row.try_get(9)? && profile.user.is_mapped() && profile.name.is_none() && !profile.shares_presence;
+            Ok((!(is_erased || was_erased) || has_remains).then_some(profile))
         };
         self.listed(USERS, at, read).await
     }

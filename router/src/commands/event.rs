@@ -2,11 +2,12 @@
 //! event is allowed), and a user's own state such as drafts (where the last write wins). All are idempotent.
 
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id};
+use tertulia_runtime::config::Teams;
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id, own_group_id};
 use tertulia_wire::{
     MessageBody, Open,
     client::{
-        Ack, BlockQuery, ClientEventKind, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
+        Ack, BlockQuery, ClientEventKind, Command, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
         ErrorCode, ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation,
         LeaveConversation, MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange, SendMessage,
         SendTarget, UpdateConversation, ValidSend,
@@ -232,6 +233,15 @@ pub(super) fn react(caller: &Caller, command: ReactToMessage) -> Result<Planned,
     command.validate()?;
     let action = Action::React { message: command.message_id, emoji: command.emoji, change: command.change };
     Ok(event(caller, command.conversation_id, command.temp_id, action))
+}
+
+/// With teams, gives a user's new group [an id](own_group_id) that no outsider can probe, unless it has one.
+pub fn reserve_group_id(command: &mut Command, user: UserId, teams: Teams) {
+    if let Command::Create(create) = command
+        && teams.are_on()
+    {
+        create.conversation_id.get_or_insert_with(|| own_group_id(user, &create.temp_id));
+    }
 }
 
 pub(super) fn create(caller: &Caller, command: CreateConversation) -> Result<Planned, ErrorReply> {

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::{
     Caller, Failure, Outcome, Planned, Query, ReplyContext, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected,
-    steps::Steps,
+    reserve_group_id, steps::Steps,
 };
 use crate::{
     attachments::Receipts,
@@ -45,11 +45,14 @@ pub async fn execute(
     limits: &Limits,
     Checks { receipts, screen }: Checks<'_>,
     caller: &Caller,
-    command: Command,
+    mut command: Command,
     deadline: Instant,
     trace: Option<Trace>,
 ) -> (Reply, Option<Allowance>) {
     let kind = command.type_name();
+    if let Some(screen) = screen {
+        reserve_group_id(&mut command, caller.user, screen.moderation.conversations().teams);
+    }
     let (mut reply, left) = match command {
         Command::Ping => (Reply::Pong, None),
         command => match plan(caller, receipts, command.lowered_to(routes.level())) {

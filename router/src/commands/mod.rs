@@ -30,7 +30,7 @@ use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::cluster::{Authority, Reader, RelayOrigin};
 
 pub use self::{
-    event::Ordered,
+    event::{Ordered, reserve_group_id},
     execute::{Checks, carry_out, execute},
     outcome::{Failure, Outcome},
     plan::{Planned, Query, Routed, Work, plan},

@@ -382,10 +382,6 @@ impl Core {
         self.is_active() && self.write_order.has_events()
     }
 
-    fn has_teams(&self) -> bool {
-        self.shared.moderation.conversations().teams.are_on()
-    }
-
     /// Closes the session, unless it is closed already.
     pub fn close(&mut self, code: CloseCode, effects: &mut Vec<Effect>) {
         if !matches!(self.phase, Phase::Closed) {

@@ -1,7 +1,7 @@
 //! Hashes a payload to recognise retries, and detects content that a store cannot hold.
 
 use bytes::Bytes;
-use tertulia_shard_map::{DirectPair, is_reserved_group_id};
+use tertulia_shard_map::{DirectPair, is_reserved_group_id, own_group_id};
 use tertulia_wire::{
     EventKind,
     cluster::{Action, Append, Authority, Refusal},
@@ -68,8 +68,12 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
         Action::Create { .. } if append.conversation.is_direct() => {
             invalid("a group cannot use a direct conversation's id")
         }
-        Action::Create { .. } if append.authority == Authority::Member && is_reserved_group_id(append.conversation) => {
-            invalid("this id is reserved for the groups of the app's back end")
+        Action::Create { .. }
+            if append.authority == Authority::Member
+                && is_reserved_group_id(append.conversation)
+                && append.conversation != own_group_id(append.sender, &append.temp_id) =>
+        {
+            invalid("this id is reserved; choose a new ULID, or leave it out")
         }
         Action::Create { name, .. } | Action::Rename { name } if name.contains('\0') => {
             invalid("a name must not contain a NUL character")

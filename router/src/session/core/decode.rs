@@ -1,4 +1,4 @@
-//! Turns a client's input into commands. With teams, ids that come without their texts are [blinded](Blinding).
+//! Turns a client's input into commands. Ids that come without their texts may be [blinded](Blinding).
 
 use tertulia_shard_map::Blinding;
 use tertulia_wire::client::{self, Command, CommandId, ErrorReply};
@@ -42,7 +42,8 @@ impl Core {
     }
 
     fn decode<T>(&self, decode: impl FnOnce() -> T) -> (T, Blinding) {
-        if self.has_teams() { Blinding::read(decode) } else { (decode(), Blinding::default()) }
+        let blinds = self.shared.moderation.conversations().blinds_ids();
+        if blinds { Blinding::read(decode) } else { (decode(), Blinding::default()) }
     }
 }
 

@@ -18,6 +18,7 @@ use crate::{
     attachments::Attachments,
     commands::{
         Caller, Failure, Ordered, Outcome, Planned, Query, ReplyContext, Routed, Screened, Work, overloaded, plan,
+        reserve_group_id,
     },
     metrics::EPHEMERAL_DROPPED,
     session::{
@@ -43,7 +44,7 @@ impl Core {
         &mut self,
         id: Option<CommandId>,
         caller: &Caller,
-        command: Command,
+        mut command: Command,
         now: Now,
         effects: &mut Vec<Effect>,
     ) {
@@ -57,6 +58,7 @@ impl Core {
             // The client caused this. Counted as a failed command, it would look like a fault of the cluster.
             return self.send_error(id, error, effects);
         }
+        reserve_group_id(&mut command, caller.user, self.shared.moderation.conversations().teams);
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
         let refused = match plan(caller, receipts, command.lowered_to(self.shared.routes.level())) {
             Ok(Planned::Ordered(ordered)) => self.ordered(id, kind, ordered, now, effects),
@@ -125,7 +127,7 @@ impl Core {
             Ordered::Block(_) | Ordered::Keep(_) => None,
         };
         let (joins, may_begin) = match &ordered {
-            Ordered::Event { append, .. } if self.has_teams() => {
+            Ordered::Event { append, .. } if self.shared.moderation.conversations().teams.are_on() => {
                 (matches!(append.action, Action::Join { .. }), append.direct_peer.is_some())
             }
             _ => (false, false),

@@ -189,6 +189,7 @@ async fn the_marketplace_owns_its_names_pictures_and_offers() {
         ("profiles.users_edit", ""),
         ("profiles.picture_hosts", "127.0.0.1"),
         ("conversations.users_open_direct", "false"),
+        ("conversations.users_use_pseudonyms", "false"),
         ("conversations.users_create_groups", "false"),
     ];
     let stage = Stage::start_with("node", &settings).await;
@@ -203,6 +204,7 @@ async fn the_matching_app_plays_its_story() {
         ("profiles.users_edit", ""),
         ("profiles.picture_hosts", ""),
         ("conversations.users_open_direct", "false"),
+        ("conversations.users_use_pseudonyms", "false"),
         ("conversations.users_create_groups", "false"),
         ("webhooks.events", "message.unread"),
         ("webhooks.unread_after_ms", "1000"),

@@ -8,6 +8,7 @@ use tertulia_wire::client::{EncryptionPolicy, HistoryAccess};
 pub struct ConversationsConfig {
     pub users_open_direct: bool,
     pub users_create_groups: bool,
+    pub users_use_pseudonyms: bool,
     pub users_require_encryption: bool,
     pub encryption: EncryptionPolicy,
     pub history: HistoryAccess,
@@ -18,6 +19,11 @@ impl ConversationsConfig {
     /// Whether there can be users who must not learn of each other.
     pub const fn has_strangers(&self) -> bool {
         !self.users_open_direct || self.teams.are_on()
+    }
+
+    /// Whether ids that users send without their texts are [blinded](tertulia_shard_map::Blinding).
+    pub const fn blinds_ids(&self) -> bool {
+        !self.users_use_pseudonyms || self.teams.are_on()
     }
 }
 
@@ -34,6 +40,8 @@ pub enum Teams {
 }
 
 impl Teams {
+    pub const KEY: &str = "conversations.teams";
+
     pub const fn are_on(self) -> bool {
         !matches!(self, Self::Unset | Self::Off)
     }
@@ -51,6 +59,7 @@ impl Default for ConversationsConfig {
     fn default() -> Self {
         Self {
             users_open_direct: true,
+            users_use_pseudonyms: true,
             users_create_groups: true,
             users_require_encryption: true,
             encryption: EncryptionPolicy::Unset,

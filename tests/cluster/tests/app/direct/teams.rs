@@ -1,6 +1,7 @@
 //! Teams: `docs/build/teams.md`. `tests/model` checks that nothing crosses their edge.
 
 use serde_json::{Value, json};
+use tertulia_shard_map::{derived_group_id, own_group_id};
 use tertulia_test_support::{Builder, Client, Cluster, Member, Receiver, client, eventually};
 use tertulia_wire::client::{Command, ErrorCode, Format, Push, RenewSession, Reply};
 
@@ -198,7 +199,7 @@ async fn a_cluster_with_users_turns_teams_on() {
         assert_eq!(app.code("PATCH", &format!("{}/settings", path_of(conversation)), change).await, "ok");
     }
     let forgotten = ana.group("forgotten", &[], json!({ "open": true })).await;
-    for member in [Member::Node(1), Member::Router(1)] {
+    for member in [Member::Router(1), Member::Node(1)] {
         cluster.terminate(member).await;
         cluster.start_with(member, &[(TEAMS, "from_back_end")]);
     }
@@ -207,6 +208,16 @@ async fn a_cluster_with_users_turns_teams_on() {
     assert_eq!(abe.code("POST", &format!("{forgotten}/join"), json!({})).await, "not_found");
     assert_eq!(ada.status("/profile").await, 401);
     assert_eq!(app.write("/users/ada", "it would belong to no team").await, "forbidden");
+
+    cluster.terminate(Member::Router(1)).await;
+    cluster.start_with(Member::Router(1), &[("router.hold_ms", "1000")]);
+    let look_up = async || cluster.ask_as(&ada.token, Member::Router(1), "GET", "/v1/users/ana", None).await;
+    eventually("the node to refuse the router without the key", async || {
+        assert_eq!(look_up().await.ok()?.status, 503);
+        cluster.log(Member::Node(1)).contains("refusing sign-ins").then_some(())
+    })
+    .await;
+    assert_eq!((look_up().await.unwrap().status, hello(&ada).await.1), (503, Some(ErrorCode::Unavailable)));
 
     cluster.terminate(Member::Node(1)).await;
     cluster.start(Member::Node(1));
@@ -251,6 +262,48 @@ async fn neither_a_stand_in_nor_a_block_reveals_an_outsider() {
     cluster.ctl_ok(&["user", "merge", "abe", "--into", "ana", "--yes"]);
     let shown = json!([both, ada.get("/blocks").await]).to_string();
     assert!(shown.contains("\"abe\"") && !shown.contains("\"ana\""), "{shown}");
+}
+
+#[tokio::test]
+async fn a_guessed_id_does_not_reveal_another_teams_group() {
+    let cluster = &start(Cluster::builder().set(TEAMS, "from_token")).await;
+    let [ana, _, ada] = people(cluster).await;
+    assert_eq!(ana.group("rest", &[], json!({})).await, ana.group("rest", &[], json!({})).await);
+    let create = command("conversation:create", &json!({ "temp_id": "socket", "name": "x" }));
+    assert!(matches!(hello(&ana).await.0.call(create).await, Reply::Ack(_)));
+    for temp_id in ["rest", "socket", "none"] {
+        for (derive, status) in [derived_group_id, own_group_id].into_iter().zip([201, 422]) {
+            let id = derive(cluster.login_in_team("ana", None).user, temp_id);
+            let group = json!({ "conversation_id": id, "temp_id": temp_id, "name": "x" });
+            assert_eq!(ada.ask("POST", "/conversations", group).await.0, status, "{temp_id}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn without_teams_a_key_decides_whether_a_pseudonym_names_its_user() {
+    for is_allowed in [true, false] {
+        let cluster = &start(Cluster::builder().set("conversations.users_use_pseudonyms", is_allowed)).await;
+        let [.., ada] = people(cluster).await;
+        let note = json!({ "temp_id": "t", "content": "x", "mentions": [cluster.login_in_team("ana", None).user.pseudonym()] });
+        let notes = format!("{}/messages", path_of(&ada.ok("POST", "/users/ada/messages", note).await["message"]));
+        assert_eq!(ada.get(&notes).await.to_string().contains("\"ana\""), is_allowed);
+    }
+}
+
+#[tokio::test]
+async fn an_erased_user_is_not_listed_after_an_export_and_import() {
+    let start = || start(Cluster::builder().set(TEAMS, "from_token"));
+    let (first, second) = tokio::join!(start(), start());
+    people(&first).await;
+    Caller::app(&first)
+        .ok("PATCH", "/users/amy", json!({ "team": "a", "disabled": true, "shares_presence": false }))
+        .await;
+    first.ctl_ok(&["user", "erase", "ana", "--yes"]);
+    let file = second.folder().join("all.jsonl");
+    std::fs::write(&file, first.ctl_ok(&["export"])).unwrap();
+    second.ctl_ok(&["import", file.to_str().unwrap()]);
+    assert_eq!(each(&Caller::app(&second).get("/directory/users?team=a").await["users"], "user_id"), ["abe", "amy"]);
 }
 
 #[tokio::test]
