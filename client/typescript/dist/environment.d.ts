@@ -26,6 +26,7 @@ export type WebSocketLike = {
     onmessage: any;
     onclose: any;
     onerror: any;
+    readyState?: number | undefined;
     send: (data: string) => void;
     close: (code?: number, reason?: string) => void;
 };

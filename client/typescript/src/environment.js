@@ -8,6 +8,7 @@
  * @property {any} onmessage
  * @property {any} onclose
  * @property {any} onerror
+ * @property {number} [readyState]
  * @property {(data: string) => void} send
  * @property {(code?: number, reason?: string) => void} close
  */

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import WebSocket from "ws";
 
 import { directConversationId } from "../src/index.js";
 import { ANA, BRUNO, ME } from "./support/events.mjs";
@@ -421,4 +422,13 @@ test("a client stops when it signs itself out, and only then", async (t) => {
   assert.deepEqual([ana.state, ana.retryInMs], ["offline", null]);
   const heard = server.heardOf("session:sign_out").map((command) => command.data);
   assert.deepEqual(heard, [{ sign_in_id: "S1" }, { scope: "others" }, { scope: "this" }]);
+});
+
+test("nothing is written to a socket that is closing", async (t) => {
+  const send = t.mock.method(WebSocket.prototype, "send");
+  const ana = await started(t, await serverOf(t), ANA);
+  send.mock.calls[0].this.close();
+  send.mock.resetCalls();
+  ana.probe();
+  assert.equal(send.mock.callCount(), 0);
 });

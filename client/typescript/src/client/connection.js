@@ -43,6 +43,7 @@ const COMMANDS_WAITING_MAX = 1_000;
 const FRAME_BYTES_MAX = 65_536;
 /** So many fresh tokens in a row may be refused: one may have been given from somebody's cache. */
 const TOKENS_REFUSED_MAX = 3;
+const SOCKET_CLOSING = 2;
 const CLOSE_NORMAL = 1000;
 const CLOSE_UNAUTHORIZED = 4401;
 const CLOSE_OUTDATED = 4426;
@@ -192,6 +193,8 @@ export class Connection {
   }
 
   #send(/** @type {string} */ frame) {
+    // A browser would log an error. `onclose` follows, and fails the command.
+    if ((this.#socket?.readyState ?? 0) >= SOCKET_CLOSING) return;
     try {
       this.#socket?.send(frame);
     } catch {
