@@ -20,8 +20,9 @@ use tokio_tungstenite::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    admission::ConnectionPermit,
+    admission::{ClientAddress, ConnectionPermit},
     metrics::HANDSHAKES,
+    origin::Origin,
     pipe::{Carrier, ClientSocket},
     session::Client,
 };
@@ -87,7 +88,7 @@ pub fn handshake(mut request: Request) -> Result<Handshake, HandshakeRefusal> {
     metrics::counter!(HANDSHAKES, "outcome" => "ok").increment(1);
     let subprotocol = HeaderValue::from_static(format.subprotocol());
     response.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, subprotocol);
-    let client = Client { format, bearer, trace };
+    let client = Client { format, bearer, trace, origin: origin(&request) };
     Ok(Handshake { client, response, upgrading: Upgrading { connection, permit } })
 }
 
@@ -213,6 +214,10 @@ const NO_SUBPROTOCOL: HandshakeRefusal = refused(
     "subprotocol",
     "offer the WebSocket subprotocol tertulia.v1.json or tertulia.v1.msgpack",
 );
+
+pub(crate) fn origin(request: &Request) -> Option<Origin> {
+    Origin::of(request.extensions().get::<ClientAddress>()?.0)
+}
 
 /// The token of `Authorization: Bearer`, if there is one. It is verified at `hello`.
 pub(crate) fn bearer(headers: &HeaderMap) -> Result<Option<Box<str>>, HandshakeRefusal> {

@@ -42,6 +42,9 @@ pub const PUSHES: &str = "tertulia_router_pushes_total";
 pub const PUSHES_DROPPED: &str = "tertulia_router_pushes_dropped_total";
 pub const EPHEMERAL_DROPPED: &str = "tertulia_router_ephemeral_dropped_total";
 pub const PUSHES_UNREADABLE: &str = "tertulia_router_pushes_unreadable_total";
+pub const ROOM_VIEWERS: &str = "tertulia_router_room_viewers";
+pub const ROOM_RESETS: &str = "tertulia_router_room_resets_total";
+pub const VISITORS: &str = "tertulia_router_visitors";
 pub const RESYNCS: &str = "tertulia_router_resyncs_total";
 pub const REATTACHED: &str = "tertulia_router_reattached_total";
 pub const WATCHES_RENEWED: &str = "tertulia_router_presence_watches_renewed_total";
@@ -103,6 +106,12 @@ pub fn describe() {
     describe_counter!(PUSHES, "Pushes queued for sessions");
     describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session or a crowded room fell too far behind");
     describe_counter!(EPHEMERAL_DROPPED, "Typing, presence, signals and deltas dropped for slow clients, by {what}");
+    describe_gauge!(ROOM_VIEWERS, "Sessions that watch a room, counted once for each room");
+    describe_counter!(
+        ROOM_RESETS,
+        "Viewers sent back to the newest page, by {reason}: slow (the client) or gap (the router missed events)"
+    );
+    describe_gauge!(VISITORS, "Sessions without an account");
     describe_counter!(PUSHES_UNREADABLE, "Events whose body this version cannot read");
     describe_counter!(
         RESYNCS,

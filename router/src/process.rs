@@ -130,6 +130,11 @@ pub async fn start(
         moderation,
         stored_texts: routes.stored_texts().clone(),
         routes: routes.clone(),
+        rooms: session::Rooms::default(),
+        visitors: admission::Visitors::new(
+            tuning.sessions_max * tuning.visitors_percent / 100,
+            tuning.visitors_per_address,
+        ),
         held,
         meter,
         delay_policy: DelayPolicy::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
@@ -161,10 +166,12 @@ pub async fn start(
         traces,
         receipts,
         sessions.shared.moderation.pictures().clone(),
+        sessions.shared.rooms.clone(),
     );
     let inbox = Arc::new(inbox);
     spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));
     spawn(supervisor, "pushes to crowds", crowds.run(routes.clone(), inbox.clone()));
+    spawn(supervisor, "rooms", session::Rooms::run(sessions.shared.clone()));
     let checks = Checks {
         setup: setup.clone(),
         config: config.clone(),

@@ -20,7 +20,7 @@ NEEDS=(
     'program prometheus' ' operations::(alerts|prometheus)::| operations::packages::the_one_machine| faults::chaos::doctor'
     'pgbouncer' ' operations::joining::pooler::'
     'program pgbackrest' ' (faults::recovery::|run::backups)'
-    'node_tools client/typescript' ' (clients|releases|suites|edge::polling|encryption::lives)::'
+    'node_tools client/typescript' ' (clients|releases|suites|app::direct::rooms::typescript|edge::polling|encryption::lives)::'
     'node_tools web' ' suites::the_web_pages'
     'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'

@@ -334,6 +334,9 @@ impl Engine {
             }
             #[cfg(feature = "v0_5")]
             Push::Upgraded(upgraded) => self.level = upgraded.level,
+            // This client watches no rooms.
+            #[cfg(feature = "v0_5")]
+            Push::RoomPage(_) | Push::RoomUpdate(_) | Push::RoomEnded(_) => {}
         }
     }
 

@@ -76,6 +76,7 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
             ("conversations.encryption", conversations.encryption.as_str().to_owned()),
             ("conversations.users_create_groups", conversations.users_create_groups.to_string()),
             ("conversations.users_open_direct", conversations.users_open_direct.to_string()),
+            ("conversations.users_use_pseudonyms", conversations.users_use_pseudonyms.to_string()),
         ],
         PeerName::Worker(_) => vec![receivers],
         PeerName::Operator => Vec::new(),

@@ -101,3 +101,6 @@ pub const APP_OWNERSHIP: Level = Level::new(18);
 
 /// The level of teams.
 pub const TEAMS: Level = Level::new(18);
+
+/// The level of rooms: groups with an audience.
+pub const ROOMS: Level = Level::new(18);

@@ -4,6 +4,7 @@
 //! Pure: bytes in, values out. No socket, no clock. Every decoder has a hard size limit and refuses trailing bytes.
 
 mod append;
+pub mod audience;
 pub mod audit;
 mod checks;
 pub mod client;

@@ -4,6 +4,11 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 
+#[cfg(feature = "v0_5")]
+use crate::audience::{
+    AudienceRight, RATE_DEFAULT, RoomAudience,
+    settings::{check_rate, is_default, is_default_rate},
+};
 use crate::{
     Custom,
     checks::{bad, check_custom, check_lines, check_name, check_text, check_url},
@@ -61,7 +66,7 @@ fields! {
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
     /// New messages disappear after this many seconds, at most a year. 0: they stay.
     disappear_after_s: u32 = 0, since SAFETY, checked by check_after_s;
-    /// What starts the time of `disappear_after_s`. In a large group it is always the sending.
+    /// What starts the time of `disappear_after_s`. In a large group or a room it is always the sending.
     disappear_from: TimerStart = TimerStart::Sending, since SAFETY;
     /// The server keeps events for this many days, at most 36,500. 0: as long as the cluster does.
     retention_days: u32 = 0, since SAFETY, checked by check_days;
@@ -102,6 +107,16 @@ fields! {
     /// back end sets it, and only once.
     team: String = String::new(), since crate::level::TEAMS, in "v0_5", checked by crate::teams::check_team,
         omitted if "String::is_empty";
+    /// Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets
+    /// `encryption: never`. Only the back end sets it.
+    audience: RoomAudience = RoomAudience::Nobody, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    /// What the audience may do. Only the back end sets it.
+    audience_may: AudienceRight = AudienceRight::Read, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    /// The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back
+    /// end sets it.
+    audience_rate: u32 = RATE_DEFAULT, since crate::level::ROOMS, in "v0_5", checked by check_rate, omitted if "is_default_rate";
+    /// Whether a room admits people without an account, by a token that names it. Only the back end sets it.
+    visitors: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
 }
 
 /// Whether messages may be, or must be, end-to-end encrypted.
@@ -155,6 +170,11 @@ pub enum HistoryAccess {
 }
 
 impl ConversationSettings {
+    #[cfg(feature = "v0_5")]
+    pub fn is_room(&self) -> bool {
+        self.audience != RoomAudience::Nobody
+    }
+
     /// The timer of new messages, if they disappear.
     pub const fn timer(&self) -> Option<Timer> {
         match self.disappear_after_s {
@@ -216,6 +236,14 @@ impl SettingsChange {
                 app_owned: _,
             #[cfg(feature = "v0_5")]
                 team: _,
+            #[cfg(feature = "v0_5")]
+                audience: _,
+            #[cfg(feature = "v0_5")]
+                audience_may: _,
+            #[cfg(feature = "v0_5")]
+                audience_rate: _,
+            #[cfg(feature = "v0_5")]
+                visitors: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -235,10 +263,19 @@ impl SettingsChange {
             return true;
         }
         #[cfg(feature = "v0_5")]
-        if self.encryption.is_some() || self.app_owned.is_some() || self.team.is_some() {
+        if self.encryption.is_some() || self.app_owned.is_some() || self.team.is_some() || self.has_audience() {
             return true;
         }
         self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()
+    }
+
+    /// Whether it sets one of a room's settings.
+    #[cfg(feature = "v0_5")]
+    pub const fn has_audience(&self) -> bool {
+        self.audience.is_some()
+            || self.audience_may.is_some()
+            || self.audience_rate.is_some()
+            || self.visitors.is_some()
     }
 
     /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`.

@@ -40,11 +40,13 @@ pub fn user(row: &Row, names: &mut Names, left_out: &mut LeftOut) -> anyhow::Res
         first_seen_ms: _,
         merged_into,
         former_ids,
+        grants,
         app_data,
         team,
         teamless,
     } = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
     left_out.add("users' lists of signed-out tokens", u64::from(!sign_outs.is_empty()));
+    left_out.add("grants for rooms", grants.all().len() as u64);
     let (name, is_own): (Option<String>, bool) = (row.try_get(1)?, row.try_get(2)?);
     Ok(Line::User(UserLine {
         id: names.user(store::user(row, 0)?),

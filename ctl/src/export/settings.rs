@@ -3,7 +3,7 @@
 use std::mem;
 
 use anyhow::bail;
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{ConversationSettings, HistoryAccess, SettingsChange};
 
@@ -55,6 +55,7 @@ impl Written {
     }
 
     /// Leaves out a retention rule that does not hold `now`: an import would apply it, and remove history for good.
+    /// So it does with an audience, which could watch while the import runs.
     pub fn set(
         &mut self,
         after: &ConversationSettings,
@@ -64,6 +65,8 @@ impl Written {
         let change = difference(&self.settings, after, |field| match field {
             "retention_days" if after.retention_days != now.retention_days => false,
             "retention_messages" if after.retention_messages != now.retention_messages => false,
+            "audience" if after.audience != now.audience => false,
+            "visitors" if after.visitors != now.visitors => false,
             _ => changed.iter().any(|it| it == field),
         })?;
         change.apply(&mut self.settings);
@@ -77,9 +80,7 @@ pub fn difference(
     after: &ConversationSettings,
     is_wanted: impl Fn(&str) -> bool,
 ) -> anyhow::Result<SettingsChange> {
-    let (before, Value::Object(mut fields)) = (serde_json::to_value(before)?, serde_json::to_value(after)?) else {
-        bail!("the settings are not a JSON object")
-    };
+    let (before, mut fields) = (Value::Object(all_fields(before)?), all_fields(after)?);
     fields
         .retain(|field, value| is_wanted(field) && before[field] != *value && !NOT_SETTABLE.contains(&field.as_str()));
     let mut change: SettingsChange = serde_json::from_value(Value::Object(fields))?;
@@ -87,6 +88,21 @@ pub fn difference(
     change.custom = change.custom.map(|_| after.custom.clone());
     change.app_data = change.app_data.map(|_| after.app_data.clone());
     Ok(change)
+}
+
+/// With those that are omitted at their default, and can return to it.
+fn all_fields(settings: &ConversationSettings) -> anyhow::Result<Map<String, Value>> {
+    let Value::Object(mut fields) = serde_json::to_value(settings)? else {
+        bail!("the settings are not a JSON object")
+    };
+    let omitted = [
+        ("audience", json!(settings.audience)),
+        ("audience_may", json!(settings.audience_may)),
+        ("audience_rate", json!(settings.audience_rate)),
+        ("visitors", json!(settings.visitors)),
+    ];
+    fields.extend(omitted.map(|(name, value)| (name.to_owned(), value)));
+    Ok(fields)
 }
 
 #[cfg(test)]

@@ -11,13 +11,15 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tertulia_runtime::{
     PeerName,
+    clock::unix_ms,
     rpc::{CallError, CallOptions, Class, Client, Endpoint, NoInbox, PeerAddress},
 };
 use tertulia_shard_map::{ConversationId, Level, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     EventRecord,
     cluster::{
-        Append, Appended, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, ProfileRecord, Reader, Refusal,
+        Append, Appended, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, ProfileRecord, ROOMS, Reader,
+        Refusal,
         call::{self, Request},
     },
     limits::HISTORY_PAGE_MAX,
@@ -127,10 +129,23 @@ impl Peers {
         }
         let mut people = Vec::new();
         for user in append.named_users() {
-            people.extend(self.profile(user).await?.map(|it| it.person(user)));
+            people.extend(self.profile(user).await?.map(|it| it.person(user, conversation)));
         }
         append.terms.change(|terms| terms.people = Some(people));
         self.ask_within(APPEND_DEADLINE, slot, append).await
+    }
+
+    /// The user as a viewer, if the conversation is a room that admits them.
+    pub async fn viewer(&self, room: ConversationId, user: UserId) -> Result<Option<Reader>, Refusal> {
+        if room.is_direct() || self.level() < ROOMS {
+            return Ok(None);
+        }
+        let rules = match self.ask_owner(|map| map.slot_of_conversation(room), call::rooms::Rules { room }).await {
+            Err(Refusal::NotFound) => return Ok(None),
+            rules => rules?,
+        };
+        let is_admitted = self.profile(user).await?.is_some_and(|it| rules.admit(&it.person(user, room), unix_ms()));
+        Ok(is_admitted.then_some(Reader::Viewer(user)))
     }
 
     /// A user's profile, or `None` if the user has none.

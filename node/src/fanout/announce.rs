@@ -103,7 +103,7 @@ impl Announcer {
     pub fn live(&mut self, live: &DeliverLive, map: &ShardMap) -> Vec<BoxFuture<'static, AnnounceCall>> {
         let mut calls = Vec::new();
         for (node, recipients) in by_owner(&live.recipients, map) {
-            let part = Box::new(DeliverLive { push: live.push.clone(), origin: live.origin, recipients });
+            let part = Box::new(DeliverLive { push: live.push.clone(), origin: live.origin, recipients, room: None });
             if node == self.node {
                 self.mailboxes.live(part);
             } else if let Some(call) = self.call(node, AnnounceKind::Live, Call::DeliverLive(part)) {

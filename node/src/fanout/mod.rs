@@ -6,6 +6,7 @@ mod announce;
 mod backlog;
 mod interest;
 mod outgoing;
+mod rooms;
 pub mod tail;
 #[cfg(test)]
 mod tail_tests;
@@ -41,6 +42,7 @@ use crate::{
 use announce::{AnnounceCall, Announcer};
 pub use backlog::Backlog;
 use outgoing::Outgoing;
+use rooms::RoomSubscribers;
 use tail::{Effect, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, SendOutcome, Tail};
 
 /// Longest time from a send to the commit of the inbox rows at its receiver.
@@ -87,19 +89,22 @@ struct Declared {
 pub struct FanoutHandle {
     control: mpsc::UnboundedSender<Control>,
     interest: mpsc::Sender<Declared>,
+    pub rooms: RoomSubscribers,
 }
 
 /// The receiving end of a [`FanoutHandle`], for [`run`].
 pub struct FanoutInputs {
     control: mpsc::UnboundedReceiver<Control>,
     interest: mpsc::Receiver<Declared>,
+    rooms: RoomSubscribers,
 }
 
 impl FanoutHandle {
     pub fn new() -> (Self, FanoutInputs) {
         let (control, sent) = mpsc::unbounded_channel();
         let (interest, declared) = mpsc::channel(INTERESTS_WAITING_MAX);
-        (Self { control, interest }, FanoutInputs { control: sent, interest: declared })
+        let rooms = RoomSubscribers::default();
+        (Self { control, interest, rooms: rooms.clone() }, FanoutInputs { control: sent, interest: declared, rooms })
     }
 
     pub fn open(&self, taken: TakenSlot, store: StoreId) {
@@ -155,6 +160,7 @@ struct Driver {
     tails: HashMap<Slot, (StoreId, Tail)>,
     in_flight: FuturesUnordered<BoxFuture<'static, Done>>,
     announcer: Announcer,
+    rooms: RoomSubscribers,
     /// Limits the concurrent log reads of each store.
     turns: HashMap<StoreId, Arc<Semaphore>>,
 }
@@ -168,12 +174,12 @@ pub async fn run(
     mut live: mpsc::Receiver<Box<DeliverLive>>,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
-    let FanoutInputs { mut control, mut interest } = inputs;
+    let FanoutInputs { mut control, mut interest, rooms } = inputs;
     let mut map = fanout.map.clone();
     let current_map = map.borrow_and_update().clone();
     let (tails, in_flight) = (HashMap::new(), FuturesUnordered::new());
     let announcer = Announcer::new(fanout.node, fanout.mailboxes.clone(), fanout.peers.clone());
-    let mut driver = Driver { fanout, current_map, tails, in_flight, announcer, turns: HashMap::new() };
+    let mut driver = Driver { fanout, current_map, tails, in_flight, announcer, rooms, turns: HashMap::new() };
     if let Some(map) = &driver.current_map {
         driver.fanout.peers.connect_all(map);
     }
@@ -261,9 +267,10 @@ impl Driver {
         }
     }
 
-    /// Announces large groups' new events to the nodes that have declared interest.
+    /// Announces large groups' new events to the nodes that have declared interest, and rooms' to their routers.
     fn announce(&mut self, groups: &[Committed]) {
         let entries = groups.iter().flat_map(|group| &group.entries);
+        self.rooms.send_events(entries.clone());
         let sent = self.announcer.announce(entries);
         self.in_flight.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
@@ -275,6 +282,7 @@ impl Driver {
     }
 
     fn deliver_live(&mut self, live: &DeliverLive) {
+        self.rooms.send_live(live);
         let Some(map) = &self.current_map else { return };
         let sent = self.announcer.live(live, map);
         self.in_flight.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));

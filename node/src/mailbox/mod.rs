@@ -37,8 +37,8 @@ use tertulia_runtime::{
 use tertulia_shard_map::{Epoch, KeyDeviceId, SessionId, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     cluster::{
-        Announcement, Answer, Attach, Deliver, DeliverLive, DeliverTyping, ImportProfile, Keep, MergedProfile, Notice,
-        Refusal, SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
+        Announcement, Answer, Attach, Deliver, DeliverLive, DeliverTyping, GrantChange, ImportProfile, Keep,
+        MergedProfile, Notice, Refusal, SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
     },
     sanctions::SanctionChange,
 };
@@ -266,6 +266,13 @@ impl MailboxHandle {
         let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let (user, reply) = (change.user, PersonReply::Router(reply));
         inbox_writer.person(PersonJob { slot, epoch, user, what: PersonWork::Sanction(change), reply });
+    }
+
+    /// Changes a grant for a room, and replies after the commit.
+    pub fn grant(&self, (slot, epoch, store): (Slot, Epoch, StoreId), change: Box<GrantChange>, reply: Responder) {
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let (user, reply) = (change.user, PersonReply::Router(reply));
+        inbox_writer.person(PersonJob { slot, epoch, user, what: PersonWork::Grant(change), reply });
     }
 
     /// Imports a profile, and replies after the commit.

@@ -166,6 +166,9 @@ impl NodeService {
             Call::Sanction(change) => pass(self.of_user(change.user), reply, |slot, at, reply| {
                 shared.mailboxes.sanction((slot, at.epoch, at.store), change, reply)
             }),
+            Call::Grant(change) => pass(self.of_user(change.user), reply, |slot, at, reply| {
+                shared.mailboxes.grant((slot, at.epoch, at.store), change, reply)
+            }),
             Call::Keep(keep) => pass(self.of_user(keep.user), reply, |slot, at, reply| {
                 shared.mailboxes.keep(slot, at.epoch, at.store, keep, reply)
             }),
@@ -231,6 +234,7 @@ impl NodeService {
             Call::Personal(call) => self.personal_call(peer, trace, *call, reply),
             Call::Processes(call) => self.process_call(from, trace, *call, reply),
             Call::Reports(call) => self.reports_call(peer, trace, *call, reply),
+            Call::Rooms(call) => self.room_call(from, trace, *call, reply),
             Call::Retention(call) => self.retention_call(trace, call, reply),
         }
     }

@@ -25,6 +25,7 @@ mod recovery;
 mod relayed;
 mod reports;
 mod retention;
+mod rooms;
 mod schedule;
 mod sign_ins;
 mod strangers;

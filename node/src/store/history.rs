@@ -32,7 +32,7 @@ macro_rules! view {
         concat!(
             "(SELECT ",
             owner!(),
-            " AS owner, CASE WHEN $7 = 2 THEN coalesce(c.floor_seq, 0) + 1 \
+            " AS owner, CASE WHEN $7 >= 2 THEN coalesce(c.floor_seq, 0) + 1 \
                              WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL) \
                              THEN greatest(coalesce(m.first_seq, m.joined_seq), c.floor_seq + 1, CASE WHEN $7 = 0 THEN m.cleared_seq + 1 END) \
                         END AS first_seq, \
@@ -93,6 +93,13 @@ pub(super) use view;
 
 const HISTORY_AFTER: &str = history!("event", "e.seq > $8 ORDER BY e.seq");
 const HISTORY_BEFORE: &str = history!("event", "e.seq < $8 ORDER BY e.seq DESC");
+/// The messages among the last `$8` events that are not deleted. Shadowed ones can fill at most half of a page.
+const NEWEST_MESSAGES: &str = history!(
+    "event",
+    "e.seq > head.last_seq - $8 AND e.deleted_at_ms IS NULL AND (e.kind = 1 OR e.kind = 129 AND e.seq > head.last_seq - $9::bigint / 2) \
+     ORDER BY e.seq DESC"
+);
+const NEWEST_MESSAGES_EVENTS_MAX: u64 = 5_000;
 /// The number of [`view!`] columns that precede an event's own.
 pub(super) const READER_VIEW_COLUMNS: usize = 6;
 
@@ -175,12 +182,13 @@ pub type OwnReaction = (Seq, String);
 const REACTION_BYTES: usize = 16;
 
 /// The reader's id and access mode: 0 for a current member, 1 for a mailbox, which also sees a former member's events,
-/// and 2 for the app, which sees everything.
+/// 2 for the app, which sees everything, and 3 for a room's viewer.
 fn reader_columns(reader: Reader) -> (Uuid, i32) {
     match reader {
         Reader::Member(user) => (user_column(user), 0),
         Reader::Mailbox(user) => (user_column(user), 1),
         Reader::App => (Uuid::nil(), 2),
+        Reader::Viewer(user) => (user_column(user), 3),
     }
 }
 
@@ -213,6 +221,23 @@ impl Store {
             }
         }
         found_history(&self.ask_for(read.reader.user(), Query::History, sql, &params).await?, read)
+    }
+
+    /// Like the latest page of [`history`](Self::history), but only with messages.
+    pub async fn newest_messages(
+        &self,
+        at: (Slot, Epoch),
+        conversation: ConversationId,
+        limit: u32,
+    ) -> Result<Option<HistoryEvents>, StoreError> {
+        let read = HistoryRead { conversation, reader: Reader::App, range: HistoryRange::Latest, limit };
+        let (events, fetch) = (column(NEWEST_MESSAGES_EVENTS_MAX), i64::from(limit) + 1);
+        let rows =
+            self.read_as((Query::History, NEWEST_MESSAGES), at, conversation, read.reader, &[&events, &fetch]).await?;
+        Ok(found_history(&rows, &read)?.map(|FoundHistory { mut page, view }| {
+            page.has_more |= view.first_seq.get() + NEWEST_MESSAGES_EVENTS_MAX <= view.last_seq.get();
+            page
+        }))
     }
 
     /// The events after a given seq in each of several conversations, in request order. Omits conversations that the

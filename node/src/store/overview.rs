@@ -36,7 +36,7 @@ const CONVERSATION: &str = concat!(
                               AND (b.blocks_peer OR b.left_seq IS NOT NULL)), c.settings \
      FROM (VALUES (1)) one \
      LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND (m.left_seq IS NULL OR $7 = 1) \
-     LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 AND ($7 = 2 OR m.user_id IS NOT NULL)"
+     LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 AND ($7 >= 2 OR m.user_id IS NOT NULL)"
 );
 
 /// Uses primary keys.
@@ -99,12 +99,13 @@ impl Store {
         } else {
             ConversationView::Group { name: row.try_get(4)?, size: size(row.try_get(5)?) }
         };
+        let outsider = if read.reader == Reader::App { Role::Owner } else { Role::Member };
         Ok(Some(ConversationRecord {
             view,
             members: counter(row.try_get(6)?),
             created_by: user(7)?,
             created_at_ms: row.try_get(8)?,
-            role: row.try_get::<_, Option<i16>>(9)?.map_or(Ok(Role::Owner), role)?,
+            role: row.try_get::<_, Option<i16>>(9)?.map_or(Ok(outsider), role)?,
             last_seq: Seq::new(counter(last_seq)),
             settings: self.without_expired_pins((slot, epoch), read.conversation, open(row, 12)?).await?,
         }))
@@ -127,10 +128,7 @@ impl Store {
             return Ok(None);
         }
         let hidden: bool = head.try_get(2)?;
-        let own = match read.reader {
-            Reader::Member(user) | Reader::Mailbox(user) => Some(user),
-            Reader::App => None,
-        };
+        let own = read.reader.user();
         let mut members = Vec::with_capacity(rows.len());
         for row in &rows {
             let Some(user) = row.try_get::<_, Option<Uuid>>(3)?.map(user_from) else { break };

@@ -8,6 +8,7 @@
 mod forwarded;
 mod origins;
 mod pace;
+mod visitors;
 
 use std::{
     net::{IpAddr, Ipv4Addr},
@@ -22,6 +23,7 @@ use axum::{
 use parking_lot::{Mutex, MutexGuard};
 use tertulia_runtime::config::Network;
 
+pub use self::visitors::{VisitorPermit, Visitors};
 use self::{
     origins::Origins,
     pace::{HandshakePacer, RetryAfter},

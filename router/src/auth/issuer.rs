@@ -10,8 +10,8 @@ use tertulia_wire::{
 };
 
 use super::{
-    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, TeamClaim, TokenError, jwks::Jwks, sign_in, token::Token,
-    token_key::TokenKey,
+    AUDIENCE, ClaimRules, Identity, LEEWAY_MS, ROOM_CLAIM, TeamClaim, TokenError, Visitor, jwks::Jwks, sign_in,
+    token::Token, token_key::TokenKey,
 };
 
 pub(super) struct Issuer {
@@ -88,20 +88,21 @@ impl Issuer {
         if token.is_for_refreshing() {
             return Err(TokenError::Refresh);
         }
+        // A token that names a user is never a visitor's, because that user may be able to add claims to it.
+        if let Some(room) = token.claim(ROOM_CLAIM)
+            && token.claim("sub").or(token.claim(&self.user_claim)).is_none()
+        {
+            let room =
+                room.as_str().and_then(|it| it.parse().ok()).ok_or_else(|| TokenError::Claim(ROOM_CLAIM.to_owned()))?;
+            return Err(TokenError::Visitor(Visitor { room, expires_at_ms: expiry_ms(token, now_ms)? }));
+        }
         let (user, name) = (self.user(token)?, self.name(token, rules)?);
         let team = match rules.teams {
             Teams::Unset | Teams::Off => TeamClaim::NotNeeded,
             Teams::FromBackEnd => TeamClaim::NotRead,
             Teams::FromToken => self.team(token)?.map_or(TeamClaim::Absent, |team| TeamClaim::Named(team.into())),
         };
-        if token.time_ms("nbf")?.is_some_and(|begins| begins.saturating_sub(LEEWAY_MS) > now_ms) {
-            return Err(TokenError::Early);
-        }
-        let expires_at_ms = token.time_ms("exp")?.ok_or_else(|| TokenError::Claim("exp".to_owned()))?;
-        let expires_at_ms = expires_at_ms.saturating_add(LEEWAY_MS);
-        if expires_at_ms <= now_ms {
-            return Err(TokenError::Expired);
-        }
+        let expires_at_ms = expiry_ms(token, now_ms)?;
         let sign_in = sign_in::of_token(token, &self.session_claim, user, expires_at_ms, now_ms);
         Ok(Identity { user, name, team, expires_at_ms, sign_in })
     }
@@ -145,4 +146,17 @@ fn id_in(token: &Token<'_>, claim: &str) -> Result<Option<String>, TokenError> {
         Some(Value::Number(number)) if !number.is_f64() => Ok(Some(number.to_string())),
         Some(_) => Err(TokenError::Claim(claim.to_owned())),
     }
+}
+
+/// When a token that is valid now expires, with the leeway.
+fn expiry_ms(token: &Token<'_>, now_ms: i64) -> Result<i64, TokenError> {
+    if token.time_ms("nbf")?.is_some_and(|begins| begins.saturating_sub(LEEWAY_MS) > now_ms) {
+        return Err(TokenError::Early);
+    }
+    let expires_at_ms = token.time_ms("exp")?.ok_or_else(|| TokenError::Claim("exp".to_owned()))?;
+    let expires_at_ms = expires_at_ms.saturating_add(LEEWAY_MS);
+    if expires_at_ms <= now_ms {
+        return Err(TokenError::Expired);
+    }
+    Ok(expires_at_ms)
 }

@@ -27,7 +27,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tertulia_runtime::{config::Teams, reload::Live};
-use tertulia_shard_map::{InvalidExternalId, UserId};
+use tertulia_shard_map::{ConversationId, InvalidExternalId, UserId};
 use tertulia_wire::{
     SignIn,
     client::{ErrorCode, ErrorReply},
@@ -40,6 +40,8 @@ use self::{issuer::Issuer, jwks::SignatureCheck, token::Token, token_key::TokenK
 
 /// The `aud` of tokens that `auth.public_key_file` verifies.
 pub const AUDIENCE: &str = "tertulia";
+/// The claim by which a visitor's token names its room.
+const ROOM_CLAIM: &str = "tertulia_room";
 /// Tolerated difference between the issuer's clock and ours.
 pub const LEEWAY_MS: i64 = 5_000;
 
@@ -80,8 +82,26 @@ pub struct Identity {
 impl Identity {
     /// The time until the token's `exp`, without the leeway.
     pub fn expires_in_ms(&self, now_ms: i64) -> u64 {
-        u64::try_from(self.expires_at_ms.saturating_sub(now_ms + LEEWAY_MS)).unwrap_or(0)
+        expires_in_ms(self.expires_at_ms, now_ms)
     }
+}
+
+/// Somebody without an account, whom the app lets watch one room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Visitor {
+    pub room: ConversationId,
+    /// As in [`Identity`].
+    pub expires_at_ms: i64,
+}
+
+impl Visitor {
+    pub fn expires_in_ms(&self, now_ms: i64) -> u64 {
+        expires_in_ms(self.expires_at_ms, now_ms)
+    }
+}
+
+fn expires_in_ms(expires_at_ms: i64, now_ms: i64) -> u64 {
+    u64::try_from(expires_at_ms.saturating_sub(now_ms + LEEWAY_MS)).unwrap_or(0)
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -112,6 +132,9 @@ pub enum TokenError {
     App,
     #[error("the token is not valid yet")]
     Early,
+    /// The token is valid, but not a user's.
+    #[error("a visitor's token can only watch its room, in a session of its own")]
+    Visitor(Visitor),
 }
 
 impl From<TokenError> for ErrorReply {

@@ -13,8 +13,8 @@ use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
     client::{
-        Badge, ConversationPreview, ConversationRow, ErrorReply, MembersQuery, OnlineMembers, ReactionsQuery, Reply,
-        SyncPage,
+        Badge, ConversationPreview, ConversationRow, ErrorReply, MembersQuery, OnlineMembers, ReactionPage,
+        ReactionsQuery, Reply, SyncPage,
     },
     cluster::{
         APP_DATA, APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow,
@@ -87,9 +87,7 @@ impl Steps<'_> {
         let reply = match work {
             ListWork::Sync(read) => self.sync(read).await,
             ListWork::Badge(user) => self.badge(*user).await.map(|count| Reply::Badge(Badge { count })),
-            ListWork::Reactions(read) => {
-                self.ask(Key::Conversation(read.conversation), read.clone()).await.map(Reply::ReactionPage)
-            }
+            ListWork::Reactions(read) => self.reactions(read.clone()).await.map(Reply::ReactionPage),
             ListWork::Online(conversation) => self.online(reader, *conversation).await,
             ListWork::Bans(read) => {
                 let request = call::list::Bans { read: read.clone() };
@@ -97,6 +95,17 @@ impl Steps<'_> {
             }
         };
         reply.map(|reply| Answer::Relay(FramedReply(Box::new(reply)))).into()
+    }
+
+    async fn reactions(&self, mut read: ReactionsRead) -> Result<ReactionPage, Failure> {
+        let key = Key::Conversation(read.conversation);
+        match self.ask(key, read.clone()).await {
+            Err(Failure::Refused(Refusal::NotFound)) => {
+                read.reader = self.viewer(read.conversation, read.reader).await?
+            }
+            other => return other,
+        }
+        self.ask(key, read).await
     }
 
     async fn sync(&self, read: &SyncRead) -> Result<Reply, Failure> {

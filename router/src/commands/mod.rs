@@ -23,6 +23,7 @@ mod steps;
 mod strangers;
 #[cfg(test)]
 mod tests;
+mod viewers;
 
 use std::time::Duration;
 
@@ -35,7 +36,7 @@ pub use self::{
     outcome::{Failure, Outcome},
     plan::{Planned, Query, Routed, Work, plan},
     refusal::{error_of, internal, overloaded},
-    reply::{ReplyContext, conversation_row, presence_state, profile},
+    reply::{ReplyContext, conversation_row, presence_state, profile, shown},
     schedule::listed as schedule_of,
     screened::Screened,
     steps::Steps,

@@ -86,7 +86,7 @@ impl Steps<'_> {
                 let heir = profile.fields.get().and_then(|it| it.merged_into);
                 match heir {
                     Some(heir) => *id = heir,
-                    None => people.push(profile.person(*named)),
+                    None => people.push(profile.person(*named, append.conversation)),
                 }
                 heir.is_some()
             });

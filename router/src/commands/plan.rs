@@ -140,6 +140,9 @@ fn plan_by_type(caller: &Caller, receipts: Option<&Receipts>, command: Command) 
         Command::UnsubscribePresence(it) => query::unsubscribe(caller, it),
         Command::Relayed(it) => query::relay(caller, it),
         Command::Hello(_) | Command::Ping => Err(not_expected("`hello` and `ping` require a session")),
+        Command::WatchRoom(_) | Command::UnwatchRoom(_) | Command::Heart(_) => {
+            Err(not_expected("watching a room requires a session"))
+        }
         Command::Renew(_) => Err(not_expected("`session:renew` requires a session")),
         Command::Idle(_) => Err(not_expected("`session:idle` requires a session")),
         Command::Receipts(_) => Err(not_expected("`session:receipts` requires a session")),

@@ -39,6 +39,7 @@ pub enum ReplyContext {
     Blocks,
     Presence(Vec<UserId>),
     NoPresence,
+    WatchRoom,
     /// A signal, or a change to a stream.
     Live,
     Streams,
@@ -60,7 +61,7 @@ impl ReplyContext {
                 Reply::Marked(Marked { conversation_id, delivered_seq: marked.delivered, read_seq: marked.read })
             }
             (Self::NoPresence, Answer::UnwatchPresence) => Reply::Ok,
-            (Self::Live, Answer::Live) => Reply::Ok,
+            (Self::Live | Self::WatchRoom, Answer::Live) => Reply::Ok,
             (Self::Streams, Answer::Streams(streams)) => Reply::Streams(StreamList { streams }),
             (Self::Conversation { conversation, reader }, Answer::Conversation(record)) => {
                 Reply::Conversation(conversation_info(conversation, reader, record))
@@ -189,7 +190,7 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
     }
 }
 
-pub(super) fn shown(record: &EventRecord) -> Event {
+pub fn shown(record: &EventRecord) -> Event {
     let (event, unreadable) = Event::of_record(record);
     if let Some(error) = unreadable {
         tracing::warn!(conversation_id = %record.conversation, event = %event.id, %error, "failed to decode a stored event");

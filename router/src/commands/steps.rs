@@ -63,7 +63,10 @@ impl Steps<'_> {
             Call::ChangeSchedule(change) => Box::pin(self.schedule(change)).await.map(|()| Answer::ChangeSchedule),
             _ => self.routes.hold(key, call, self.deadline, self.trace).await.0.into_answer().map_err(Failure::from),
         };
-        let mut outcome = Outcome::from(answer);
+        let mut outcome = Outcome::from(match answer {
+            Err(Failure::Refused(Refusal::NotFound)) => Box::pin(self.repeat_as_viewer(key, call.clone())).await,
+            other => other,
+        });
         if let Call::History(read) | Call::Thread(ThreadRead { history: read, .. }) = call
             && let Outcome::Answered(Answer::History(page) | Answer::Thread(page)) = &mut outcome
         {

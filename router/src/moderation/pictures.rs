@@ -5,7 +5,9 @@
 use std::sync::Arc;
 
 use tertulia_runtime::config::{Config, Domain};
-use tertulia_wire::client::{ConversationRow, ConversationSettings, ErrorCode, ErrorReply, Event, Push, Reply};
+use tertulia_wire::client::{
+    ConversationRow, ConversationSettings, ErrorCode, ErrorReply, Event, Profile, Push, Reply,
+};
 
 /// The allowed hosts. The default allows all. Cheap to clone.
 #[derive(Clone, Default)]
@@ -52,6 +54,11 @@ impl Pictures {
     pub fn hide_in_push(&self, push: &mut Push) {
         match push {
             Push::ConversationChanged(it) => self.hide_in_event(&mut it.event),
+            Push::RoomPage(page) => {
+                self.hide_in_settings(&mut page.settings);
+                self.hide_in_room(&mut page.events, &mut page.users);
+            }
+            Push::RoomUpdate(update) => self.hide_in_room(&mut update.events, &mut update.users),
             Push::ProfileChanged(it) => self.hide(&mut it.avatar_url),
             _ => {}
         }
@@ -59,6 +66,11 @@ impl Pictures {
 
     pub fn hide_in_rows(&self, rows: &mut [ConversationRow]) {
         rows.iter_mut().filter_map(|row| row.preview.as_mut()).for_each(|it| self.hide(&mut it.picture_url));
+    }
+
+    fn hide_in_room(&self, events: &mut [Event], users: &mut [Profile]) {
+        events.iter_mut().for_each(|it| self.hide_in_event(it));
+        users.iter_mut().for_each(|it| self.hide(&mut it.avatar_url));
     }
 
     fn hide_in_event(&self, event: &mut Event) {

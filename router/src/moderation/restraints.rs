@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
+    audience::Grants,
     client::ErrorReply,
-    cluster::{Action, ProfileRecord},
+    cluster::{Action, Person, ProfileRecord},
     sanctions::{Sanction, Sanctions, Writing},
 };
 
@@ -19,6 +20,8 @@ struct Inner {
     sanctions: Sanctions,
     first_seen_ms: Option<i64>,
     former_ids: Vec<UserId>,
+    team: Option<String>,
+    grants: Grants,
 }
 
 impl Restraints {
@@ -30,6 +33,8 @@ impl Restraints {
             sanctions: fields.sanctions.in_force(now_ms),
             first_seen_ms: fields.first_seen_ms,
             former_ids: fields.former_ids.clone(),
+            team: profile.team().map(str::to_owned),
+            grants: fields.grants.clone(),
         };
         Self((read != Inner::default()).then(|| Arc::new(read)))
     }
@@ -37,6 +42,13 @@ impl Restraints {
     /// The error for a user who was barred from signing in when the profile was read.
     pub fn ban(&self) -> Option<ErrorReply> {
         self.0.as_ref()?.sanctions.ban(i64::MIN).map(Sanction::error)
+    }
+
+    /// The user, as this room's rules need to know them.
+    pub fn person(&self, user: UserId, room: ConversationId) -> Person {
+        let read = |it: &Inner| (it.former_ids.clone(), it.team.clone(), it.grants.until_ms(room));
+        let (former_ids, team, granted_until_ms) = self.0.as_deref().map(read).unwrap_or_default();
+        Person { named: user, id: user, former_ids, team, granted_until_ms }
     }
 
     pub(super) fn has_sanctions(&self) -> bool {

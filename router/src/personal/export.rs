@@ -154,6 +154,9 @@ impl Export<'_> {
             for sanction in sanctions.all().iter().filter(|it| it.kind != SanctionKind::Shadow) {
                 self.line("sanction", || sanction).await?;
             }
+            for (room, until_ms) in record.fields.value().grants.all() {
+                self.line("grant", || json!({ "conversation_id": room, "expires_at_ms": until_ms })).await?;
+            }
         }
         for it in self.ask(call::Devices { user }).await? {
             let device = json!({

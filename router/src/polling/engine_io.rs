@@ -102,7 +102,7 @@ async fn open(polling: &Polling, request: Request) -> Response {
     };
     let (sid, (pipe, end)) = (Sid::new(polling.router), Pipe::new());
     polling.table.insert(sid, Dialect::EngineIo, pipe.clone(), place);
-    socketio::connect_piped(&polling.transport, end, bearer, handshake::trace(request.headers()));
+    socketio::connect_piped(&polling.transport, end, bearer, &request);
     match pipe.fetch(1).await {
         Fetched::Messages(first) => first.first().and_then(|packet| open_packet(packet, sid)).map(text),
         Fetched::Upgrading | Fetched::Ended(_) => None,

@@ -61,7 +61,12 @@ pub(super) async fn answer(polling: &Polling, request: Request) -> Response {
 
 fn open(polling: &Polling, request: &Request) -> Response {
     let client = match handshake::bearer(request.headers()) {
-        Ok(bearer) => Client { format: Format::Json, bearer, trace: handshake::trace(request.headers()) },
+        Ok(bearer) => Client {
+            format: Format::Json,
+            bearer,
+            trace: handshake::trace(request.headers()),
+            origin: handshake::origin(request),
+        },
         Err(refused) => return refused.into_response(),
     };
     let place = match polling.admit(request) {

@@ -162,6 +162,7 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(bans::lift_ban_as_app))
         .routes(routes!(super::app::directory::list_all_conversations_as_app))
         .routes(routes!(super::app::directory::list_all_users_as_app))
+        .routes(routes!(super::app::grants::grant_room_as_app, super::app::grants::revoke_grant_as_app))
         .routes(routes!(super::app::teams::change_team_as_app))
         .routes(routes!(app_messages::list_messages_as_app, app_messages::send_message_as_app))
         .routes(routes!(app_messages::delete_message_as_app))

@@ -69,6 +69,13 @@ impl AsApp {
         self.allow(Resource::AppData, &app_data)?;
         self.allow(Resource::Encryption, &encryption)?;
         self.allow(Resource::Ownership, &[("app_owned", change.app_owned.is_some())])?;
+        let rooms = [
+            ("audience", change.audience.is_some()),
+            ("audience_may", change.audience_may.is_some()),
+            ("audience_rate", change.audience_rate.is_some()),
+            ("visitors", change.visitors.is_some()),
+        ];
+        self.allow(Resource::Rooms, &rooms)?;
         self.allow(Resource::Teams, &[("team", change.team.is_some())])?;
         Ok(self.moderation().pictures().check(change.picture_url.as_ref())?)
     }

@@ -15,8 +15,10 @@ mod decode;
 mod dispatch;
 mod hello;
 mod renew;
+mod rooms;
 mod sign_out;
 mod typing;
+mod visit;
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -33,22 +35,25 @@ use tertulia_wire::{
     cluster::{Authority, RelayOrigin, SessionDetails},
 };
 
-use self::{renew::Renewals, typing::Throttle};
+use self::{renew::Renewals, typing::Throttle, visit::Visit};
 use super::{
     delay::DelayPolicy,
     drain::LeaveSchedule,
     held::{HeldBytes, HeldPermit},
     marks::{MarkCall, Marks},
     meter::Meter,
+    rooms::{RoomWatch, Rooms, Seat},
     write_order::{Ticket, WriteOrder},
 };
 use crate::{
+    admission::Visitors,
     attachments::Attachments,
     auth::{Identity, TeamClaim, TokenError, Verifier},
     commands::{Caller, ReplyContext, Routed, Work, overloaded},
     device_owners::DeviceOwners,
     limits::Limits,
     moderation::{Restraints, Screener},
+    origin::Origin,
 };
 
 /// The retry delay sent to a client that has reached a limit of its session.
@@ -86,6 +91,8 @@ pub struct Shared {
     pub moderation: Screener,
     pub stored_texts: Arc<StoredExternalIds>,
     pub routes: Arc<Routes>,
+    pub rooms: Rooms,
+    pub visitors: Visitors,
     pub held: HeldBytes,
     pub meter: Meter,
     pub delay_policy: DelayPolicy,
@@ -181,6 +188,7 @@ pub enum Job {
     Hold(Work),
     Watch(Vec<UserId>),
     Unwatch(Vec<UserId>),
+    WatchRoom(RoomWatch),
 }
 
 /// What a session needs to know of its user's profile.
@@ -198,6 +206,8 @@ enum Phase {
         until: Instant,
         /// The user of an earlier, failed `hello`. Pushes for that user may still reach the session.
         user: Option<UserId>,
+        /// For the limit of an address's visitors.
+        origin: Option<Origin>,
     },
     Attaching {
         hello: Option<CommandId>,
@@ -213,6 +223,8 @@ enum Phase {
         shares_presence: bool,
         renewals: Option<Box<Renewals>>,
     },
+    /// Without an account or a mailbox.
+    Visiting(Box<Visit>),
     /// Waits only for the reply to its own `session:sign_out`.
     SignedOut,
     Closed,
@@ -246,6 +258,8 @@ pub struct Core {
     /// The token from the handshake's `Authorization` header.
     bearer: Option<Box<str>>,
     phase: Phase,
+    /// One for each watched room.
+    seats: Vec<Arc<Seat>>,
     /// The user's moderation state. Set at the `welcome`.
     restraints: Restraints,
     /// The idle state that the client last reported.
@@ -270,7 +284,14 @@ pub struct Core {
 }
 
 impl Core {
-    pub fn new(shared: Arc<Shared>, id: SessionId, format: Format, bearer: Option<Box<str>>, now: Now) -> Self {
+    pub fn new(
+        shared: Arc<Shared>,
+        id: SessionId,
+        format: Format,
+        bearer: Option<Box<str>>,
+        origin: Option<Origin>,
+        now: Now,
+    ) -> Self {
         let until = now.instant + shared.policy.hello_timeout;
         let next_ping = now.instant + shared.policy.ping_interval;
         Self {
@@ -278,7 +299,8 @@ impl Core {
             id,
             format,
             bearer,
-            phase: Phase::AwaitHello { until, user: None },
+            seats: Vec::new(),
+            phase: Phase::AwaitHello { until, user: None, origin },
             restraints: Restraints::NONE,
             is_idle: false,
             level: Level::ZERO,
@@ -326,6 +348,16 @@ impl Core {
                     self.answer(id, kind, Reply::Error(error), effects);
                 }
             }
+            (_, Command::WatchRoom(it)) => self.watch_room(id, kind, it.conversation_id, now, effects),
+            (_, Command::UnwatchRoom(it)) => {
+                self.seats.retain(|seat| seat.room != it.conversation_id);
+                self.answer(id, kind, Reply::Ok, effects);
+            }
+            (_, Command::Heart(it)) => self.heart(id, kind, it.conversation_id, now, effects),
+            (Phase::Visiting(visit), command) => {
+                let reply = visit.reply(&self.shared, &command, now);
+                self.answer(id, kind, reply, effects);
+            }
             (Phase::Active { .. }, Command::Renew(renew)) => self.renew(id, &renew.token, now, effects),
             (Phase::Active { .. }, Command::Idle(it)) => {
                 self.is_idle = it.idle;
@@ -364,17 +396,18 @@ impl Core {
         }
         match &mut self.phase {
             Phase::Active { shares_presence, .. } => {
+                self.seats.iter().for_each(|seat| seat.update(&flags.restraints));
                 (*shares_presence, self.restraints) = (flags.shares_presence, flags.restraints);
             }
             // These flags are newer than those in the pending attach's answer.
             Phase::Attaching { flags: known, .. } => *known = Some(Box::new(flags)),
-            Phase::AwaitHello { .. } | Phase::SignedOut | Phase::Closed => {}
+            Phase::AwaitHello { .. } | Phase::Visiting(_) | Phase::SignedOut | Phase::Closed => {}
         }
     }
 
     /// Whether the client was welcomed, so that it may be pushed to.
     pub fn is_active(&self) -> bool {
-        matches!(self.phase, Phase::Active { .. })
+        matches!(self.phase, Phase::Active { .. } | Phase::Visiting(_))
     }
 
     /// Whether a command that creates an event is still being carried out.
@@ -386,6 +419,7 @@ impl Core {
     pub fn close(&mut self, code: CloseCode, effects: &mut Vec<Effect>) {
         if !matches!(self.phase, Phase::Closed) {
             self.phase = Phase::Closed;
+            self.seats.clear();
             effects.push(Effect::Close(code));
         }
     }

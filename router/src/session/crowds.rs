@@ -94,7 +94,7 @@ async fn deliver(batches: &[CrowdBatch], routes: &Routes, inbox: &RouterInbox) {
 
 /// Counts the work since the task last yielded.
 #[derive(Default)]
-struct Step {
+pub(super) struct Step {
     bytes: usize,
 }
 
@@ -107,7 +107,7 @@ impl Step {
         }
     }
 
-    async fn wake(&mut self, queues: &[Arc<PushQueue>]) {
+    pub async fn wake(&mut self, queues: &[Arc<PushQueue>]) {
         for queue in queues {
             if let bytes @ 1.. = queue.wake() {
                 self.add(WRITE_COST_BYTES + bytes).await;

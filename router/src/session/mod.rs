@@ -24,6 +24,7 @@ mod push_items;
 mod push_queue;
 mod pushes;
 mod registry;
+mod rooms;
 mod runner;
 mod sessions;
 mod trace;
@@ -42,6 +43,7 @@ pub use self::{
     push_queue::{PushQueue, Pushed, Queued, SignedIn, Taken},
     pushes::RouterInbox,
     registry::Registry,
+    rooms::Rooms,
     sessions::{Client, Sessions},
     trace::SessionTrace,
     write_order::Ticket,

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::{Job, PushQueue, Ticket, presence};
 use crate::{
-    commands::{Failure, Outcome, Routed, Work, carry_out},
+    commands::{Failure, Outcome, Routed, Steps, Work, carry_out},
     limits::SessionLimiter,
 };
 
@@ -83,6 +83,7 @@ fn name(job: &Job) -> &'static str {
     match job {
         Job::Attach { .. } => "hello",
         Job::Renew { .. } => "session:renew",
+        Job::WatchRoom(_) => "room:watch",
         Job::Watch(_) => "presence:subscribe",
         Job::Unwatch(_) => "presence:unsubscribe",
         Job::Hold(Work::Profiles(_) | Work::KnownProfiles { .. }) => "profile:get",
@@ -132,6 +133,10 @@ async fn held(
             verdict.into()
         }
         Job::Hold(work) => carry_out(&routes, limiter.limits(), &work, deadline, trace).await.0,
+        Job::WatchRoom(watch) => {
+            let steps = Steps { routes: &routes, deadline, trace };
+            watch.begin(&steps, limiter.limits(), push_queue).await.map(|()| Answer::Live).into()
+        }
         Job::Watch(users) => presence::watch(&routes, &push_queue, &users, deadline, trace).await,
         Job::Unwatch(users) => presence::unwatch(&routes, &push_queue, &users, deadline, trace).await,
         Job::Attempt { routed: Routed { key, call }, .. } => routes.attempt(key, call, deadline, trace).await.0.into(),

@@ -162,6 +162,19 @@ impl PushQueue {
         outcome
     }
 
+    /// Whether the client keeps up. If not, rooms send it nothing, so that they do not displace the user's own pushes.
+    pub fn takes_rooms(&self) -> bool {
+        self.state.lock().queued_bytes <= self.queue_bytes_max / EPHEMERAL_SHARE
+    }
+
+    /// Queues a room's push whatever its size, to wait for [`wake`](Self::wake). Ask [`takes_rooms`](Self::takes_rooms) first.
+    pub fn push_of_room(&self, envelope: Bytes) {
+        let mut state = self.state.lock();
+        state.queued_bytes += envelope.len() + PUSH_OVERHEAD_BYTES;
+        state.urgency = state.urgency.max(Urgency::Crowd);
+        state.pushes.push_back(envelope.into());
+    }
+
     /// Wakes the session's task, unless it has taken its pushes already. Returns the queued bytes.
     pub fn wake(&self) -> usize {
         let bytes = self.state.lock().queued_bytes;

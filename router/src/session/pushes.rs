@@ -27,6 +27,7 @@ use super::{
     push_items::LazyPush,
     push_queue::{PushQueue, Pushed},
     registry::Registry,
+    rooms::Rooms,
 };
 use crate::{
     attachments::Receipts,
@@ -44,6 +45,7 @@ pub struct RouterInbox {
     traces: Traces,
     receipts: Option<Receipts>,
     pictures: Pictures,
+    rooms: Rooms,
     deferred: mpsc::Sender<DeferredPush>,
     crowds: mpsc::Sender<Arrival>,
 }
@@ -56,6 +58,7 @@ impl RouterInbox {
         traces: Traces,
         receipts: Option<Receipts>,
         pictures: Pictures,
+        rooms: Rooms,
     ) -> (Self, DeferredPushes, CrowdPushes) {
         let ((deferred, deferred_task), (crowds, crowds_task)) = (DeferredPushes::new(), CrowdPushes::new());
         let inbox = Self {
@@ -67,6 +70,7 @@ impl RouterInbox {
             traces,
             receipts,
             pictures,
+            rooms,
             deferred,
             crowds,
         };
@@ -205,6 +209,7 @@ impl Inbox for RouterInbox {
             Notice::Check => self.offers.want_check(),
             Notice::Describe => self.offers.want_facts(),
             Notice::Push(batch) => self.deliver(&batch),
+            Notice::Room(room, item) => self.rooms.received(room, *item),
             Notice::Crowd(batch) => {
                 self.crowds.try_send((*from, batch)).unwrap_or_else(|full| self.count_dropped(&full.into_inner().1))
             }

@@ -25,6 +25,7 @@ use super::{
 use crate::{
     limits::SessionLimiter,
     metrics::{ACTIVE_CONNECTIONS, SESSIONS_CLOSED},
+    origin::Origin,
     pipe::Carrier,
 };
 
@@ -43,16 +44,18 @@ pub struct Client {
     pub bearer: Option<Box<str>>,
     /// The handshake's trace, if it named one.
     pub trace: Option<Trace>,
+    pub origin: Option<Origin>,
 }
 
 impl Sessions {
     /// Runs one session of the native protocol to its end. The future must stay small, because there are tens of
     /// thousands.
     pub fn run(&self, socket: WebSocketStream<Carrier>, client: Client) -> impl Future<Output = ()> + use<> {
-        let Client { format, bearer, trace } = client;
+        let Client { format, bearer, trace, origin } = client;
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
         let open = self.open(id, format, trace);
-        let runner = self.runner(Core::new(self.shared.clone(), id, format, bearer, now), &open.push_queue, trace);
+        let runner =
+            self.runner(Core::new(self.shared.clone(), id, format, bearer, origin, now), &open.push_queue, trace);
         let mut driver = Box::new(Driver::new(socket, runner, now));
         async move {
             open.end((&mut *driver).await);

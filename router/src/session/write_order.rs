@@ -117,6 +117,13 @@ impl WriteOrder {
         (!behind).then_some(&self.pending[at])
     }
 
+    /// Makes the command's next attempt one with several steps.
+    pub fn add_steps(&mut self, ticket: Ticket) {
+        if let Some(at) = self.position(ticket) {
+            self.pending[at].has_steps = true;
+        }
+    }
+
     pub fn get(&self, ticket: Ticket) -> Option<&Pending> {
         self.position(ticket).map(|at| &self.pending[at])
     }

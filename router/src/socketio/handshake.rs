@@ -8,7 +8,6 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use tertulia_wire::Trace;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use super::{Transport, link::Link, stream::ClientStream};
@@ -30,7 +29,7 @@ pub(crate) fn connect(
         Err(refused) => return refused.into_response(),
     };
     metrics::counter!(HANDSHAKES, "outcome" => "ok").increment(1);
-    let link = Arc::new(Link::new(bearer, trace));
+    let link = Arc::new(Link::new(bearer, trace, handshake::origin(&request)));
     let transport = transport.clone();
     tasks.spawn(async move {
         if let Some((stream, ahead)) = handshake::stream(connection).await {
@@ -41,8 +40,8 @@ pub(crate) fn connect(
 }
 
 /// Gives the library a pipe, which it takes for a WebSocket.
-pub(crate) fn connect_piped(transport: &Transport, end: PipeEnd, bearer: Option<Box<str>>, trace: Option<Trace>) {
-    let link = Arc::new(Link::new(bearer, trace));
+pub(crate) fn connect_piped(transport: &Transport, end: PipeEnd, bearer: Option<Box<str>>, request: &Request) {
+    let link = Arc::new(Link::new(bearer, handshake::trace(request.headers()), handshake::origin(request)));
     transport.serve(ClientStream::new(Carrier::Right(end), Bytes::new(), link.clone(), None), link, query());
 }
 

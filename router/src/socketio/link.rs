@@ -18,6 +18,7 @@ use super::{
     incoming::Incoming,
     session::Admitted,
 };
+use crate::origin::Origin;
 
 /// The limit on one client's events that wait for its session.
 const INBOX_BYTES: usize = limits::CLIENT_FRAME_BYTES;
@@ -28,6 +29,7 @@ pub(super) struct Link {
     pub(super) bearer: Option<Box<str>>,
     /// The trace from the handshake's headers, if any.
     pub(super) trace: Option<Trace>,
+    pub(super) origin: Option<Origin>,
     state: Mutex<State>,
     driver: AtomicWaker,
 }
@@ -82,8 +84,8 @@ pub(super) enum Reading {
 }
 
 impl Link {
-    pub(super) fn new(bearer: Option<Box<str>>, trace: Option<Trace>) -> Self {
-        Self { bearer, trace, state: Mutex::default(), driver: AtomicWaker::new() }
+    pub(super) fn new(bearer: Option<Box<str>>, trace: Option<Trace>, origin: Option<Origin>) -> Self {
+        Self { bearer, trace, origin, state: Mutex::default(), driver: AtomicWaker::new() }
     }
 
     // --- for the library's handlers ---
@@ -283,7 +285,7 @@ mod tests {
     }
 
     fn link() -> Link {
-        Link::new(None, None)
+        Link::new(None, None, None)
     }
 
     fn event(bytes: usize) -> Incoming {

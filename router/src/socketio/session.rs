@@ -25,7 +25,7 @@ impl Admitted {
     pub(super) fn admit(sessions: &Sessions, hello: Hello, link: &Link) -> Result<Self, ErrorReply> {
         let now = Now::read();
         let shared = sessions.shared.clone();
-        let mut core = Core::new(shared, new_session_id(), Format::Json, link.bearer.clone(), now);
+        let mut core = Core::new(shared, new_session_id(), Format::Json, link.bearer.clone(), link.origin, now);
         let mut effects = Vec::new();
         core.command(Some(HELLO), Command::Hello(hello.clone()), now, &mut effects);
         let refused = effects.iter().find_map(|effect| match effect {

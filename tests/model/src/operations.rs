@@ -144,6 +144,16 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
         &["DELETE /v1/devices/{device_id}", "PUT /v1/notifications/quiet-hours", "PUT /v1/notifications/previews"],
     ),
     (
+        "the model has no rooms; `app::direct::rooms::random` has its own",
+        &[
+            "room:watch",
+            "room:unwatch",
+            "room:heart",
+            "PUT /v1/app/conversations/{conversation_id}/grants/{user_id}",
+            "DELETE /v1/app/conversations/{conversation_id}/grants/{user_id}",
+        ],
+    ),
+    (
         "keys are opaque to the server and belong to no conversation; `safety::personal::canary` erases them",
         &[
             "GET /v1/keys/devices",

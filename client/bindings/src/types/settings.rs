@@ -140,6 +140,10 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             encryption_on,
             app_owned,
             team,
+            audience: _,
+            audience_may: _,
+            audience_rate: _,
+            visitors: _,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -255,9 +259,13 @@ impl ConversationChange {
             history: self.history_all.map(|all| if all { HistoryAccess::All } else { HistoryAccess::Joined }),
             encrypted: self.encrypted,
             encryption_on: self.encryption_on,
+            // Only the back end sets these.
             app_owned: None,
             team: None,
-            // Only the back end sets these.
+            audience: None,
+            audience_may: None,
+            audience_rate: None,
+            visitors: None,
             r#type: None,
             closed: None,
             closed_reason: None,

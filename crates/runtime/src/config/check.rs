@@ -159,6 +159,8 @@ impl Config {
             _ => {}
         }
         check.range("router.sessions_max", router.sessions_max, 1..=1_000_000)?;
+        check.range("router.visitors_percent", router.visitors_percent, 0..=100)?;
+        check.range("router.visitors_per_address", router.visitors_per_address, 1..=1_000_000)?;
         check.range("router.connections_per_address", router.connections_per_address, 1..=1_000_000)?;
         check.range("router.handshakes_per_second", router.handshakes_per_second, 1..=1_000_000)?;
         check.range("router.handshakes_burst", router.handshakes_burst, 1..=1_000_000)?;

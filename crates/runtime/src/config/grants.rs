@@ -24,6 +24,7 @@ pub enum Resource {
     /// It has no routes, and guards what users cannot undo: locked messages and bans, the app's groups, profiles' `app_data`.
     Ownership,
     Teams,
+    Rooms,
 }
 
 /// Writing does not include reading.
@@ -63,11 +64,14 @@ impl Scope {
             Encryption,
             Ownership,
             Teams,
+            Rooms,
         ]
         .into_iter()
         .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
         .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
-        .filter(|scope| !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams, Access::Read)))
+        .filter(|scope| {
+            !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams | Rooms, Access::Read))
+        })
     }
 }
 
@@ -88,6 +92,7 @@ impl fmt::Display for Scope {
             Resource::Encryption => "encryption",
             Resource::Ownership => "ownership",
             Resource::Teams => "teams",
+            Resource::Rooms => "rooms",
         };
         let access = match self.access {
             Access::Read => "read",

@@ -1,4 +1,4 @@
-//! What a conversation's owner needs from users' profiles to decide on bans and teams. Those are in other slots, so the
+//! What a conversation's owner needs from users' profiles to decide on bans, teams and audiences. Those are in other slots, so the
 //! caller looks them up.
 
 use serde::{Deserialize, Serialize};
@@ -16,6 +16,24 @@ pub struct Person {
     pub former_ids: Vec<UserId>,
     /// Empty for a bot or staff, and `None` while it is undecided.
     pub team: Option<String>,
+    /// The expiry of their grant for the conversation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub granted_until_ms: Option<i64>,
+}
+
+#[cfg(feature = "v0_5")]
+impl Person {
+    /// Bans are checked apart from this.
+    pub fn is_in_audience(&self, settings: &crate::settings::ConversationSettings, now_ms: i64) -> bool {
+        use crate::{audience::RoomAudience, teams::is_same_team};
+        let has_grant = self.granted_until_ms > Some(now_ms);
+        match settings.audience {
+            RoomAudience::Nobody => false,
+            RoomAudience::Granted => has_grant,
+            RoomAudience::Team => has_grant || is_same_team(&settings.team, self.team.as_deref().unwrap_or_default()),
+            RoomAudience::Users => true,
+        }
+    }
 }
 
 impl Append {

@@ -274,6 +274,12 @@ commands! {
         CancelStream(CancelStream) = "stream:cancel",
         /// → `streams`
         Streams(ConversationQuery) = "stream:list",
+        /// → `ok`
+        WatchRoom(ConversationQuery) = "room:watch" in "v0_5",
+        /// → `ok`
+        UnwatchRoom(ConversationQuery) = "room:unwatch" in "v0_5",
+        /// → `ok`
+        Heart(ConversationQuery) = "room:heart" in "v0_5",
     }
     relayed {
         SearchMessages = "search:messages" -> SearchPage {
@@ -381,5 +387,9 @@ kinds! {
         GoAway(GoAway) = "goaway",
         /// The cluster's level has risen since the `welcome`.
         Upgraded(Upgraded) = "upgraded" in "v0_5",
+        /// The newest messages of a watched room: at first, and after the session has missed events.
+        RoomPage(RoomPage) = "room:page" in "v0_5",
+        RoomUpdate(RoomUpdate) = "room:update" in "v0_5",
+        RoomEnded(RoomEnded) = "room:ended" in "v0_5",
     }
 }

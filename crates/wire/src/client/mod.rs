@@ -21,6 +21,7 @@ mod people;
 mod placeholders;
 mod relayed;
 mod report;
+mod rooms;
 mod schedule;
 mod search;
 mod session;
@@ -51,6 +52,7 @@ pub use open_groups::*;
 pub use people::*;
 pub use relayed::*;
 pub use report::*;
+pub use rooms::*;
 pub use schedule::*;
 pub use search::*;
 pub use session::*;
@@ -63,6 +65,7 @@ pub use validate::{
 pub use version::{ClientVersion, InvalidVersion};
 
 pub use crate::{
+    audience::{AudienceRight, RoomAudience},
     checks::is_blank,
     content::{FileAttachment, ForwardedFrom, HasContent, Link, Media, MessageContent},
     errors::*,

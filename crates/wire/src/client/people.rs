@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 
+#[cfg(feature = "v0_5")]
+use crate::audience::Grants;
 use crate::{Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_FIELDS, sanctions::Sanctions};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -146,6 +148,10 @@ fields! {
         /// The accounts that were merged into this one, directly or through others.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         former_ids: Vec<UserId>,
+        /// Never shown to a client. Since level 18.
+        #[serde(skip_serializing_if = "Grants::is_empty")]
+        #[cfg_attr(feature = "openapi", schema(value_type = Object))]
+        grants: Grants = in "v0_5",
     }
     change ProfileFieldsChange at "";
 

@@ -66,12 +66,14 @@ pub enum Reader {
     Mailbox(UserId),
     /// The app's back end, or a node on behalf of all members: sees everything.
     App,
+    /// A user whom the caller has found to be in the room's audience. Since level 18.
+    Viewer(UserId),
 }
 
 impl Reader {
     pub fn user(self) -> Option<UserId> {
         match self {
-            Self::Member(user) | Self::Mailbox(user) => Some(user),
+            Self::Member(user) | Self::Mailbox(user) | Self::Viewer(user) => Some(user),
             Self::App => None,
         }
     }

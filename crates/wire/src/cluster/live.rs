@@ -46,6 +46,9 @@ pub struct DeliverLive {
     pub push: LivePush,
     pub origin: Option<SessionId>,
     pub recipients: Vec<UserId>,
+    /// The room whose viewers get it too, from the conversation's owner.
+    #[serde(skip)]
+    pub room: Option<ConversationId>,
 }
 
 /// Frames are positional, so only the last field of these types may be omitted.

@@ -242,9 +242,9 @@ impl ProfileRecord {
     }
 
     /// What a conversation's owner needs to know of the user, who was named by this id or a former one.
-    pub fn person(&self, named: UserId) -> super::Person {
-        let (former_ids, team) = (self.fields.value().former_ids, self.team().map(str::to_owned));
-        super::Person { named, id: self.user, former_ids, team }
+    pub fn person(&self, named: UserId, conversation: ConversationId) -> super::Person {
+        let (ProfileFields { former_ids, grants, .. }, team) = (self.fields.value(), self.team().map(str::to_owned));
+        super::Person { named, id: self.user, former_ids, team, granted_until_ms: grants.until_ms(conversation) }
     }
 }
 

@@ -28,6 +28,7 @@ mod refusal;
 mod relay;
 mod reports;
 mod retention;
+mod rooms;
 mod rpc;
 mod schedule;
 mod version;
@@ -44,6 +45,7 @@ pub use call::{
     processes::ProcessCall,
     reports::ReportCall,
     retention::RetentionCall,
+    rooms::RoomCall,
 };
 pub use codec::{CodecError, UnknownFrame, decode_frame, encode_frame};
 pub use conversation::*;
@@ -67,6 +69,7 @@ pub use refusal::Refusal;
 pub use relay::*;
 pub use reports::*;
 pub use retention::*;
+pub use rooms::*;
 pub use rpc::*;
 pub use schedule::*;
 pub use version::{ALPN, Dismissal, Introduction, Outdated, Version};

@@ -52,7 +52,7 @@ pub enum Refusal {
     ConditionFailed { message_no: MessageNo },
     #[error("the stream lacks the text before this offset")]
     StreamGap,
-    /// The decision depends on users' teams. Repeat the append with `Terms::people`. Since level 18.
+    /// The decision depends on users' teams or grants. Repeat the append with `Terms::people`. Since level 18.
     #[error("the profiles of the command's users are needed")]
     NeedsPeople,
 }

@@ -95,6 +95,7 @@ pub enum Answer {
     Streams(Vec<crate::client::StreamDelta>),
     Notify(Box<NotifyAnswer>),
     Processes(Box<ProcessAnswer>),
+    Rooms(Box<RoomAnswer>),
 }
 
 /// The first state of a cluster whose processes join by address.
@@ -147,6 +148,8 @@ pub enum Notice {
     Describe,
     /// Pushes of a crowded room. The router gives them a lower priority than its other work. Since level 17.
     Crowd(CrowdBatch),
+    /// An event, or the back end's signal or delta, from a room's owner to a subscribed router. Since level 18.
+    Room(tertulia_shard_map::ConversationId, Box<PushItem>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

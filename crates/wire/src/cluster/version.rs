@@ -124,7 +124,8 @@ impl Frame {
             Self::Notice(Notice::Push(PushBatch { traces, .. }) | Notice::Crowd(CrowdBatch { traces, .. })) => {
                 traces.iter_mut().for_each(change);
             }
-            Self::Answer { .. } | Self::Notice(Notice::Map(_) | Notice::Check | Notice::Describe) => {}
+            Self::Answer { .. }
+            | Self::Notice(Notice::Map(_) | Notice::Check | Notice::Describe | Notice::Room(..)) => {}
         }
     }
 }

@@ -36,12 +36,12 @@ pub async fn of_report(
     target: ReportTarget,
     command: CreateReport,
 ) -> Result<(NewReport, Option<ConversationId>), Refusal> {
-    let log = |conversation| Log { peers, conversation, reader: Reader::Mailbox(reporter) };
+    let log = |conversation| Log::of(peers, conversation, reporter, Reader::Mailbox);
     let mut particulars = Particulars::default();
     let (mut verified, mut must_have_profile) = (true, false);
     let (kind, subject, conversation, messages) = match target {
         ReportTarget::Message { conversation, message } => {
-            let log = log(conversation);
+            let log = log(conversation).await?;
             let message = log.message(message).await?;
             let before = log.nearest(HistoryRange::Before(message.seq), BEFORE).await?;
             let after = log.nearest(HistoryRange::After(message.seq), AFTER).await?;
@@ -55,7 +55,7 @@ pub async fn of_report(
         }
         ReportTarget::User { user, conversation: named } => {
             let conversation = named.unwrap_or_else(|| DirectPair::new(reporter, user).conversation_id());
-            let found = match log(conversation).nearest(HistoryRange::Latest, LATEST).await {
+            let found = match log(conversation).await?.nearest(HistoryRange::Latest, LATEST).await {
                 Err(Refusal::NotFound) if named.is_none() => None,
                 found => Some(found?),
             };
@@ -65,7 +65,7 @@ pub async fn of_report(
             (ReportKind::User, Some(user), found.is_some().then_some(conversation), found.unwrap_or_default())
         }
         ReportTarget::Conversation(conversation) => {
-            let log = log(conversation);
+            let log = log(conversation).await?;
             let peer = log.describe(reporter, &mut particulars).await?;
             let messages = log.nearest(HistoryRange::Latest, LATEST).await?;
             (ReportKind::Conversation, peer, Some(conversation), messages)
@@ -100,7 +100,7 @@ pub async fn of_held(peers: &Peers, append: Append, rule: String) -> Result<NewR
         return Err(Refusal::Invalid("only messages and edits can be held".into()));
     };
     let (sender, verified) = (append.sender, is_readable(body));
-    let log = Log { peers, conversation: append.conversation, reader: Reader::Member(sender) };
+    let log = Log::of(peers, append.conversation, sender, Reader::Member).await?;
     let messages = match log.nearest(HistoryRange::Latest, BEFORE).await {
         // The held message would be the first of a new direct conversation.
         Err(Refusal::NotFound) if append.direct_peer.is_some() => Vec::new(),
@@ -140,7 +140,17 @@ struct Log<'a> {
     reader: Reader,
 }
 
-impl Log<'_> {
+impl<'a> Log<'a> {
+    /// As a room's viewer sees it, or `otherwise`.
+    async fn of(
+        peers: &'a Peers,
+        conversation: ConversationId,
+        user: UserId,
+        otherwise: fn(UserId) -> Reader,
+    ) -> Result<Self, Refusal> {
+        Ok(Self { peers, conversation, reader: peers.viewer(conversation, user).await?.unwrap_or(otherwise(user)) })
+    }
+
     async fn ask<R: Request>(&self, request: R) -> Result<R::Answer, Refusal> {
         self.peers.ask_owner(|map| map.slot_of_conversation(self.conversation), request).await
     }

@@ -1,10 +1,10 @@
 //! Deletes a user's messages, conversation by conversation, with ordinary deletions of the app.
 
 use futures_util::future::join_all;
-use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot, UserId};
 use tertulia_wire::{
     Open,
-    cluster::{Action, Append, Authority, Refusal, WrittenRead, server_temp_id},
+    cluster::{Action, Append, Authority, ROOMS, Refusal, WrittenRead, call::personal, server_temp_id},
     reports::Removal,
 };
 
@@ -35,7 +35,7 @@ pub(super) async fn step(
             (Some(conversation), Some(after), _) => (conversation, after),
             (None, _, Some(only)) => (only, String::new()),
             (Some(_), None, Some(_)) => return Step::Finished,
-            (done, _, None) => match processor.store.next_conversation(slot, epoch, removal.user_id, done).await {
+            (done, _, None) => match next_conversation(processor, (slot, epoch), removal.user_id, done).await {
                 Ok(Some(next)) => (next, String::new()),
                 Ok(None) => return Step::Finished,
                 Err(_) => return Step::Stuck,
@@ -57,6 +57,45 @@ pub(super) async fn step(
         }
     }
     Step::Continues
+}
+
+/// First come the conversations in the user's inbox, by id. Then come those in which they have written without joining, by
+/// slot and id.
+async fn next_conversation(
+    ReportProcessor { store, peers, .. }: &ReportProcessor,
+    (slot, epoch): (Slot, Epoch),
+    user: UserId,
+    done: Option<ConversationId>,
+) -> anyhow::Result<Option<ConversationId>> {
+    let is_in_inbox = |id: ConversationId| async move {
+        let before = id.to_u128().checked_sub(1).map(ConversationId::from_u128);
+        anyhow::Ok(store.next_conversation(slot, epoch, user, before).await? == Some(id))
+    };
+    let has_rooms = peers.level() >= ROOMS;
+    let mut after = match done {
+        Some(id) if has_rooms && !is_in_inbox(id).await? => done,
+        _ => match store.next_conversation(slot, epoch, user, done).await? {
+            None if has_rooms => None,
+            next => return Ok(next),
+        },
+    };
+    let slots = peers.map().borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_count();
+    let first = after.map(|id| slots.of_conversation(id));
+    for slot in Vec::from_iter(slots.slots().filter(|slot| Some(*slot) >= first)) {
+        loop {
+            let (found, next) = peers.ask_owner(|_| slot, personal::Conversations { slot, user, after }).await?;
+            for it in found {
+                if it.has_events && !is_in_inbox(it.conversation).await? {
+                    return Ok(Some(it.conversation));
+                }
+            }
+            after = next;
+            if after.is_none() {
+                break;
+            }
+        }
+    }
+    Ok(None)
 }
 
 /// Returns 1 if this removal has deleted the message, 0 if something else has, and `None` if that is not known.

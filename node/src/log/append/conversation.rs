@@ -46,6 +46,8 @@ pub struct Conversation {
     pub pair_is_blocked: bool,
     pub settings: Open<ConversationSettings>,
     pub(super) last_messages: Option<Box<LastMessages>>,
+    /// The Unix time up to which a room's audience has used its rate.
+    pub(super) audience_busy_until_us: i64,
     /// Current members, and `None` for users who are known not to be members.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
@@ -110,6 +112,7 @@ impl Conversation {
             pair_is_blocked: false,
             settings: Open::default(),
             last_messages: None,
+            audience_busy_until_us: 0,
             members: HashMap::new(),
             completeness: Completeness::Complete,
             everybody: None,
@@ -153,6 +156,7 @@ impl Conversation {
             members: members.into_iter().map(|member| (member.user, Some(member.into()))).collect(),
             completeness,
             last_messages: None,
+            audience_busy_until_us: 0,
             everybody: None,
             newest: newest.into_iter().take(remembered).rev().collect(),
             recent: VecDeque::new(),

@@ -19,7 +19,7 @@ use super::{
     direct::has_begun,
     log::{CommandContext, Decision},
     rights::Right,
-    teams,
+    rooms, teams,
 };
 use crate::store::WrittenReaction;
 
@@ -34,6 +34,7 @@ pub(super) fn decide(
         context.conversation.require_open()?;
         return Err(Refusal::Blocked);
     }
+    let audience_busy_until_us = rooms::pace(context, append)?;
     let is_shadowed = is_shadowed(context, append);
     let mut new = match &append.action {
         Action::Message { body } => {
@@ -99,6 +100,7 @@ pub(super) fn decide(
     if append.is(Treatment::Withheld) {
         return Err(Refusal::Withheld);
     }
+    context.conversation.audience_busy_until_us = audience_busy_until_us;
     let starts_wait = new.kind == EventKind::Message && !append.is_imported() && !append.is_silent();
     if context.conversation.last_messages.is_some() && starts_wait {
         context.conversation.note_message(append.sender, context.at_ms);
@@ -285,13 +287,14 @@ fn found<'a>(
     message: EventId,
 ) -> Result<&'a mut TargetMessage, Refusal> {
     let member = context.conversation.member(append.sender).map(|member| (member.first_seq(), member.granted_seq()));
+    let reads_all = append.authority == Authority::App || context.conversation.is_room();
     let deleted_seq = context.conversation.deleted_seq;
     let found =
         context.details.target(context.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
     // Users can delete their own messages even after clearing their history, or if shadowed under a former user id.
     let deletes_own = matches!(append.action, Action::Delete { .. }) && append.is_by(found.sender);
     let first = member.map(|(first, granted)| if deletes_own { granted } else { first });
-    let is_visible = append.authority == Authority::App || first.is_some_and(|first| first <= found.seq);
+    let is_visible = reads_all || first.is_some_and(|first| first <= found.seq);
     let sees_shadow = append.authority == Authority::App || found.sender == append.sender || deletes_own;
     let kind = found.kind.behind_shadow().filter(|_| sees_shadow).unwrap_or(found.kind);
     if is_visible && kind == EventKind::Message { Ok(found) } else { Err(Refusal::NotFound) }

@@ -12,10 +12,10 @@ const DAY_MS: i64 = 86_400_000;
 const SURPLUS_WAITS_MS: i64 = 2_000;
 
 impl Conversation {
-    /// The timer of a new message. A large group has no receipts, so there it is counted from sending.
+    /// The timer of a new message. A large group and an audience have no receipts, so there it is counted from sending.
     pub(super) fn timer(&self) -> Option<Timer> {
         let timer = self.settings.get()?.timer()?;
-        Some(if self.is_large() { Timer { from: TimerStart::Sending, ..timer } } else { timer })
+        Some(if self.is_large() || self.is_room() { Timer { from: TimerStart::Sending, ..timer } } else { timer })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Decides signals and streamed messages: who may send them, and who receives them. Nothing is written.
 
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     Role,
     client::{Signal, StreamDelta},
@@ -29,7 +29,7 @@ pub(super) fn decide(
             allow_writing(conversation, call.user, call.authority)?;
             let mut recipients: Vec<UserId> = match users {
                 Some(users) => users.iter().copied().filter(|user| conversation.member(*user).is_some()).collect(),
-                None if conversation.is_large() => {
+                None if conversation.is_large() && room(context, call).is_none() => {
                     return Err(Refusal::NotAllowed("a signal in a large group needs `user_ids`".into()));
                 }
                 None => members(conversation),
@@ -37,7 +37,7 @@ pub(super) fn decide(
             recipients.retain(|user| !call.is_private || *user == call.user);
             let (name, data) = (name.clone(), data.clone());
             let signal = Signal { conversation_id: context.id, sender_id: call.user, name, data };
-            Ok(deliver(call, LivePush::Signal(signal), recipients))
+            Ok(deliver(call, LivePush::Signal(signal), recipients, room(context, call).filter(|_| users.is_none())))
         }
         LiveAction::Append(part) => append(context, streams, call, part),
         LiveAction::Cancel { temp_id } => {
@@ -45,7 +45,12 @@ pub(super) fn decide(
                 return Ok(Decision::Known(Answer::Live));
             };
             let last = StreamDelta { text: String::new(), expires_in_ms: 0, ..stream.delta(context.id, 0, now_ms) };
-            Ok(deliver(call, LivePush::Delta(last), readers(conversation, &stream)))
+            Ok(deliver(
+                call,
+                LivePush::Delta(last),
+                readers(conversation, &stream),
+                room(context, call).filter(|_| !stream.is_private),
+            ))
         }
         LiveAction::List => {
             let shown = streams.of(context.id, now_ms).filter(|it| {
@@ -74,8 +79,9 @@ fn append(
         return Err(Refusal::ConditionFailed { message_no: conversation.message_no });
     }
     let (stream, delta) = streams.append(context.slot, call, part, context.moment.now_ms)?;
-    stream.is_private |= call.is_private || conversation.is_large() || is_slowed(conversation, call);
-    Ok(deliver(call, LivePush::Delta(delta), readers(conversation, stream)))
+    let room = room(context, call);
+    stream.is_private |= call.is_private || conversation.is_large() && room.is_none() || is_slowed(conversation, call);
+    Ok(deliver(call, LivePush::Delta(delta), readers(conversation, stream), room.filter(|_| !stream.is_private)))
 }
 
 /// Applies the same permission checks as for a message from this sender.
@@ -103,8 +109,14 @@ fn is_slowed(conversation: &Conversation, call: &LiveCall) -> bool {
         && conversation.member(call.user).is_some_and(|member| member.role == Role::Member)
 }
 
+/// Only the back end reaches a room's viewers.
+fn room(context: &CommandContext<'_, '_>, call: &LiveCall) -> Option<ConversationId> {
+    (call.authority == Authority::App && context.conversation.is_room()).then_some(context.id)
+}
+
+/// None of a large group, whose members must watch it.
 fn members(conversation: &Conversation) -> Vec<UserId> {
-    conversation.present().map(|(user, _)| user).collect()
+    if conversation.is_large() { Vec::new() } else { conversation.present().map(|(user, _)| user).collect() }
 }
 
 fn readers(conversation: &Conversation, stream: &Stream) -> Vec<UserId> {
@@ -115,8 +127,8 @@ fn readers(conversation: &Conversation, stream: &Stream) -> Vec<UserId> {
     }
 }
 
-fn deliver(call: &LiveCall, push: LivePush, mut recipients: Vec<UserId>) -> Decision {
+fn deliver(call: &LiveCall, push: LivePush, mut recipients: Vec<UserId>, room: Option<ConversationId>) -> Decision {
     recipients.sort_unstable();
     recipients.dedup();
-    Decision::Deliver(Box::new(DeliverLive { push, origin: call.origin, recipients }))
+    Decision::Deliver(Box::new(DeliverLive { push, origin: call.origin, recipients, room }))
 }

@@ -26,7 +26,7 @@ use super::{
     draft::Draft,
     event, group, hand_over,
     hash::{bare_body, check, payload_hash},
-    live, standing,
+    live, rooms, standing,
     streams::Streams,
     teams, update,
 };
@@ -276,7 +276,11 @@ impl Log {
             owned,
         };
         let decision = match request {
-            Request::Append(append) => context.append(append),
+            Request::Append(append) => match context.append(append) {
+                // The caller repeats the command, so the store need not be asked whether this is a retry.
+                Err(refusal @ Refusal::NeedsPeople) => Ok(Decision::Reject(refusal)),
+                other => other,
+            },
             Request::Mark(mark) => standing::mark(&mut context, mark),
             Request::Block(block) => standing::block(&mut context, block),
             Request::Typing(typing) => Ok(standing::typing(&mut context, typing)),
@@ -362,11 +366,7 @@ impl CommandContext<'_, '_> {
             };
         }
         direct::allow_start(self.config, self.conversation, append)?;
-        match teams::guard(self, append) {
-            // The caller repeats the command, so the store need not be asked whether this is a retry.
-            Err(refusal @ Refusal::NeedsPeople) => return Ok(Decision::Reject(refusal)),
-            other => other?,
-        }
+        teams::guard(self, append)?;
         let may_create = self.conversation.existence == Existence::Provisional && self.conversation.last_seq.get() == 0;
         match &append.action {
             // The conversation exists. That is a conflict, unless the store shows that this command is a retry.
@@ -378,6 +378,7 @@ impl CommandContext<'_, '_> {
             }
             Action::Join { code } if self.conversation.admits(append, code.as_deref(), self.moment.now_ms) => {}
             _ if append.authority == Authority::App => {}
+            _ if self.conversation.is_from_viewer(append) => rooms::admit(self, append)?,
             _ if self.conversation.member(append.sender).is_none() => return Err(Refusal::NotFound),
             _ => {}
         }

@@ -33,6 +33,7 @@ mod log;
 mod parked;
 mod past;
 mod rights;
+mod rooms;
 mod settle;
 mod slow_mode;
 mod standing;

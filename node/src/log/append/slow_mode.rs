@@ -1,4 +1,4 @@
-//! Slow mode: the time that a plain member must wait between messages. Pure.
+//! Slow mode: the time that a plain member or a viewer must wait between messages. Pure.
 
 use std::collections::HashMap;
 
@@ -18,7 +18,7 @@ impl Conversation {
     /// `None` if slow mode is off, or does not apply to this user.
     fn wait_ms(&self, user: UserId) -> Option<i64> {
         let seconds = Some(self.settings.get()?.slow_mode_s).filter(|seconds| *seconds > 0)?;
-        (self.member(user)?.role == Role::Member).then_some(i64::from(seconds) * 1000)
+        self.member(user).map_or(self.is_room(), |it| it.role == Role::Member).then_some(i64::from(seconds) * 1000)
     }
 
     /// How long the user must still wait. `None` until [`learn_last_messages`](Self::learn_last_messages) has been called.

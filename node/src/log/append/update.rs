@@ -16,7 +16,7 @@ use super::{
     group,
     log::{CommandContext, Decision},
     rights::{APP, Right},
-    teams,
+    rooms, teams,
 };
 
 pub(super) fn decide(
@@ -37,6 +37,7 @@ pub(super) fn decide(
         Some(settings) => encryption::checked(context, append, settings, context.conversation.member_count)?,
         None => SettingsChange::default(),
     };
+    let new_settings = rooms::checked(context, append, new_settings)?;
     let opens = direct::open(context, append);
     let mut before = context.conversation.settings.value();
     // A message that has expired is no longer pinned. A client may not know that, and unpin it.
@@ -81,7 +82,8 @@ fn allow_settings(conversation: &Conversation, append: &Append, change: &Setting
     if append.authority == Authority::Member && change.needs_back_end() {
         return Err(Refusal::NotAllowed(
             "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked`, \
-             `hidden_until_message`, `encryption`, `app_owned` and `team`, and `encrypted` after a group's creation"
+             `hidden_until_message`, `encryption`, `app_owned`, `team`, `audience…` and `visitors`, \
+             and `encrypted` after a group's creation"
                 .into(),
         ));
     }
@@ -151,6 +153,7 @@ pub(super) fn begin(
     let mut change = encryption::checked(context, append, &change, member_count)?;
     change.team = teams::of_new(append);
     change.history = change.history.or(append.terms.get().map(|terms| terms.default_history));
+    let change = rooms::checked(context, append, change)?;
     let mut settings = context.conversation.settings.value();
     let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));
     if !changed.is_empty() {

@@ -61,6 +61,11 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
             profile.record.fields.change(|fields| fields.sanctions.apply(&change.step));
             (profile, None)
         }
+        PersonWork::Grant(change) => {
+            let mut profile = known.clone().unwrap_or_else(|| new_profile(job.user));
+            profile.record.fields.change(|fields| fields.grants.set(change.room, change.until_ms, change.at_ms));
+            (profile, None)
+        }
         PersonWork::ImportProfile(profile) => (imported(known.clone(), profile), None),
         PersonWork::Erase { at_ms } => (erased(known.as_ref(), job.user, *at_ms), None),
         PersonWork::Merge { change, at_ms } => (merged(known.clone(), job.user, change, *at_ms), None),
@@ -212,7 +217,9 @@ impl InboxWriter {
             PersonWork::SetProfile(_) | PersonWork::ImportProfile(_) | PersonWork::Erase { .. } => {
                 reply.send(Answer::SetProfile(profile))
             }
-            PersonWork::Sanction(_) | PersonWork::Merge { .. } => reply.send(Answer::SetProfile(profile)),
+            PersonWork::Sanction(_) | PersonWork::Grant(_) | PersonWork::Merge { .. } => {
+                reply.send(Answer::SetProfile(profile))
+            }
             PersonWork::Keep(keep) => reply.send(self.kept(changes, slot, &keep).await.unwrap_or_else(Answer::Refused)),
             PersonWork::SignOut(sign_out) => reply.send(sign_out.answer(&profile.fields.value().sign_outs)),
             PersonWork::Attach { session, sign_in, .. } => {

@@ -6,7 +6,9 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Epoch, Rev, SessionId, Slot, UserId};
 use tertulia_wire::{
     SignIn,
-    cluster::{Answer, DeliverStanding, Few, ImportProfile, Keep, Membership, MergedProfile, Refusal, SetProfile},
+    cluster::{
+        Answer, DeliverStanding, Few, GrantChange, ImportProfile, Keep, Membership, MergedProfile, Refusal, SetProfile,
+    },
     sanctions::SanctionChange,
 };
 use tokio::{
@@ -162,6 +164,7 @@ pub enum PersonWork {
     },
     SignOut(Box<SignOutJob>),
     Sanction(Box<SanctionChange>),
+    Grant(Box<GrantChange>),
 }
 
 #[derive(Clone)]

@@ -34,9 +34,7 @@ impl Core {
             Phase::AwaitHello { until, .. } if *until <= now.instant => {
                 return self.close(CloseCode::HelloTimeout, effects);
             }
-            Phase::Attaching { identity, .. } | Phase::Active { identity, .. }
-                if identity.expires_at_ms <= now.unix_ms =>
-            {
+            _ if self.token_expires_at_ms().is_some_and(|ms| ms <= now.unix_ms) => {
                 let error = ErrorReply::new(ErrorCode::TokenExpired, TokenError::Expired.to_string());
                 self.send_error(None, error, effects);
                 return self.close(CloseCode::Unauthorized, effects);
@@ -70,6 +68,14 @@ impl Core {
         }
     }
 
+    fn token_expires_at_ms(&self) -> Option<i64> {
+        match &self.phase {
+            Phase::Attaching { identity, .. } | Phase::Active { identity, .. } => Some(identity.expires_at_ms),
+            Phase::Visiting(visit) => Some(visit.visitor.expires_at_ms),
+            Phase::AwaitHello { .. } | Phase::SignedOut | Phase::Closed => None,
+        }
+    }
+
     /// A burst must not hold its memory for as long as the session lives.
     fn shrink(&mut self) {
         if self.in_flight() == 0 {
@@ -84,13 +90,12 @@ impl Core {
     /// When [`Core::tick`] is due next.
     pub fn next_deadline(&self, now: Now) -> Instant {
         let mut next = self.next_ping.min(self.last_received + 2 * self.shared.policy.ping_interval);
-        match &self.phase {
-            Phase::AwaitHello { until, .. } => next = next.min(*until),
-            Phase::Attaching { identity, .. } | Phase::Active { identity, .. } => {
-                let left_ms = identity.expires_at_ms.saturating_sub(now.unix_ms).max(0) as u64;
-                next = next.min(now.instant + Duration::from_millis(left_ms).min(EXPIRY_CHECK_MAX));
-            }
-            Phase::SignedOut | Phase::Closed => {}
+        if let Phase::AwaitHello { until, .. } = self.phase {
+            next = next.min(until);
+        }
+        if let Some(expires_at_ms) = self.token_expires_at_ms() {
+            let left_ms = expires_at_ms.saturating_sub(now.unix_ms).max(0) as u64;
+            next = next.min(now.instant + Duration::from_millis(left_ms).min(EXPIRY_CHECK_MAX));
         }
         if let Some(expiry) = self.write_order.next_expiry() {
             next = next.min(expiry);

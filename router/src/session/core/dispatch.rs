@@ -49,14 +49,8 @@ impl Core {
         effects: &mut Vec<Effect>,
     ) {
         let kind = command.type_name();
-        let limit = self.shared.policy.commands_in_flight;
-        if self.in_flight() >= limit {
-            let error = overloaded(
-                &format!("too many commands in flight (limit {limit}); wait for replies, then retry"),
-                OVERLOADED_RETRY_AFTER_MS,
-            );
-            // The client caused this. Counted as a failed command, it would look like a fault of the cluster.
-            return self.send_error(id, error, effects);
+        if self.refuses_more(id, effects) {
+            return;
         }
         reserve_group_id(&mut command, caller.user, self.shared.moderation.conversations().teams);
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
@@ -110,6 +104,21 @@ impl Core {
         }
     }
 
+    /// Refuses the command if too many are in flight.
+    pub(super) fn refuses_more(&self, id: Option<CommandId>, effects: &mut Vec<Effect>) -> bool {
+        let limit = self.shared.policy.commands_in_flight;
+        let is_full = self.in_flight() >= limit;
+        if is_full {
+            let error = overloaded(
+                &format!("too many commands in flight (limit {limit}); wait for replies, then retry"),
+                OVERLOADED_RETRY_AFTER_MS,
+            );
+            // The client caused this. Counted as a failed command, it would look like a fault of the cluster.
+            self.send_error(id, error, effects);
+        }
+        is_full
+    }
+
     fn ordered(
         &mut self,
         id: Option<CommandId>,
@@ -134,6 +143,7 @@ impl Core {
         };
         let has_steps = finding.is_some()
             || joins
+            || self.seat(ordered.conversation()).is_some()
             || ordered.has_steps()
             || !self.shared.stored_texts.lacking(ordered.mapped_users()).is_empty();
         let state = self.write_order.accept(Pending {
@@ -216,7 +226,7 @@ impl Core {
         effects.push(Effect::OneWay(routed));
     }
 
-    fn query(
+    pub(super) fn query(
         &mut self,
         id: Option<CommandId>,
         kind: &'static str,
@@ -287,6 +297,7 @@ impl Core {
                 End::GivenUp
             }
             Outcome::Failed(Failure::Refused(Refusal::NeedsPeople)) => {
+                self.write_order.add_steps(ticket);
                 if let Some(&Pending { ordered: Ordered::Event { ref append, .. }, deadline, trace, .. }) =
                     self.write_order.hold(ticket)
                 {
@@ -397,6 +408,7 @@ impl Weight {
             ReplyContext::Mark(_)
             | ReplyContext::Conversation { .. }
             | ReplyContext::Profiles { .. }
+            | ReplyContext::WatchRoom
             | ReplyContext::OwnProfile
             | ReplyContext::SignOut
             | ReplyContext::Blocks => Self::Small,

@@ -1,9 +1,10 @@
 //! How a session begins: from `hello` to `welcome`.
 
+use tertulia_shard_map::Rev;
 use tertulia_wire::{
     client::{
         ClientInfo, ClientVersion, CloseCode, Command, CommandId, EncryptionPolicy, ErrorCode, ErrorReply, Format,
-        Hello, Reply, SessionLimits, Welcome, encode_commands,
+        Hello, Profile, Reply, SessionLimits, Welcome, encode_commands,
     },
     cluster::{Answer, Attached, Refusal, SessionDetails},
     limits,
@@ -14,12 +15,12 @@ use super::{
     dispatch::OVERHEAD_BYTES,
 };
 use crate::{
-    auth::Identity,
+    auth::{Identity, TokenError},
     commands::{Failure, Outcome, error_of, internal, overloaded, profile},
     moderation::Restraints,
 };
 
-const HELLO: &str = "hello";
+pub(super) const HELLO: &str = "hello";
 
 pub(super) fn another_user() -> ErrorReply {
     ErrorReply::new(ErrorCode::Unauthorized, "this session belongs to another user; open a new connection")
@@ -35,11 +36,15 @@ impl Core {
             self.answer(id, HELLO, Reply::Error(error), effects);
             return self.close(CloseCode::ClientOutdated, effects);
         }
-        let identity = match self.identify(hello, now) {
+        let Some(token) = hello.token.as_deref().or(self.bearer.as_deref()) else {
+            return self.refuse_hello(id, ErrorReply::new(ErrorCode::Unauthorized, "a token is required"), effects);
+        };
+        let identity = match self.shared.identify(token, now.unix_ms) {
             Ok(identity) => Box::new(identity),
-            // The token's key is being fetched. The client may try again until its time for `hello` is over.
-            Err(error) if error.retryable => return self.answer(id, HELLO, Reply::Error(error), effects),
-            Err(error) => return self.refuse_hello(id, error, effects),
+            Err(TokenError::Visitor(visitor)) => return self.begin_visit(id, visitor, now, effects),
+            // The client may try again until its time for `hello` is over.
+            Err(error @ TokenError::KeyPending) => return self.answer(id, HELLO, Reply::Error(error.into()), effects),
+            Err(error) => return self.refuse_hello(id, error.into(), effects),
         };
         let (user, name, team) = (identity.user, identity.name.clone(), identity.team.clone());
         if let Phase::AwaitHello { user: Some(first), .. } = self.phase
@@ -82,12 +87,6 @@ impl Core {
         }
     }
 
-    fn identify(&self, hello: &Hello, now: Now) -> Result<Identity, ErrorReply> {
-        let token = hello.token.as_deref().or(self.bearer.as_deref());
-        let token = token.ok_or_else(|| ErrorReply::new(ErrorCode::Unauthorized, "a token is required"))?;
-        Ok(self.shared.identify(token, now.unix_ms)?)
-    }
-
     pub(super) fn wait_for_welcome(&mut self, id: Option<CommandId>, command: Command) -> Result<(), ErrorReply> {
         // The encoded size approximates the command's memory. Encoding is affordable because this path is rare.
         let bytes = encode_commands(Format::MessagePack, &[(0, &command)]).len();
@@ -104,16 +103,16 @@ impl Core {
         }
     }
 
-    fn refuse_hello(&mut self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
+    pub(super) fn refuse_hello(&mut self, id: Option<CommandId>, error: ErrorReply, effects: &mut Vec<Effect>) {
         self.answer(id, HELLO, Reply::Error(error), effects);
         self.close(CloseCode::Unauthorized, effects);
     }
 
     pub(super) fn attached(&mut self, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         let until = now.instant + self.shared.policy.hello_timeout;
-        let attaching = std::mem::replace(&mut self.phase, Phase::AwaitHello { until, user: None });
+        let attaching = std::mem::replace(&mut self.phase, Phase::AwaitHello { until, user: None, origin: None });
         let Phase::Attaching { hello, received, identity, waiting, flags, .. } = attaching else { return };
-        self.phase = Phase::AwaitHello { until, user: Some(identity.user) };
+        self.phase = Phase::AwaitHello { until, user: Some(identity.user), origin: None };
         let disabled = || ErrorReply::new(ErrorCode::Forbidden, DISABLED);
         let error = match outcome {
             Outcome::Answered(Answer::Attach(attached)) if attached.profile.disabled => {
@@ -156,18 +155,24 @@ impl Core {
     }
 
     fn welcome(&mut self, identity: Box<Identity>, attached: Attached, now: Now) -> Welcome {
-        let policy = &self.shared.policy;
         let shares_presence = attached.profile.shares_presence;
         let mut user = profile(attached.profile, identity.user);
         user.name = user.name.or_else(|| identity.name.clone());
-        let conversations = self.shared.moderation.conversations();
+        let welcome = self.welcome_without_mailbox(user, identity.expires_in_ms(now.unix_ms));
+        self.phase = Phase::Active { identity, shares_presence, renewals: None };
+        Welcome { rev: attached.rev, in_large_group: attached.in_large_group, ..welcome }
+    }
+
+    pub(super) fn welcome_without_mailbox(&mut self, user: Profile, token_expires_in_ms: u64) -> Welcome {
+        let (policy, conversations) = (&self.shared.policy, self.shared.moderation.conversations());
         let is_never_encrypted = conversations.encryption == EncryptionPolicy::Never;
+        self.bearer = None;
         self.level = self.shared.routes.level();
-        let welcome = Welcome {
+        Welcome {
             user,
             session_id: self.id,
-            rev: attached.rev,
-            in_large_group: attached.in_large_group,
+            rev: Rev::ZERO,
+            in_large_group: false,
             ping_interval_ms: policy.ping_interval.as_millis() as u64,
             level: Some(self.level),
             slots: Some(policy.slots),
@@ -177,7 +182,7 @@ impl Core {
             users_require_encryption: (!conversations.users_require_encryption || is_never_encrypted).then_some(false),
             encryption: Some(conversations.encryption).filter(|policy| !policy.is_unset()),
             locked_profile_fields: self.shared.moderation.locked_fields().map(|it| it.as_str().to_owned()).collect(),
-            token_expires_in_ms: Some(identity.expires_in_ms(now.unix_ms)),
+            token_expires_in_ms: Some(token_expires_in_ms),
             limits: SessionLimits {
                 frame_bytes: limits::CLIENT_FRAME_BYTES as u64,
                 frame_envelopes: limits::CLIENT_FRAME_ENVELOPES as u64,
@@ -186,9 +191,6 @@ impl Core {
                 temp_id_bytes: limits::TEMP_ID_BYTES as u64,
                 commands_in_flight: policy.commands_in_flight as u64,
             },
-        };
-        self.phase = Phase::Active { identity, shares_presence, renewals: None };
-        self.bearer = None;
-        welcome
+        }
     }
 }

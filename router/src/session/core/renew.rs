@@ -36,11 +36,15 @@ struct PendingRenewal {
 }
 
 impl Renewals {
+    pub(super) const fn new(now: Instant) -> Self {
+        Self { window_end: now, count: 0, pending: None }
+    }
+
     pub(super) fn waits_for(&self, ticket: Ticket) -> bool {
         self.pending.as_ref().is_some_and(|it| it.ticket == ticket)
     }
 
-    fn admit(&mut self, now: Instant) -> Result<(), ErrorReply> {
+    pub(super) fn admit(&mut self, now: Instant) -> Result<(), ErrorReply> {
         let limited = |message: &str, wait_ms: u64| {
             Err(ErrorReply::new(ErrorCode::RateLimited, message).with_retry_after_ms(wait_ms))
         };
@@ -63,8 +67,7 @@ impl Core {
     pub(super) fn renew(&mut self, id: Option<CommandId>, token: &str, now: Now, effects: &mut Vec<Effect>) {
         let ticket = self.ticket();
         let Phase::Active { identity, renewals, .. } = &mut self.phase else { return };
-        let renewals =
-            renewals.get_or_insert_with(|| Box::new(Renewals { window_end: now.instant, count: 0, pending: None }));
+        let renewals = renewals.get_or_insert_with(|| Box::new(Renewals::new(now.instant)));
         let verify = |()| self.shared.identify(token, now.unix_ms).map_err(ErrorReply::from);
         let result = match renewals.admit(now.instant).and_then(verify) {
             Ok(next) if next.user != identity.user => Err(another_user()),

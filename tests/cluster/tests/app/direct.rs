@@ -4,6 +4,7 @@ mod app_data;
 mod encrypted;
 mod keyed;
 mod ownership;
+mod rooms;
 mod strangers;
 mod teams;
 

@@ -81,8 +81,7 @@ impl Model {
     pub(super) fn remove_messages(&mut self, user: User, only: Option<Chat>, since: Option<Time>) -> Option<()> {
         defined(only.is_none_or(|chat| self.chats.contains_key(&chat)) && since != Some(Time::Tomorrow))?;
         self.refuse_if(since == Some(Time::InSeconds), "bad_request");
-        let was_in = |chat| self.member(chat, user).is_some() || self.chats[&chat].former_members.contains_key(&user);
-        let is_covered = |chat| only.map_or_else(|| was_in(chat), |only| only == chat);
+        let is_covered = |chat| only.is_none_or(|only| only == chat);
         let (doomed, now) = (self.select(|it| it.actor.user == user && it.is_live() && is_covered(it.chat)), self.now);
         self.account(user).removals.insert(now, doomed.len() as u64);
         doomed.into_iter().for_each(|no| self.empty(no, |it| it.is_deleted = true));

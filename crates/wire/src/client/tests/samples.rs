@@ -52,6 +52,9 @@ const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"stream:append","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","offset":2,"text":"Hi","thread":"01JEEEEEEEEEEEEEEEEEEEEEEE","if_last_message_no":3}}"#,
     r#"{"id":7,"type":"stream:cancel","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t"}}"#,
     r#"{"id":7,"type":"stream:list","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
+    r#"{"id":7,"type":"room:watch","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
+    r#"{"id":7,"type":"room:unwatch","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
+    r#"{"id":7,"type":"room:heart","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
     r#"{"id":7,"type":"search:messages","data":{"text":"hi","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","order":"best","cursor":"2.01JCCCCCCCCCCCCCCCCCCCCCCC","limit":9}}"#,
     r#"{"id":7,"type":"search:people","data":{"text":"an","limit":9}}"#,
     r#"{"id":7,"type":"session:list","data":{}}"#,
@@ -111,6 +114,9 @@ const PUSHES: &[&str] = &[
     r#"{"type":"resync","data":{"reason":"overflow"}}"#,
     r#"{"type":"goaway","data":{"retry_after_ms":3000}}"#,
     r#"{"type":"upgraded","data":{"level":18}}"#,
+    r#"{"type":"room:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","name":"us","settings":{"seq":9,"pinned":[{"message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"invitations":[{"id":"i","created_by":"01JAAAAAAAAAAAAAAAAAAAAAAA","expires_at_ms":5}],"had_read_timers":true,"description":"d","picture_url":"https://example.org/a.png","who_writes":"admin","who_adds":"member","who_changes":"owner","who_mentions_all":"member","open":true,"custom":{},"disappear_after_s":60,"disappear_from":"reading","retention_days":30,"retention_messages":1000,"type":"match","closed":true,"closed_reason":"over","slow_mode_s":30,"history":"all","title":"Lamp","app_data":{},"locked":true,"hidden_until_message":true,"encrypted":true,"encryption":"required","encryption_on":true,"audience":"team","audience_may":"write","audience_rate":5,"visitors":true},"events":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"delete","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"has_more":true,"last_seq":12,"users":[{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana"}],"files":[{"key":"k","url":"https://example.org/k","expires_at_ms":5}],"viewers":3}}"#,
+    r#"{"type":"room:update","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","events":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"delete","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"users":[{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana"}],"files":[{"key":"k","url":"https://example.org/k","expires_at_ms":5}],"viewers":3,"hearts":2}}"#,
+    r#"{"type":"room:ended","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
 ];
 
 pub fn frames() -> impl Iterator<Item = &'static str> {

@@ -240,7 +240,7 @@ pub mod personal {
             /// Looks through a page of the slot's conversations for those that concern the user.
             Conversations { slot: Slot, user: UserId, after: Option<ConversationId> }
                 -> PersonalAnswer::Conversations { found: Vec<Involvement>, next: Option<ConversationId> }
-                => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+                => { from: ROUTERS | NODES, level: SAFETY, rate: None, users: [] }
             /// Looks through a stretch of the log for the user's own events.
             Events { conversation: ConversationId, user: UserId, after: Seq }
                 -> PersonalAnswer::Events { events: Vec<EventRecord>, up_to: Seq, has_more: bool }
@@ -360,6 +360,26 @@ pub mod retention {
             /// Lets the node stop tracking these files: each was deleted from the bucket, or is still in use.
             SettleFiles(files: Vec<ReleasedFile> as SettleFiles) -> RetentionAnswer::SettleFiles
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
+        }
+    }
+}
+
+pub mod rooms {
+    use super::*;
+
+    family_answers!(Answer::Rooms(Box<RoomAnswer>));
+
+    calls! {
+        /// Calls to the owner of a room's slot. A group without an audience is not found.
+        pub enum RoomCall in Call::Rooms {
+            Rules { room: ConversationId } -> RoomAnswer::Rules(RoomRules)
+                => { from: ROUTERS | NODES, level: ROOMS, rate: None, users: [] }
+            /// The newest messages, and rules that are no older than those.
+            Page { room: ConversationId } -> RoomAnswer::Page { rules: RoomRules, page: HistoryEvents }
+                => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
+            /// Asks for [`Notice::Room`]. It is answered from memory.
+            Subscribe { rooms: Vec<RoomSubscription> } -> RoomAnswer::Subscribed(Vec<Option<RoomTotals>>)
+                => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
         }
     }
 }

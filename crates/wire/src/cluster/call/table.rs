@@ -240,6 +240,10 @@ calls! {
         /// Makes a new cluster of the called node alone, which others then join. Since level 11.
         Found(founding: Box<Founding>) -> Answer::Initialise { cluster: ClusterId } as "found"
             => { from: OPERATORS, level: ANY, rate: None, users: [] }
+        Rooms(call: Box<RoomCall>) as "rooms" => family
+        /// To the owner of the user's slot.
+        Grant(change: Box<GrantChange>) -> Answer::SetProfile(ProfileRecord) as "grant"
+            => { from: ROUTERS, level: ROOMS, rate: None, users: [change.user] }
     }
 }
 

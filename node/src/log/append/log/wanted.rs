@@ -117,7 +117,8 @@ impl Log {
                     | Action::Ban { .. }
                     | Action::Unban { .. }
             );
-            (checks_bans && !append.conversation.is_direct())
+            // A viewer's command comes with its sender's profile.
+            ((checks_bans || append.people().is_some()) && !append.conversation.is_direct())
                 .then_some(ConversationKey { slot, id: append.conversation })
         };
         commands.filter_map(wanted).collect::<HashSet<_>>().into_iter().collect()

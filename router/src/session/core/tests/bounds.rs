@@ -104,7 +104,7 @@ fn a_session_at_rest_keeps_no_memory_of_bursts() {
 #[test]
 fn a_session_is_small() {
     let bytes = size_of::<Core>() + size_of::<crate::session::PushQueue>();
-    assert!(bytes <= 544, "{bytes}: what few sessions need is boxed");
+    assert!(bytes <= 568, "{bytes}: what few sessions need is boxed");
 }
 
 #[test]

@@ -73,6 +73,8 @@ impl Fixture {
             moderation: Default::default(),
             stored_texts: Arc::default(),
             routes: tertulia_cluster_client::Routes::new(),
+            rooms: Default::default(),
+            visitors: Visitors::new(1, 1),
             held,
             meter,
             delay_policy: DelayPolicy::new(Duration::ZERO, Instant::now()),
@@ -80,7 +82,7 @@ impl Fixture {
         });
         let start = Instant::now();
         let now = Now { instant: start, unix_ms: 1_800_000_000_000 };
-        let core = Core::new(shared, SESSION, Format::Json, None, now);
+        let core = Core::new(shared, SESSION, Format::Json, None, None, now);
         Self { core, signer: DevSigner::new(key.serialize_pem().as_bytes(), ISSUER).unwrap(), key, start, now }
     }
 

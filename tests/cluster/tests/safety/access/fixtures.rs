@@ -158,6 +158,12 @@ impl<'a> Fixtures<'a> {
                 .await;
                 user
             }
+            "room" => {
+                let settings = json!({ "history": "all", "audience": "granted", "audience_may": "write", "description": new_id() });
+                let update = json!({ "temp_id": new_id(), "change": { "settings": settings } });
+                self.app("PATCH conversations/{conversation_id}/settings", update).await;
+                new_id()
+            }
             "scheduled" => {
                 let (temp_id, time) = (new_id(), self.value("tomorrow_ms").await.parse::<u64>().unwrap());
                 let conversation = &self.message["conversation_id"];

@@ -33,7 +33,7 @@ const COMPUTED: [(&str, &[&str]); 8] = [
 ];
 
 /// Calls whose own variants differ in who may make them.
-const FAMILIES: [&str; 6] = ["Audit", "List", "Notify", "Personal", "Processes", "Reports"];
+const FAMILIES: [&str; 7] = ["Audit", "List", "Notify", "Personal", "Processes", "Reports", "Rooms"];
 const CONSOLE_CHANGES: &str = "/console/changes";
 /// In place of the method, for a handler that takes all.
 const ANY: &str = "*";

@@ -16,9 +16,9 @@ use crate::{
         KeysFound, KeysRead, KeysWrite, KeysWritten, LEVEL, Levels, Mark, Marked, MemberRecord, MembersPage,
         MembersRead, MembershipChange, Mute, NewDevice, NewDeviceMessage, NodeLoad, NodeStatus, Notification,
         NotificationDevice, NotificationRead, NotificationSettings, Platform, Presence, ProcessLevel, ProfileRecord,
-        PushItem, PutKeyDevice, QuietHours, RaftMember, Reader, Refusal, SentToDevice, SetNotifications, SetProfile,
-        SignedKey, SlotLoad, Standing, StillUnread, StoreLoad, StoreSeen, StreamResult, SyncRead, SyncRows, Typing,
-        Unneeded, UnreadCheck, UnwatchPresence, WatchPresence,
+        PushItem, PutKeyDevice, QuietHours, RaftMember, Reader, Refusal, RoomAnswer, RoomCall, RoomSubscription,
+        SentToDevice, SetNotifications, SetProfile, SignedKey, SlotLoad, Standing, StillUnread, StoreLoad, StoreSeen,
+        StreamResult, SyncRead, SyncRows, Typing, Unneeded, UnreadCheck, UnwatchPresence, WatchPresence,
     },
 };
 
@@ -302,6 +302,9 @@ pub fn calls() -> Vec<Call> {
         Call::Heartbeat { is_stopping: false, stores_away: None },
         Call::Introduce(Introduction { version: "0.2.0".into(), level: LEVEL }),
         Call::Heads(vec![CONVERSATION]),
+        Call::Rooms(Box::new(RoomCall::Subscribe {
+            rooms: vec![RoomSubscription { room: CONVERSATION, viewers: 2, hearts: 3 }],
+        })),
     ];
     calls.extend(actions().into_iter().map(append));
     calls.extend(history);
@@ -447,6 +450,7 @@ pub fn answers() -> Vec<Answer> {
         Answer::Heartbeat,
         Answer::Introduce,
         Answer::Heads(vec![None]),
+        Answer::Rooms(Box::new(RoomAnswer::Subscribed(vec![None]))),
     ];
     let refusals = [
         Refusal::NotOwner { version: MapVersion::new(1) },

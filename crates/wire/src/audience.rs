@@ -1,0 +1,101 @@
+//! Who may read a group without being its member. Such a group is a *room* (ADR 64).
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::ConversationId;
+
+/// The default of `audience_rate`.
+pub const RATE_DEFAULT: u32 = 20;
+/// The most grants that a user has. One more ends the oldest.
+pub const GRANTS_MAX: usize = 100;
+
+/// The signed-in users who may watch a group without joining it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RoomAudience {
+    /// The group is no room.
+    #[default]
+    Nobody,
+    /// Those with a grant from the back end.
+    Granted,
+    /// The group's team, and those with a grant.
+    Team,
+    /// All users.
+    Users,
+}
+
+/// What an audience may do. Each right includes those before it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum AudienceRight {
+    #[default]
+    Read,
+    React,
+    Write,
+}
+
+/// The rooms that the back end has opened to a user, each with the expiry. The oldest grant is first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Grants(Vec<(ConversationId, i64)>);
+
+impl Grants {
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn all(&self) -> &[(ConversationId, i64)] {
+        &self.0
+    }
+
+    pub fn until_ms(&self, room: ConversationId) -> Option<i64> {
+        self.0.iter().find(|(id, _)| *id == room).map(|(_, until_ms)| *until_ms)
+    }
+
+    /// Replaces the grant for this room, and drops all that have expired.
+    pub fn set(&mut self, room: ConversationId, until_ms: i64, now_ms: i64) {
+        self.0.retain(|(id, _)| *id != room);
+        self.0.push((room, until_ms));
+        self.0.retain(|(_, until_ms)| *until_ms > now_ms);
+        self.0.drain(..self.0.len().saturating_sub(GRANTS_MAX));
+    }
+}
+
+#[cfg(feature = "v0_5")]
+pub(crate) mod settings {
+    use super::RATE_DEFAULT;
+    use crate::{checks::bad, errors::ErrorReply};
+
+    const RATE_MAX: u32 = 200;
+
+    pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+        *value == T::default()
+    }
+
+    pub const fn is_default_rate(rate: &u32) -> bool {
+        *rate == RATE_DEFAULT
+    }
+
+    pub fn check_rate(field: &str, rate: &u32) -> Result<(), ErrorReply> {
+        if (1..=RATE_MAX).contains(rate) {
+            Ok(())
+        } else {
+            Err(bad(format!("`data.{field}`: expected 1 to {RATE_MAX}, got {rate}")))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_list_drops_expired_grants_and_then_the_one_that_was_issued_first() {
+        let (mut grants, room) = (Grants::default(), |id| ConversationId::from_u128(id as u128));
+        (0..GRANTS_MAX).for_each(|id| grants.set(room(id), if id == 5 { 10 } else { 90 }, 0));
+        [0, 1000, 1001].into_iter().for_each(|id| grants.set(room(id), 50, 10));
+        assert_eq!([0, 1, 2, 5, 1001].map(|id| grants.until_ms(room(id))), [Some(50), None, Some(90), None, Some(50)]);
+    }
+}

@@ -1,0 +1,74 @@
+//! Calls about rooms (ADR 64). Since level 18.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{ConversationId, Epoch, Seq, UserId};
+
+use super::HistoryEvents;
+use crate::{Open, settings::ConversationSettings};
+
+/// The most rooms in one call that subscribes.
+pub const SUBSCRIPTIONS_PER_CALL_MAX: usize = 4096;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RoomAnswer {
+    Rules(RoomRules),
+    Page {
+        rules: RoomRules,
+        page: HistoryEvents,
+    },
+    /// `None` for a room whose slot the node does not serve, or if it has too many rooms.
+    Subscribed(Vec<Option<RoomTotals>>),
+}
+
+/// What decides who may watch a room.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoomRules {
+    pub name: String,
+    pub settings: Open<ConversationSettings>,
+    pub banned: BTreeSet<UserId>,
+    pub last_seq: Seq,
+}
+
+#[cfg(feature = "v0_5")]
+impl RoomRules {
+    pub fn admit(&self, person: &super::Person, now_ms: i64) -> bool {
+        self.settings.get().is_some_and(|settings| person.is_in_audience(settings, now_ms))
+            && !person.former_ids.iter().chain([&person.id]).any(|id| self.banned.contains(id))
+    }
+
+    pub fn admit_visitors(&self) -> bool {
+        self.settings.get().is_some_and(|settings| settings.visitors)
+    }
+}
+
+/// A router's request for a room's events, which it repeats every second.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoomSubscription {
+    pub room: ConversationId,
+    pub viewers: u64,
+    /// Since the last request.
+    pub hearts: u64,
+}
+
+/// What the owner knows of a room without its store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoomTotals {
+    /// Changes whenever an owner begins to count anew.
+    pub period: (Epoch, u64),
+    /// The newest event of this period, or zero.
+    pub last_seq: Seq,
+    pub viewers: u64,
+    /// All of this period.
+    pub hearts: u64,
+}
+
+/// Replaces a user's grant for a room. One that has expired at `at_ms` ends it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GrantChange {
+    pub user: UserId,
+    pub room: ConversationId,
+    pub until_ms: i64,
+    pub at_ms: i64,
+}

@@ -1,0 +1,98 @@
+//! Decides a room's settings, and what its audience may write without joining (ADR 64).
+
+use tertulia_wire::{
+    Role,
+    client::{AudienceRight, ConversationSettings, EncryptionPolicy, HistoryAccess, RoomAudience, SettingsChange},
+    cluster::{Action, Append, Authority, Refusal},
+};
+
+use super::{bans, conversation::Conversation, log::CommandContext, rights::Right};
+
+/// The audience may send as much at once as its rate allows in this time.
+const BURST_US: i64 = 1_000_000;
+
+impl Conversation {
+    pub fn is_room(&self) -> bool {
+        self.settings.get().is_some_and(ConversationSettings::is_room)
+    }
+
+    /// Whether the command is for a room, from a user who is not its member.
+    pub(super) fn is_from_viewer(&self, append: &Append) -> bool {
+        self.is_room() && append.authority == Authority::Member && self.member(append.sender).is_none()
+    }
+}
+
+/// Refuses a command [from a viewer](Conversation::is_from_viewer) that the room does not allow.
+pub(super) fn admit(context: &CommandContext<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    let needed = match append.action {
+        Action::Message { .. } | Action::Edit { .. } => AudienceRight::Write,
+        Action::React { .. } => AudienceRight::React,
+        Action::Delete { .. } => AudienceRight::Read,
+        _ => return Err(Refusal::NotFound),
+    };
+    append.people().ok_or(Refusal::NeedsPeople)?;
+    let (settings, person) =
+        context.conversation.settings.get().zip(append.person(append.sender)).ok_or(Refusal::NotFound)?;
+    let only_admins_write = context.conversation.lowest_role(Right::Write) > Role::Member;
+    let why = if !person.is_in_audience(settings, context.moment.now_ms) {
+        return Err(Refusal::NotFound);
+    } else if bans::is_banned(context, append, append.sender) {
+        "you are banned from this group"
+    } else if settings.audience_may < needed || needed == AudienceRight::Write && only_admins_write {
+        "the room's audience may not do this"
+    } else if append.mentions_all() {
+        "only members can mention everybody"
+    } else {
+        return Ok(());
+    };
+    Err(Refusal::NotAllowed(why.into()))
+}
+
+/// Checks `audience_rate`. Returns the room's `audience_busy_until_us` for the case that the command is committed.
+pub(super) fn pace(context: &mut CommandContext<'_, '_>, append: &Append) -> Result<i64, Refusal> {
+    let (room, now_us) = (&*context.conversation, context.moment.now_ms * 1000);
+    let is_exempt = !room.is_from_viewer(append)
+        || matches!(append.action, Action::Delete { .. })
+        || append.terms.get().is_some_and(|terms| terms.held_at_ms.is_some());
+    let Some(settings) = room.settings.get().filter(|_| !is_exempt) else { return Ok(room.audience_busy_until_us) };
+    // A time beyond the burst is from before the clock was set back.
+    let from_us = Some(room.audience_busy_until_us).filter(|it| (now_us..=now_us + BURST_US).contains(it));
+    let until_us = from_us.unwrap_or(now_us) + 1_000_000 / i64::from(settings.audience_rate.max(1));
+    if until_us > now_us + BURST_US {
+        // Random, so that the writers do not all come back at once.
+        return Err(Refusal::SlowMode { retry_after_ms: 1000 + ((context.moment.entropy)() % 2000) as u64 });
+    }
+    Ok(until_us)
+}
+
+/// Checks the settings that a room would have after this change. Returns it with `encryption`, if an audience implies that.
+pub(super) fn checked(
+    context: &CommandContext<'_, '_>,
+    append: &Append,
+    mut change: SettingsChange,
+) -> Result<SettingsChange, Refusal> {
+    if change.audience.is_some_and(|it| it != RoomAudience::Nobody) && !context.requires_encryption() {
+        change.encryption.get_or_insert(EncryptionPolicy::Never);
+    }
+    let mut after = context.conversation.settings.value();
+    change.apply(&mut after);
+    let why = match after.audience {
+        RoomAudience::Nobody if change.visitors == Some(true) && change.audience.is_none() && !append.is_imported() => {
+            "`visitors` needs an `audience`; `granted` admits nobody else"
+        }
+        RoomAudience::Nobody => return Ok(change),
+        RoomAudience::Team if after.team.is_empty() => "the audience `team` needs a group with a `team`",
+        RoomAudience::Users if !after.team.is_empty() => {
+            "the audience `users` would open a team's group to all teams; use `team`"
+        }
+        _ if after.encrypted => "an encrypted group cannot have an audience",
+        // An export has only the last audience, beside all earlier values of the other settings.
+        _ if append.is_imported() => return Ok(change),
+        _ if after.history != HistoryAccess::All => "a group with an audience needs `history: all`",
+        _ if after.encryption != EncryptionPolicy::Never || after.encryption_on => {
+            "a group with an audience needs `encryption: never`, and no `encryption_on`"
+        }
+        _ => return Ok(change),
+    };
+    Err(Refusal::NotAllowed(why.into()))
+}
