@@ -250,6 +250,20 @@ export class ConversationCalls {
         page_size?: number;
     }): AsyncGenerator<Ban, void>;
     /**
+     * Lets the user watch a room until this time. It replaces an earlier grant.
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {{ expires_at_ms: number }} grant
+     */
+    grant(conversationId: string, user: UserId, grant: {
+        expires_at_ms: number;
+    }): Promise<void>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     */
+    revokeGrant(conversationId: string, user: UserId): Promise<void>;
+    /**
      * All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate.
      * @param {{ type?: string, team?: TeamId, page_size?: number }} [options]
      * @returns {AsyncGenerator<ConversationSummary, void>}

@@ -8,6 +8,14 @@ export class TokenSigner {
      * @param {TokenOptions} [options]
      */
     sign(user: UserId, { name, team, sid, lifetimeS, claims }?: TokenOptions): Promise<string>;
+    /**
+     * A token for somebody without an account. It can only watch this room, which needs the setting `visitors`.
+     * @param {string} conversationId
+     * @param {{ lifetimeS?: number }} [options]
+     */
+    signVisitor(conversationId: string, { lifetimeS }?: {
+        lifetimeS?: number;
+    }): Promise<string>;
     #private;
 }
 import type { UserId } from "./types.js";

@@ -386,6 +386,24 @@ export class ConversationCalls {
   }
 
   /**
+   * Lets the user watch a room until this time. It replaces an earlier grant.
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {{ expires_at_ms: number }} grant
+   */
+  async grant(conversationId, user, grant) {
+    await this.#api.call("PUT", `${conversationPath(conversationId)}/grants/${userSegment(user)}`, {}, grant);
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   */
+  async revokeGrant(conversationId, user) {
+    await this.#api.call("DELETE", `${conversationPath(conversationId)}/grants/${userSegment(user)}`);
+  }
+
+  /**
    * All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate.
    * @param {{ type?: string, team?: TeamId, page_size?: number }} [options]
    * @returns {AsyncGenerator<ConversationSummary, void>}

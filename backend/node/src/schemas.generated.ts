@@ -21,6 +21,11 @@ export type AppUser = {
     teamless?: boolean;
 };
 
+/**
+ * What an audience may do. Each right includes those before it.
+ */
+export type AudienceRight = "read" | "react" | "write";
+
 export type AuditEntry = {
     seq: number;
     at_ms: number;
@@ -198,7 +203,7 @@ export type ConversationSettings = {
     custom: Custom;
     /** New messages disappear after this many seconds, at most a year. 0: they stay. */
     disappear_after_s: number;
-    /** What starts the time of `disappear_after_s`. In a large group it is always the sending. */
+    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. */
     disappear_from: TimerStart;
     /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
     retention_days: number;
@@ -232,6 +237,14 @@ export type ConversationSettings = {
     app_owned?: boolean;
     /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
     team?: string;
+    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it. */
+    audience?: RoomAudience;
+    /** What the audience may do. Only the back end sets it. */
+    audience_may?: AudienceRight;
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    audience_rate?: number;
+    /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
+    visitors?: boolean;
 };
 
 /** A conversation in the list of all. */
@@ -819,6 +832,11 @@ export type Resolution = {
  */
 export type RoleName = "member" | "admin" | "owner";
 
+/**
+ * The signed-in users who may watch a group without joining it.
+ */
+export type RoomAudience = "nobody" | "granted" | "team" | "users";
+
 /** A sanction. It is in force unless it is lifted, or `until_ms` has come. */
 export type Sanction = {
     sanction_id: string;
@@ -910,7 +928,7 @@ export type SettingsChange = {
     custom?: Custom;
     /** New messages disappear after this many seconds, at most a year. 0: they stay. */
     disappear_after_s?: number;
-    /** What starts the time of `disappear_after_s`. In a large group it is always the sending. */
+    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. */
     disappear_from?: TimerStart;
     /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
     retention_days?: number;
@@ -944,6 +962,14 @@ export type SettingsChange = {
     app_owned?: boolean;
     /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
     team?: string;
+    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it. */
+    audience?: RoomAudience;
+    /** What the audience may do. Only the back end sets it. */
+    audience_may?: AudienceRight;
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    audience_rate?: number;
+    /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
+    visitors?: boolean;
 };
 
 /** A part of a message that is being written. */

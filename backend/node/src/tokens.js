@@ -33,11 +33,29 @@ export class TokenSigner {
    * @param {UserId} user
    * @param {TokenOptions} [options]
    */
-  async sign(user, { name, team, sid, lifetimeS = this.#lifetimeS, claims } = {}) {
-    const iat = Math.floor(Date.now() / 1000);
-    const usual = { name, sid, iat, exp: iat + lifetimeS, jti: randomBytes(12).toString("base64url") };
+  async sign(user, { name, team, sid, lifetimeS, claims } = {}) {
     const membership = team == null ? {} : { team: teamText(team) };
-    const payload = { ...this.#claims, ...usual, ...membership, ...claims, sub: userText(user) };
+    return this.#sign({ name, sid, ...membership, ...claims, sub: userText(user) }, lifetimeS);
+  }
+
+  /**
+   * A token for somebody without an account. It can only watch this room, which needs the setting `visitors`.
+   * @param {string} conversationId
+   * @param {{ lifetimeS?: number }} [options]
+   */
+  async signVisitor(conversationId, { lifetimeS } = {}) {
+    return this.#sign({ tertulia_room: conversationId }, lifetimeS);
+  }
+
+  #sign(/** @type {object} */ claims, lifetimeS = this.#lifetimeS) {
+    const iat = Math.floor(Date.now() / 1000);
+    const payload = {
+      ...this.#claims,
+      iat,
+      exp: iat + lifetimeS,
+      jti: randomBytes(12).toString("base64url"),
+      ...claims,
+    };
     return new SignJWT(payload).setProtectedHeader(this.#header).sign(this.#key);
   }
 }

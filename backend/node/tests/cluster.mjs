@@ -63,6 +63,7 @@ test("the package has every app route of the OpenAPI document", async (t) => {
   await stream(recorded);
   await sanction(recorded);
   await actForAPair(recorded);
+  await runARoom(recorded);
   await writeAndRead(recorded, await manageAGroup(recorded));
 
   const { paths } = await (await fetch(`${url}/v1/openapi.json`)).json();
@@ -75,6 +76,17 @@ test("the package has every app route of the OpenAPI document", async (t) => {
     [],
   );
 });
+
+async function runARoom(chat) {
+  const settings = { audience: "granted", history: "all", app_owned: true };
+  const { conversation_id: room } = await chat.createGroup("Task 7", [], { settings });
+  const read = (token) => fetch(`${url}/v1/conversations/${room}`, { headers: { authorization: `Bearer ${token}` } });
+  await chat.grant(room, "viewer", { expires_at_ms: Date.now() + 600_000 });
+  assert.equal((await read(await tokens.sign("viewer"))).status, 200);
+  await chat.revokeGrant(room, "viewer");
+  assert.equal((await read(await tokens.sign("viewer"))).status, 404);
+  assert.match(await (await read(await tokens.signVisitor(room))).text(), /a visitor's token/);
+}
 
 async function actForAPair(chat) {
   const { conversation_id: order } = await chat.openDirect("buyer", "seller", {

@@ -109,6 +109,7 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     stream(recorded)
     sanction(recorded)
     act_for_a_pair(recorded)
+    run_a_room(recorded)
     write_and_read(recorded, manage_a_group(recorded))
 
     paths = urllib3.request("GET", f"{URL}/v1/openapi.json").json()["paths"]
@@ -116,6 +117,20 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     patterns = {route: re.compile(re.sub(r"\{\w+\}", "[^/]+", route)) for route in routes}
     assert len(routes) > 15
     assert [route for route in routes if not any(map(patterns[route].fullmatch, succeeded))] == []
+
+
+def run_a_room(chat: Tertulia) -> None:
+    settings = {"audience": "granted", "history": "all", "app_owned": True}
+    room = chat.create_group("Task 7", settings=settings)["conversation_id"]
+
+    def read(token: str) -> urllib3.BaseHTTPResponse:
+        return urllib3.request("GET", f"{URL}/v1/conversations/{room}", headers={"authorization": f"Bearer {token}"})
+
+    chat.grant(room, "viewer", expires_at_ms=int(time.time() + 600) * 1000)
+    assert read(tokens.sign("viewer")).status == 200
+    chat.revoke_grant(room, "viewer")
+    assert read(tokens.sign("viewer")).status == 404
+    assert b"a visitor's token" in read(tokens.sign_visitor(room)).data
 
 
 def act_for_a_pair(chat: Tertulia) -> None:

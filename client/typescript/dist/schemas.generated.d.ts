@@ -1,3 +1,7 @@
+/**
+ * What an audience may do. Each right includes those before it.
+ */
+export type AudienceRight = "read" | "react" | "write";
 export type ClientEventKind = "message" | "edit" | "delete" | "reaction" | "created" | "renamed" | "joined" | "left" | "role_changed" | "updated" | "unknown";
 /** The direct conversation that continues a closed one. It may not have begun yet. */
 export type Continuation = {
@@ -117,7 +121,7 @@ export type ConversationSettings = {
     custom: Custom;
     /** New messages disappear after this many seconds, at most a year. 0: they stay. */
     disappear_after_s: number;
-    /** What starts the time of `disappear_after_s`. In a large group it is always the sending. */
+    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. */
     disappear_from: TimerStart;
     /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
     retention_days: number;
@@ -151,6 +155,14 @@ export type ConversationSettings = {
     app_owned?: boolean;
     /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
     team?: string;
+    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it. */
+    audience?: RoomAudience;
+    /** What the audience may do. Only the back end sets it. */
+    audience_may?: AudienceRight;
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    audience_rate?: number;
+    /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
+    visitors?: boolean;
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {
@@ -527,6 +539,52 @@ export type ReportReason = "spam" | "scam" | "harassment" | "hate" | "violence" 
  * A member's role.
  */
 export type RoleName = "member" | "admin" | "owner";
+/**
+ * The signed-in users who may watch a group without joining it.
+ */
+export type RoomAudience = "nobody" | "granted" | "team" | "users";
+/** A link to download a file. */
+export type RoomFile = {
+    /** The attachment's `key`. */
+    key: string;
+    url: string;
+    expires_at_ms?: number;
+};
+/** A room's newest messages. They replace all that the client has of the room. */
+export type RoomPage = {
+    conversation_id: string;
+    name: string;
+    settings: ConversationSettings;
+    /** At most 50 messages from the last 5,000 events, without deleted ones. They are as in `history`, but no reaction has `mine`. */
+    events: Event[];
+    /** Whether there may be earlier messages. */
+    has_more: boolean;
+    last_seq: number;
+    /** The senders' names and pictures. */
+    users?: Profile[];
+    /** Links to the events' files, if the room has `visitors`. */
+    files?: RoomFile[];
+    /** The number of sessions that watch the room. */
+    viewers: number;
+};
+/** What has happened in a room since its last push. */
+export type RoomUpdate = {
+    conversation_id: string;
+    /** In order and without a gap, the user's own too. Skip those up to the page's `last_seq`. */
+    events?: Event[];
+    /** The senders' names and pictures. */
+    users?: Profile[];
+    /** Links to the events' files, if the room has `visitors`. */
+    files?: RoomFile[];
+    /** The back end's signals. */
+    signals?: Signal[];
+    /** More of the messages that the back end is writing. Apply them before `events`. */
+    deltas?: StreamDelta[];
+    /** The number of sessions that watch the room. */
+    viewers: number;
+    /** The number of new hearts. */
+    hearts: number;
+};
 export type ScheduledMessage = {
     conversation_id: string;
     send_at_ms: number;
@@ -620,7 +678,7 @@ export type SettingsChange = {
     custom?: Custom;
     /** New messages disappear after this many seconds, at most a year. 0: they stay. */
     disappear_after_s?: number;
-    /** What starts the time of `disappear_after_s`. In a large group it is always the sending. */
+    /** What starts the time of `disappear_after_s`. In a large group or a room it is always the sending. */
     disappear_from?: TimerStart;
     /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
     retention_days?: number;
@@ -654,6 +712,14 @@ export type SettingsChange = {
     app_owned?: boolean;
     /** The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once. */
     team?: string;
+    /** Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it. */
+    audience?: RoomAudience;
+    /** What the audience may do. Only the back end sets it. */
+    audience_may?: AudienceRight;
+    /** The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it. */
+    audience_rate?: number;
+    /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
+    visitors?: boolean;
 };
 export type SignOutScope = "this" | "others" | "everywhere";
 export type Signal = {

@@ -35,6 +35,10 @@ export const defaultSettings = () => ({
   encryption_on: false,
   app_owned: false,
   team: "",
+  audience: "nobody",
+  audience_may: "read",
+  audience_rate: 20,
+  visitors: false,
 });
 
 /** @returns {import("./schemas.generated.js").Kept} */

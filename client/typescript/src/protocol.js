@@ -17,6 +17,9 @@
 /** @typedef {schemas.ErrorReply} Refusal */
 /** @typedef {schemas.ReportReason} ReportReason */
 /** @typedef {schemas.RoleName} Role */
+/** @typedef {schemas.RoomFile} RoomFile */
+/** @typedef {schemas.RoomPage} RoomPage */
+/** @typedef {schemas.RoomUpdate} RoomUpdate */
 /** @typedef {schemas.ListedSession} Session */
 /** @typedef {schemas.ConversationSettings} Settings */
 /** @typedef {schemas.Signal} Signal */

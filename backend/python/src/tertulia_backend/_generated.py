@@ -39,6 +39,10 @@ class AttachmentLink(_AttachmentLink, total=False):
     """When the URL expires. Absent if it never does."""
 
 
+AudienceRight: TypeAlias = Literal["read", "react", "write"]
+"""What an audience may do. Each right includes those before it."""
+
+
 AuditEntry = TypedDict(
     "AuditEntry",
     {
@@ -399,6 +403,10 @@ RoleName: TypeAlias = Literal["member", "admin", "owner"]
 """A member's role."""
 
 
+RoomAudience: TypeAlias = Literal["nobody", "granted", "team", "users"]
+"""The signed-in users who may watch a group without joining it."""
+
+
 SanctionKind: TypeAlias = Literal["write", "sign_in", "shadow"]
 """What a sanction bars. `write`: writing, in one conversation or everywhere. `sign_in`: every use. `shadow`: the user writes as before and is not notified, and nobody else receives it."""
 
@@ -510,7 +518,7 @@ class _ConversationSettings(TypedDict):
     disappear_after_s: int
     """New messages disappear after this many seconds, at most a year. 0: they stay."""
     disappear_from: TimerStart
-    """What starts the time of `disappear_after_s`. In a large group it is always the sending."""
+    """What starts the time of `disappear_after_s`. In a large group or a room it is always the sending."""
     retention_days: int
     """The server keeps events for this many days, at most 36,500. 0: as long as the cluster does."""
     retention_messages: int
@@ -554,6 +562,14 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Whether the group belongs to the app: nobody becomes its owner, and it can be joined while it is empty. Only the back end sets it, and it cannot be turned off."""
     team: str
     """The team that the conversation belongs to: up to 128 bytes. By default it is that of its first members. Only the back end sets it, and only once."""
+    audience: RoomAudience
+    """Who may watch the group without joining it, which makes it a room. It needs `history: all`, and sets `encryption: never`. Only the back end sets it."""
+    audience_may: AudienceRight
+    """What the audience may do. Only the back end sets it."""
+    audience_rate: int
+    """The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it."""
+    visitors: bool
+    """Whether a room admits people without an account, by a token that names it. Only the back end sets it."""
 
 
 class _Device(TypedDict):

@@ -337,6 +337,14 @@ class ConversationCalls(Api):
         path = f"{conversation_path(conversation_id)}/bans"
         return self._pages(path, {"limit": page_size}, "bans", lambda last: {"after": last["user_id"]})
 
+    def grant(self, conversation_id: str, user: UserId, *, expires_at_ms: int) -> None:
+        """Lets the user watch a room until this time. It replaces an earlier grant."""
+        path = f"{conversation_path(conversation_id)}/grants/{user_segment(user)}"
+        self._call("PUT", path, body={"expires_at_ms": expires_at_ms})
+
+    def revoke_grant(self, conversation_id: str, user: UserId) -> None:
+        self._call("DELETE", f"{conversation_path(conversation_id)}/grants/{user_segment(user)}")
+
     def all_conversations(
         self, *, type: str | None = None, team: TeamId | EllipsisType = ..., page_size: int = 500
     ) -> Iterator[ConversationSummary]:

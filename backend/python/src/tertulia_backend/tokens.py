@@ -59,11 +59,17 @@ class TokenSigner:
         `name` is the display name. Tokens with the same `sid` are one session. `claims` adds claims, and replaces any
         but `sub`.
         """
+        usual = {"name": name, "sid": sid, "team": None if team is None else team_text(team)}
+        return self._sign({**usual, **(claims or {}), "sub": user_text(user)}, lifetime_s)
+
+    def sign_visitor(self, conversation_id: str, *, lifetime_s: int | None = None) -> str:
+        """A token for somebody without an account. It can only watch this room, which needs the setting `visitors`."""
+        return self._sign({"tertulia_room": conversation_id}, lifetime_s)
+
+    def _sign(self, claims: Mapping[str, Any], lifetime_s: int | None) -> str:
         now = int(time.time())
         expiry = now + (self._lifetime_s if lifetime_s is None else lifetime_s)
-        usual = {"name": name, "sid": sid, "iat": now, "exp": expiry, "jti": secrets.token_urlsafe(12)}
-        usual["team"] = None if team is None else team_text(team)
-        payload = {**self._claims, **usual, **(claims or {}), "sub": user_text(user)}
+        payload = {**self._claims, "iat": now, "exp": expiry, "jti": secrets.token_urlsafe(12), **claims}
         present = {claim: value for claim, value in payload.items() if value is not None}
         return jwt.encode(present, self._key, self._algorithm, self._headers)
 

@@ -31,6 +31,8 @@ export class Core {
     files: import("../files/files.js").Files | undefined;
     /** @type {import("../push/push.js").Push | undefined} */
     push: import("../push/push.js").Push | undefined;
+    /** @type {import("../rooms/rooms.js").Rooms | undefined} */
+    rooms: import("../rooms/rooms.js").Rooms | undefined;
     /** The cluster's, as the last welcome said. */
     level: number;
     /** @type {Streams} */

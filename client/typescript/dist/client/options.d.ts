@@ -28,6 +28,7 @@
  *   encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`
  * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
  * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
+ * @property {ReturnType<typeof import("../rooms/index.js").rooms>} [rooms] `rooms()` of `tertulia-client/rooms`
  */
 /**
  * What an encryption needs beyond the client's public calls.
@@ -91,9 +92,9 @@
  */
 /**
  * The WebSocket to use; throws a `TypeError` where the options cannot work.
- * @param {ClientOptions} options
+ * @param {Pick<ClientOptions, "WebSocket">} options
  */
-export function webSocketOf({ WebSocket }: ClientOptions): import("../environment.js").WebSocketClass;
+export function webSocketOf({ WebSocket }: Pick<ClientOptions, "WebSocket">): import("../environment.js").WebSocketClass;
 export type Conversation = import("../model/conversation.js").Conversation;
 export type Event = import("../protocol.js").Event;
 export type Outgoing = import("./outbox.js").Outgoing;
@@ -171,6 +172,12 @@ export type ClientOptions = {
      */
     push?: {
         attach: typeof import("../push/push.js").Push.open;
+    } | undefined;
+    /**
+     * `rooms()` of `tertulia-client/rooms`
+     */
+    rooms?: {
+        attach(core: import("./core.js").Core): import("../rooms/rooms.js").Rooms;
     } | undefined;
 };
 /**

@@ -121,7 +121,7 @@ export class Conversation {
     /** Whether one's role in the group is this one, or above it. No role counts in a closed group. */
     mayAs(role: Role): boolean;
     /** How far one's own message of this `seq` has come. */
-    progress(seq: number): "sent" | "delivered" | "read";
+    progress(seq: number): "read" | "sent" | "delivered";
     /** The other side is known to be this user. */
     setPeer(userId: string): void;
     /** A log of which nothing is held: the rest is fetched when somebody looks. */

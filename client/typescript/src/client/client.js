@@ -55,6 +55,7 @@ export class Client extends ClientBase {
     const core = new Core(options);
     await core.load();
     core.push = await options.push?.attach(core, options);
+    core.rooms = options.rooms?.attach(core);
     core.files = await options.files?.attach(core);
     if (await isWipeUnfinished(core)) {
       await wipe(core, { wipe: () => options.encryption?.replaceDevice?.() });
@@ -104,6 +105,8 @@ export class Client extends ClientBase {
     this.files = core.files;
     /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */
     this.push = core.push;
+    /** @type {Pick<import("../rooms/rooms.js").Rooms, "watch"> | undefined} with the option `rooms` */
+    this.rooms = core.rooms;
   }
 
   /**

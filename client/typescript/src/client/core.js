@@ -71,6 +71,8 @@ export class Core {
   files;
   /** @type {import("../push/push.js").Push | undefined} */
   push;
+  /** @type {import("../rooms/rooms.js").Rooms | undefined} */
+  rooms;
   /** The cluster's, as the last welcome said. */
   level = 0;
   /** @type {Streams} */

@@ -33,6 +33,7 @@ import { globalWebSocket } from "../environment.js";
  *   encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`
  * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
  * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
+ * @property {ReturnType<typeof import("../rooms/index.js").rooms>} [rooms] `rooms()` of `tertulia-client/rooms`
  */
 
 /**
@@ -100,7 +101,7 @@ import { globalWebSocket } from "../environment.js";
 
 /**
  * The WebSocket to use; throws a `TypeError` where the options cannot work.
- * @param {ClientOptions} options
+ * @param {Pick<ClientOptions, "WebSocket">} options
  */
 export function webSocketOf({ WebSocket = globalWebSocket() }) {
   if (!WebSocket) throw new TypeError("no global WebSocket found: pass one as an option");

@@ -12,6 +12,7 @@ import { patiently, report } from "./patience.js";
  * @param {any} data
  */
 export function applyPush(core, type, data) {
+  if (type.startsWith("room:")) return core.rooms?.apply(type, data);
   if (type === "signal") return core.emitter.emit("signal", data);
   if (type === "dm:new" && data.message) took(core, data.message);
   else if (data.event) took(core, data.event);

@@ -38,6 +38,7 @@ export async function wipe(core, encryption = core.encryption) {
   core.stoppedBy = "signed_out";
   core.inbox.unreadTotal = 0;
   core.streams.clear();
+  core.rooms?.end("signed_out");
 
   // If one part fails, the others must still be wiped.
   const errors = [];

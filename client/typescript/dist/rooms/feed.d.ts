@@ -1,0 +1,47 @@
+export class RoomFeed {
+    /**
+     * @param {string} id
+     * @param {import("./rooms.js").RoomSession} session
+     */
+    constructor(id: string, session: import("./rooms.js").RoomSession);
+    emitter: Emitter<RoomEvents>;
+    /** @type {"connecting" | "watching" | "ended"} */
+    state: "connecting" | "watching" | "ended";
+    version: number;
+    name: string;
+    /** @type {Settings | null} */
+    settings: Settings | null;
+    viewers: number;
+    window: MessageWindow;
+    /** @type {Map<string, Profile>} */
+    users: Map<string, Profile>;
+    /** @type {Map<string, RoomFile>} */
+    files: Map<string, RoomFile>;
+    /** @type {Map<string, StreamDelta & { expiresAtMs: number }>} each with its whole text */
+    streams: Map<string, StreamDelta & {
+        expiresAtMs: number;
+    }>;
+    id: string;
+    applyPage(page: RoomPage): void;
+    applyUpdate(update: RoomUpdate): void;
+    loadEarlier(): Promise<void>;
+    /** The window stays until the next page. */
+    interrupt(): void;
+    end(code: string): void;
+    #private;
+}
+export type RoomEvents = {
+    change: [];
+    hearts: [count: number];
+    signal: [signal: Signal];
+    ended: [code: string];
+};
+import { Emitter } from "../events.js";
+import type { Settings } from "../protocol.js";
+import { MessageWindow } from "./window.js";
+import type { Profile } from "../protocol.js";
+import type { RoomFile } from "../protocol.js";
+import type { StreamDelta } from "../protocol.js";
+import type { RoomPage } from "../protocol.js";
+import type { RoomUpdate } from "../protocol.js";
+import type { Signal } from "../protocol.js";

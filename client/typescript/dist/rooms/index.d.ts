@@ -1,0 +1,13 @@
+/**
+ * Watches a room without an account, on a connection of its own. `token` returns a visitor's token.
+ * @param {string} conversationId
+ * @param {Pick<ClientOptions, "url" | "token" | "platform" | "version" | "WebSocket" | "fetch">} options
+ * @returns {Room}
+ */
+export function visit(conversationId: string, options: Pick<ClientOptions, "url" | "token" | "platform" | "version" | "WebSocket" | "fetch">): Room;
+export function rooms(): {
+    attach(core: import("../client/core.js").Core): Rooms;
+};
+export type Room = import("./room.js").Room;
+export type ClientOptions = import("../client/options.js").ClientOptions;
+import { Rooms } from "./rooms.js";

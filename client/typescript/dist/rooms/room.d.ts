@@ -1,0 +1,63 @@
+export class Room {
+    /**
+     * @param {RoomFeed} feed
+     * @param {import("./rooms.js").RoomSession} session
+     */
+    constructor(feed: RoomFeed, session: import("./rooms.js").RoomSession);
+    /** `connecting`, `watching` or `ended`. An ended room has no messages. */
+    get state(): "connecting" | "ended" | "watching";
+    /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
+    get version(): number;
+    get name(): string;
+    /** `null` before the first page. */
+    get settings(): import("../schemas.generated.js").ConversationSettings | null;
+    /** The number of sessions that watch. */
+    get viewers(): number;
+    /** Up to 300 messages, the oldest first: as edited, with replies in threads, and without deleted ones. */
+    get messages(): Event[];
+    /**
+     * The messages that the back end is still writing, each with its `text` so far.
+     * @returns {StreamDelta[]}
+     */
+    get streams(): StreamDelta[];
+    /** Whether `loadEarlier` may find more. Never for a visitor. */
+    get hasEarlier(): boolean | undefined;
+    /** A sender's `name` and `avatar_url`. */
+    profileOf(userId: string): import("../schemas.generated.js").Profile | undefined;
+    /** The `url` of an attachment's `key`, in a room with `visitors`. */
+    linkOf(key: string): import("../schemas.generated.js").RoomFile | undefined;
+    /**
+     * Listens for `change`, `hearts` (a number), `signal` or `ended` (an error's code, or `closed`). Returns a function that stops it.
+     * @template {keyof RoomEvents} Name
+     * @param {Name} name
+     * @param {(...values: RoomEvents[Name]) => void} listener
+     */
+    on<Name extends keyof RoomEvents>(name: Name, listener: (...values: RoomEvents[Name]) => void): () => void;
+    /** Adds up to 50 earlier messages. */
+    loadEarlier(): Promise<void>;
+    /**
+     * Resolves once the message is stored. Like all writes, it retries for 20 s and has no outbox. To try again after that, pass the same `temp_id` both times.
+     * @param {Content & { thread?: string, temp_id?: string }} message
+     */
+    send(message: Content & {
+        thread?: string;
+        temp_id?: string;
+    }): Promise<Event>;
+    edit(message: Event, content: string): Promise<Event>;
+    /** An admin can delete anybody's message. */
+    delete(message: Event): Promise<Event>;
+    /** With over 100 viewers, the user's reactions from before the last page lack `mine`. */
+    react(message: Event, emoji: string, change?: "add" | "remove"): Promise<Event>;
+    /** Only for admins. */
+    ban(userId: string): Promise<Event>;
+    /** Sends a heart, which may be lost. */
+    heart(): void;
+    /** Stops watching. */
+    close(): void;
+    #private;
+}
+import type { Event } from "../protocol.js";
+import type { StreamDelta } from "../protocol.js";
+import type { RoomEvents } from "./feed.js";
+import type { Content } from "../protocol.js";
+import type { RoomFeed } from "./feed.js";

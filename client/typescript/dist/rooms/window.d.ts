@@ -1,0 +1,22 @@
+export class MessageWindow {
+    /**
+     * @param {string} me whose reactions are `mine`
+     * @param {Pick<HistoryPage, "events" | "last_seq" | "has_more">} page
+     */
+    constructor(me: string, { events, last_seq, has_more }?: Pick<HistoryPage, "events" | "last_seq" | "has_more">);
+    firstSeq: number;
+    hasEarlier: boolean | undefined;
+    get messages(): Event[];
+    /** Applies a live event, and returns whether it is new. */
+    add(event: Event): boolean;
+    /**
+     * Prepends pages until one has a message. Does nothing while an earlier call runs.
+     * @param {(beforeSeq: number) => Promise<HistoryPage>} read
+     */
+    extend(read: (beforeSeq: number) => Promise<HistoryPage>): Promise<void>;
+    /** Replaces each message, and drops those that are then deleted. */
+    change(change: (message: Event) => Event): void;
+    #private;
+}
+import type { Event } from "../protocol.js";
+import type { HistoryPage } from "../protocol.js";

@@ -1,0 +1,72 @@
+// Keeps a connection watching its rooms, and passes their pushes on.
+
+import { patiently } from "../client/patience.js";
+import { asError } from "../errors.js";
+import { RoomFeed } from "./feed.js";
+import { Room } from "./room.js";
+
+/**
+ * @typedef {object} RoomSession
+ * @property {import("../client/connection.js").Connection} connection
+ * @property {string | null} userId `null` for a visitor
+ * @property {typeof import("../environment.js").fillRandom} random
+ */
+
+export class Rooms {
+  #session;
+  /** @type {Set<RoomFeed>} Several can be of one room. */
+  #feeds = new Set();
+
+  /** @param {RoomSession} session */
+  constructor(session) {
+    this.#session = session;
+  }
+
+  /** Watches a room until its `close`, also after a reconnection. */
+  watch(/** @type {string} */ conversationId) {
+    const feed = new RoomFeed(conversationId.toUpperCase(), this.#session);
+    this.#feeds.add(feed);
+    feed.emitter.on("ended", () => {
+      this.#feeds.delete(feed);
+      if (this.#of(feed.id).length > 0) return;
+      // A watch ends with its connection anyway.
+      this.#session.connection.request("room:unwatch", { conversation_id: feed.id }).catch(() => {});
+    });
+    void this.#request(feed.id);
+    return new Room(feed, this.#session);
+  }
+
+  connectionChanged() {
+    for (const feed of this.#feeds) feed.interrupt();
+    for (const id of new Set([...this.#feeds].map((feed) => feed.id))) void this.#request(id);
+  }
+
+  end(/** @type {string} */ code) {
+    for (const feed of this.#feeds) feed.end(code);
+  }
+
+  apply(/** @type {string} */ type, /** @type {any} */ data) {
+    for (const feed of this.#of(data.conversation_id)) {
+      if (type === "room:page") feed.applyPage(data);
+      else if (type === "room:update") feed.applyUpdate(data);
+      else if (type === "room:ended") feed.interrupt();
+    }
+    // The user may still be a member.
+    if (type === "room:ended") void this.#request(data.conversation_id);
+  }
+
+  async #request(/** @type {string} */ id) {
+    try {
+      await patiently(
+        async () => this.#of(id).length > 0 && this.#session.connection.request("room:watch", { conversation_id: id }),
+      );
+    } catch (thrown) {
+      const { code = "internal" } = asError(thrown);
+      if (code !== "lost") for (const feed of this.#of(id)) feed.end(code);
+    }
+  }
+
+  #of(/** @type {string} */ id) {
+    return [...this.#feeds].filter((feed) => feed.id === id);
+  }
+}

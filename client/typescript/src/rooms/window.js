@@ -1,0 +1,87 @@
+// A room's newest messages, as its events have left them. Other events take no place in it.
+
+import { revise, targetOf } from "../model/revise.js";
+
+/** @import { Event, HistoryPage } from "../protocol.js" */
+
+/** Earlier pages add to it. */
+const MESSAGES_MAX = 300;
+
+const isShown = (/** @type {Event} */ event) => event.kind === "message" && event.deleted_at_ms === undefined;
+
+export class MessageWindow {
+  /** @type {{ message: Event, asOf: number }[]} `asOf` is the last event that a message includes */
+  #entries = [];
+  #capacity = MESSAGES_MAX;
+  /** @type {Event[] | null} the events that arrive while an earlier page loads */
+  #meanwhile = null;
+  #lastSeq;
+  #me;
+
+  /**
+   * @param {string} me whose reactions are `mine`
+   * @param {Pick<HistoryPage, "events" | "last_seq" | "has_more">} page
+   */
+  constructor(me, { events, last_seq, has_more } = { events: [], last_seq: 0, has_more: false }) {
+    this.#me = me;
+    this.#entries = events.filter(isShown).map((message) => ({ message, asOf: last_seq }));
+    this.#lastSeq = last_seq;
+    this.firstSeq = events[0]?.seq ?? last_seq + 1;
+    this.hasEarlier = has_more;
+  }
+
+  get messages() {
+    return this.#entries.map((entry) => entry.message);
+  }
+
+  /** Applies a live event, and returns whether it is new. */
+  add(/** @type {Event} */ event) {
+    if (event.seq <= this.#lastSeq) return false;
+    this.#lastSeq = event.seq;
+    this.#meanwhile?.push(event);
+    this.#revise(event);
+    if (isShown(event)) this.#entries.push({ message: event, asOf: event.seq });
+    if (!this.#meanwhile && this.#entries.length > this.#capacity) {
+      this.#entries = this.#entries.slice(-this.#capacity);
+      this.firstSeq = this.#entries[0].message.seq;
+      this.hasEarlier = true;
+    }
+    return true;
+  }
+
+  /**
+   * Prepends pages until one has a message. Does nothing while an earlier call runs.
+   * @param {(beforeSeq: number) => Promise<HistoryPage>} read
+   */
+  async extend(read) {
+    if (this.#meanwhile) return;
+    this.#meanwhile = [];
+    try {
+      for (let count = 0; count === 0 && this.hasEarlier;) {
+        const earlier = new MessageWindow(this.#me, await read(this.firstSeq));
+        count = earlier.#entries.length;
+        this.#entries.unshift(...earlier.#entries);
+        this.#capacity += count;
+        this.firstSeq = Math.min(this.firstSeq, earlier.firstSeq);
+        this.hasEarlier = earlier.hasEarlier;
+      }
+      for (const event of this.#meanwhile) this.#revise(event);
+    } finally {
+      this.#meanwhile = null;
+    }
+  }
+
+  /** Replaces each message, and drops those that are then deleted. */
+  change(/** @type {(message: Event) => Event} */ change) {
+    for (const entry of this.#entries) entry.message = change(entry.message);
+    this.#entries = this.#entries.filter((entry) => isShown(entry.message));
+  }
+
+  #revise(/** @type {Event} */ event) {
+    const id = targetOf(event)?.id;
+    const entry = this.#entries.find((it) => it.message.id === id && it.asOf < event.seq);
+    if (!entry) return;
+    entry.asOf = event.seq;
+    this.change((message) => (message.id === id ? revise(message, event, this.#me) : message));
+  }
+}
