@@ -1,4 +1,4 @@
-// A live stream on a real cluster. `app::direct::rooms::typescript` runs it.
+// A live stream on a real cluster, and the example of docs/build/rooms.md. `app::direct::rooms::typescript` runs it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
