@@ -181,7 +181,7 @@ impl Exporter {
                     break;
                 }
                 if matches!(part, Part::Events) {
-                    starts.look_up(snapshot, &rows).await?;
+                    starts.look_up(snapshot, &rows, &self.names).await?;
                 }
                 // The first pass only collects the user and message names that the page needs.
                 self.names.begin_page();

@@ -43,11 +43,6 @@ pub struct Names {
     wanted_messages: HashSet<(ConversationId, EventId)>,
 }
 
-/// The id that an event was imported with, or else its own.
-pub fn event_name(id: EventId, temp_id: &str) -> Id {
-    Id(ImportKey::id_in(temp_id).map_or_else(|| id.to_string(), str::to_owned))
-}
-
 impl Names {
     pub async fn begin_slot(&mut self, snapshot: &Snapshot<'_>) -> anyhow::Result<()> {
         self.repeated.clear();
@@ -57,9 +52,10 @@ impl Names {
         Ok(())
     }
 
-    /// Like [`event_name`], and unique in the conversation.
+    /// The id that an event was imported with, unless an earlier one has that too. Otherwise its own.
     pub fn event(&self, id: EventId, temp_id: &str) -> Id {
-        if self.repeated.contains(&id) { Id(id.to_string()) } else { event_name(id, temp_id) }
+        let imported = ImportKey::id_in(temp_id).filter(|_| !self.repeated.contains(&id));
+        Id(imported.map_or_else(|| id.to_string(), str::to_owned))
     }
 
     pub fn user(&mut self, user: UserId) -> Id {

@@ -18,12 +18,7 @@ use tertulia_wire::{
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{
-    members,
-    names::{Names, event_name},
-    of_slot,
-    settings::difference,
-};
+use super::{members, names::Names, of_slot, settings::difference};
 use crate::{
     import::APP,
     lines::{
@@ -83,14 +78,14 @@ impl Starts {
         self.0.get(&id).with_context(|| format!("conversation {id} has no row"))
     }
 
-    pub async fn look_up(&mut self, snapshot: &Snapshot<'_>, events: &[Row]) -> anyhow::Result<()> {
+    pub async fn look_up(&mut self, snapshot: &Snapshot<'_>, events: &[Row], names: &Names) -> anyhow::Result<()> {
         let mut wanted = events.iter().map(|row| conversation(row, 0)).collect::<anyhow::Result<BTreeSet<_>>>()?;
         self.0.retain(|id, _| wanted.remove(id));
         let ids: Vec<Uuid> = wanted.iter().map(|id| uuid(id.to_bytes())).collect();
         let mut threads: HashMap<ConversationId, HashMap<EventId, String>> = HashMap::new();
         for row in snapshot.client.query(&of_slot(THREADS, snapshot.slot), &[&ids]).await? {
             let (first, reply) = event(&row, 1)?.zip(event(&row, 2)?).context("an event has no id")?;
-            let name = ImportKey::digest(event_name(reply, row.try_get(3)?).0.as_bytes());
+            let name = ImportKey::digest(names.event(reply, row.try_get(3)?).0.as_bytes());
             threads.entry(conversation(&row, 0)?).or_default().insert(first, name);
         }
         for row in snapshot.client.query(&of_slot(CONVERSATIONS, snapshot.slot), &[&ids]).await? {
