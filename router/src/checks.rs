@@ -47,8 +47,14 @@ impl Checks {
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");
         checks
             .extend(bucket.into_iter().chain(self.has_dev_sign_in.then(dev)).chain([self.endpoint.identity().check()]));
-        checks.extend(self.check_profiles());
+        checks.extend(self.check_profiles().chain(self.check_pseudonyms()));
         checks
+    }
+
+    fn check_pseudonyms(&self) -> Option<Check> {
+        let (conversations, fix) = (self.config.conversations, "set conversations.users_use_pseudonyms = false");
+        (conversations.has_strangers() && !conversations.blinds_ids())
+            .then(|| Check::warning("strangers", "users can test which ids have an account", fix))
     }
 
     fn check_profiles(&self) -> impl Iterator<Item = Check> {
