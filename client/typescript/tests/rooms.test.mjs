@@ -1,8 +1,9 @@
-// A room's window of messages.
+// Watched rooms, without a server.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { Rooms } from "../src/rooms/rooms.js";
 import { MessageWindow } from "../src/rooms/window.js";
 
 const message = (seq) => ({ id: `m${seq}`, seq, kind: "message" });
@@ -21,4 +22,12 @@ test("a message that is deleted while its page loads is not shown", async () => 
   window.add(about("delete", 2, 5));
   await loading;
   assert.deepEqual([window.messages, window.hasEarlier], [[message(1), message(4)], false]);
+});
+
+test("a room that another's listener closes stays closed", () => {
+  const rooms = new Rooms({ connection: { request: async () => ({}) }, userId: null });
+  const [first, second] = [rooms.watch("R"), rooms.watch("R")];
+  first.on("change", () => second.close());
+  rooms.apply("room:page", { conversation_id: "R", events: [message(1)], last_seq: 1 });
+  assert.deepEqual([first.state, second.state, second.messages], ["watching", "ended", []]);
 });

@@ -47,6 +47,8 @@ export class Rooms {
 
   apply(/** @type {string} */ type, /** @type {any} */ data) {
     for (const feed of this.#of(data.conversation_id)) {
+      // Another feed's listener may have closed it.
+      if (feed.state === "ended") continue;
       if (type === "room:page") feed.applyPage(data);
       else if (type === "room:update") feed.applyUpdate(data);
       else if (type === "room:ended") feed.interrupt();
