@@ -39,7 +39,7 @@ BEGIN
         INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)
             SELECT * FROM unnest(m_slot, m_conversation, m_user, m_role, m_joined, m_left)
             ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
-                role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq,
+                role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq, follows_until_ms = NULL,
                 first_seq = CASE WHEN member.joined_seq = excluded.joined_seq THEN member.first_seq END;
         INSERT INTO involvement SELECT * FROM unnest(m_slot, m_user, m_conversation) ON CONFLICT DO NOTHING;
     END IF;

@@ -55,7 +55,7 @@ DECLARE
 BEGIN
     FOREACH s IN ARRAY p_slots LOOP
         RETURN QUERY EXECUTE format('SELECT min((SELECT min(y.due_at_ms) FROM expiry y WHERE y.slot = %s AND y.kind = k)) '
-                                    'FROM unnest(ARRAY[1, 2, 3]::smallint[]) AS k', s);
+                                    'FROM unnest(ARRAY[1, 2, 3, 5]::smallint[]) AS k', s);
     END LOOP;
 END $$;
 

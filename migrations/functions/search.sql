@@ -32,7 +32,8 @@ BEGIN
                 SELECT 1 FROM search_conversation c
                 WHERE c.id = m.conversation_id AND c.from_seq < first_seq_of(m) AND c.searched_at > now() - interval '1 day' AND c.folding = p_folding
                   AND NOT EXISTS (SELECT 1 FROM event e WHERE e.slot = want.slot AND e.conversation_id = c.id AND e.seq > c.to_seq) OFFSET 0)
-            FROM member m WHERE m.slot = want.slot AND m.conversation_id = ANY (want.ids) AND m.user_id = p_user AND m.left_seq IS NULL;
+            FROM member m WHERE m.slot = want.slot AND m.conversation_id = ANY (want.ids) AND m.user_id = p_user AND m.left_seq IS NULL
+                AND NOT grant_has_expired(m.follows_until_ms);
     END LOOP;
 END $$;
 

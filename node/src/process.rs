@@ -259,7 +259,13 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     };
     supervisor.spawn(TaskSpec::fatal("moves"), mover.run(token.clone()));
 
-    let retention = RetentionParts { stores: stores.clone(), table: table.clone(), map: raft.map(), expiring };
+    let retention = RetentionParts {
+        stores: stores.clone(),
+        table: table.clone(),
+        map: raft.map(),
+        expiring,
+        peers: peers.clone(),
+    };
     let reports = reports::start(&stores, &table, &peers, &row_webhooks);
     let personal_webhooks = personal_webhooks::start(&stores, &table, row_webhooks);
     let parts = Parts {

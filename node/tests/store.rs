@@ -93,7 +93,15 @@ impl Owner {
 
 pub fn member(user: UserId) -> WrittenMember {
     let conversation = pair().conversation_id();
-    WrittenMember { slot: SLOT, conversation, user, role: Role::Member, joined_seq: Seq::new(1), left_seq: None }
+    WrittenMember {
+        follows_until_ms: None,
+        slot: SLOT,
+        conversation,
+        user,
+        role: Role::Member,
+        joined_seq: Seq::new(1),
+        left_seq: None,
+    }
 }
 
 pub fn event(seq: u64) -> NewEvent {

@@ -129,6 +129,7 @@ impl Owner {
         let kind = if is_in { EventKind::Joined } else { EventKind::Left };
         self.append(kind, None, |batch, seq| {
             batch.members.push(WrittenMember {
+                follows_until_ms: None,
                 slot: SLOT,
                 conversation: GROUP,
                 user,

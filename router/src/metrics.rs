@@ -115,7 +115,7 @@ pub fn describe() {
     describe_counter!(PUSHES_UNREADABLE, "Events whose body this version cannot read");
     describe_counter!(
         RESYNCS,
-        "Resync requests sent to sessions, by {reason}: overflow (slow client) or owner_changed"
+        "Resync requests sent to sessions, by {reason}: overflow (slow client), owner_changed or following (of a room)"
     );
     describe_counter!(STRANGERS, "Strangers left out of requests, by {approach}: look_up or reach");
     describe_counter!(SANCTIONS, "Sanctions, by {kind} and {change}: imposed or lifted");

@@ -73,6 +73,7 @@ fn row(last: u64, unread: u64) -> ConversationRow {
         kept: None,
         deleted_seq: None,
         preview: None,
+        follows: false,
     }
 }
 

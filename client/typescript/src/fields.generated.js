@@ -39,6 +39,8 @@ export const defaultSettings = () => ({
   audience_may: "read",
   audience_rate: 20,
   visitors: false,
+  writers_follow: false,
+  mentioned_follow: false,
 });
 
 /** @returns {import("./schemas.generated.js").Kept} */

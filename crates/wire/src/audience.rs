@@ -7,9 +7,13 @@ use tertulia_shard_map::ConversationId;
 pub const RATE_DEFAULT: u32 = 20;
 /// The most grants that a user has. One more ends the oldest.
 pub const GRANTS_MAX: usize = 100;
+/// The most followers of a room. Its owner keeps them all in memory.
+pub const FOLLOWERS_MAX: usize = 10_000;
+/// The end of an access that needs no grant.
+pub const WITHOUT_GRANT: i64 = i64::MAX;
 
 /// The signed-in users who may watch a group without joining it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]

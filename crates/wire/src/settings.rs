@@ -117,6 +117,10 @@ fields! {
     audience_rate: u32 = RATE_DEFAULT, since crate::level::ROOMS, in "v0_5", checked by check_rate, omitted if "is_default_rate";
     /// Whether a room admits people without an account, by a token that names it. Only the back end sets it.
     visitors: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    /// Whether a message makes its sender a follower of the room. Only the back end sets it.
+    writers_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    /// Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it.
+    mentioned_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
 }
 
 /// Whether messages may be, or must be, end-to-end encrypted.
@@ -244,6 +248,10 @@ impl SettingsChange {
                 audience_rate: _,
             #[cfg(feature = "v0_5")]
                 visitors: _,
+            #[cfg(feature = "v0_5")]
+                writers_follow: _,
+            #[cfg(feature = "v0_5")]
+                mentioned_follow: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -276,6 +284,8 @@ impl SettingsChange {
             || self.audience_may.is_some()
             || self.audience_rate.is_some()
             || self.visitors.is_some()
+            || self.writers_follow.is_some()
+            || self.mentioned_follow.is_some()
     }
 
     /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`.

@@ -9,13 +9,14 @@ use crate::{
 };
 
 /// For each kind of omitted data: its description, its table, and the condition on its rows.
-const ROWS: [(&str, &str, &str); 11] = [
+const ROWS: [(&str, &str, &str); 12] = [
     (
         "expired starts of conversations",
         "conversation",
         "floor_seq > 0 AND floor_seq + 1 IS DISTINCT FROM (to_jsonb(t) ->> 'deleted_seq')::bigint",
     ),
     ("groups' lists of bans", "conversation", "to_jsonb(t) ->> 'banned' IS NOT NULL"),
+    ("rooms' followers", "member", "left_seq IS NULL AND to_jsonb(t) ->> 'follows_until_ms' IS NOT NULL"),
     ("scheduled messages", "schedule", "state IN ('waiting', 'sending', 'failed')"),
     ("held messages", "report", "kind = 'held' AND (state = 'open' OR is_pending)"),
     ("reports and removals", "report", "kind <> 'held' OR NOT (state = 'open' OR is_pending)"),

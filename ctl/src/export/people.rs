@@ -24,7 +24,7 @@ pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
             AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id \
             AND e.seq <= (to_jsonb(m) ->> 'cleared_seq')::bigint AND {is_exported} ORDER BY e.seq DESC LIMIT 1) \
-     FROM {member} m {marks of m} WHERE m.left_seq IS NULL AND mark.delivered_seq > 0 \
+     FROM {member without followers} m {marks of m} WHERE m.left_seq IS NULL AND mark.delivered_seq > 0 \
      ORDER BY m.conversation_id, m.user_id";
 pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN c.direct_hi ELSE c.direct_lo END \
      FROM {member} m JOIN {conversation} c ON c.id = m.conversation_id \

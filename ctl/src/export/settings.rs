@@ -100,6 +100,8 @@ fn all_fields(settings: &ConversationSettings) -> anyhow::Result<Map<String, Val
         ("audience_may", json!(settings.audience_may)),
         ("audience_rate", json!(settings.audience_rate)),
         ("visitors", json!(settings.visitors)),
+        ("writers_follow", json!(settings.writers_follow)),
+        ("mentioned_follow", json!(settings.mentioned_follow)),
     ];
     fields.extend(omitted.map(|(name, value)| (name.to_owned(), value)));
     Ok(fields)

@@ -42,7 +42,7 @@ const THREADS: &str = "SELECT r.conversation_id, r.target_id, r.id, r.temp_id FR
         WHERE e.conversation_id = ANY ($1) AND e.target_seq IS NOT NULL AND {is_exported} ORDER BY e.conversation_id, e.target_seq, e.seq) r \
      WHERE NOT EXISTS (SELECT 1 FROM event_s{slot} e WHERE e.id = r.target_id AND {is_exported} OFFSET 0)";
 /// Uses the primary key.
-const MEMBERS: &str = "SELECT user_id, role, left_seq IS NULL FROM {member} t WHERE slot = {slot} AND conversation_id = $1 ORDER BY user_id";
+const MEMBERS: &str = "SELECT user_id, role, left_seq IS NULL FROM {member without followers} t WHERE slot = {slot} AND conversation_id = $1 ORDER BY user_id";
 /// The changes of members and settings, by the index on (conversation_id, seq).
 const CHANGES: &str = "SELECT kind, body FROM event_s{slot} WHERE conversation_id = $1 AND seq > $2 AND kind BETWEEN 7 AND 10 ORDER BY seq";
 

@@ -152,7 +152,7 @@ const REACTED: &str = "WITH open AS (SELECT conversation_id, seq FROM event_s{sl
 /// users.
 const MEMBERS: &str = "SELECT c.id, NULL::uuid, format('%s members are counted, and %s are there', c.members, \
             count(m.user_id) FILTER (WHERE m.left_seq IS NULL)) \
-        FROM {conversation} c LEFT JOIN {member} m ON m.conversation_id = c.id \
+        FROM {conversation} c LEFT JOIN {member without followers} m ON m.conversation_id = c.id \
         GROUP BY c.id, c.members HAVING c.members <> count(m.user_id) FILTER (WHERE m.left_seq IS NULL) \
      UNION ALL SELECT c.id, m.user_id, 'a member who is neither of the two users' \
         FROM {conversation} c JOIN {member} m ON m.conversation_id = c.id \

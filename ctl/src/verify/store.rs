@@ -227,6 +227,8 @@ const RETENTION: &str = "(SELECT id, (j ->> 'floor_seq')::bigint AS floor_seq, (
             nullif((j ->> 'deleted_seq')::bigint, 0) AS deleted_seq, (j ->> 'purged_seq')::bigint AS purged_seq \
      FROM (SELECT c.id, to_jsonb(c) AS j FROM {conversation} c OFFSET 0) c WHERE (j ->> 'emptyings')::bigint > 0)";
 
+const WITHOUT_FOLLOWERS: &str = "(SELECT * FROM {member} x WHERE to_jsonb(x) ->> 'follows_until_ms' IS NULL)";
+
 pub fn leaf(parent: &str, slot: Slot) -> String {
     format!("{parent}_s{slot}")
 }
@@ -248,7 +250,10 @@ pub fn of_slot(statement: &str, slot: Slot) -> String {
     };
     CHECKED
         .into_iter()
-        .fold(statement.replace("{retention}", RETENTION), rows_of)
+        .fold(
+            statement.replace("{retention}", RETENTION).replace("{member without followers}", WITHOUT_FOLLOWERS),
+            rows_of,
+        )
         .replace("{slot}", &slot.to_string())
         .replace("{kinds}", &numbers(|_| true))
         .replace("{kinds of groups}", &numbers(|kind| kind.is_of_groups()))

@@ -17,9 +17,10 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ConversationId, Level, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     EventRecord,
+    client::WhoAddsMe,
     cluster::{
         Append, Appended, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, ProfileRecord, ROOMS, Reader,
-        Refusal,
+        Refusal, WhoAddsRead,
         call::{self, Request},
     },
     limits::HISTORY_PAGE_MAX,
@@ -131,8 +132,20 @@ impl Peers {
         for user in append.named_users() {
             people.extend(self.profile(user).await?.map(|it| it.person(user, conversation)));
         }
+        for user in append.mentioned_in_group() {
+            if !self.lets_everybody_add(user, append.sender).await? {
+                append.terms.change(|terms| terms.unwilling.extend((user != append.sender).then_some(user)));
+            }
+        }
         append.terms.change(|terms| terms.people = Some(people));
         self.ask_within(APPEND_DEADLINE, slot, append).await
+    }
+
+    /// False also if the user has blocked `adder`.
+    async fn lets_everybody_add(&self, user: UserId, adder: UserId) -> Result<bool, Refusal> {
+        let slot = self.inner.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_of_user(user);
+        let found = self.ask_owner(|_| slot, WhoAddsRead { slot, adder, users: vec![user] }).await?;
+        Ok(found.iter().all(|it| it.who == WhoAddsMe::Everybody))
     }
 
     /// The user as a viewer, if the conversation is a room that admits them.

@@ -41,7 +41,8 @@ fn entry(number: u64, receiver: u64) -> LogEntry {
             read_message_no: MessageNo::new(number),
             blocks_peer: false,
         };
-        let entry = DeliverEntry::Standing(DeliverStanding { id, conversation, view, standing, origin: None });
+        let entry =
+            DeliverEntry::Standing(DeliverStanding { following: None, id, conversation, view, standing, origin: None });
         return LogEntry { entry, recipients, reach };
     }
     let record = EventRecord {

@@ -10,7 +10,7 @@ use tertulia_wire::{
     decode_group,
 };
 
-use super::deletion;
+use super::{deletion, following};
 
 /// How many of a user's own messages after the read mark an inbox row tracks. Older ones may count as unread until the
 /// user has caught up.
@@ -164,6 +164,7 @@ pub fn fold(row: Option<&InboxRow>, user: UserId, membership: Membership, event:
     match (row, membership) {
         _ if event.ends_conversation => Folded::Changed(deletion::tombstone(row, user, event)),
         (_, Membership::Joins) => Folded::Changed(begin(row, user, event)),
+        (_, Membership::Follows) => Folded::Changed(apply(row, user, membership, event)),
         (Some(row), _) if row.left_seq.is_some() => Folded::Unchanged,
         // Gaps are normal in a large group, which delivers only the events that concern the user.
         (Some(row), _) if size_of(&event.view) == GroupSize::Large || event.seq == row.last_seq.next() => {
@@ -239,6 +240,8 @@ pub fn apply(row: Option<&InboxRow>, user: UserId, membership: Membership, event
         (Some(row), Membership::Stays | Membership::StaysSince(_) | Membership::Leaves) => {
             advance(row, user, membership, event)
         }
+        (Some(row), Membership::Follows) if row.left_seq.is_none() => advance(row, user, membership, event),
+        (_, Membership::Follows) => advance(&following::before_standing(row, event), user, membership, event),
         (None, Membership::Leaves) => advance(&begin(None, user, event), user, membership, event),
         _ => begin(row, user, event),
     }
@@ -252,10 +255,13 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
     };
     // Users join a direct conversation only after its deletion.
     let meets_again = is_direct && event.kind == EventKind::Joined;
-    let fields = match meets_again {
+    let mut fields = match meets_again {
         true => deletion::fields_after(row, Seq::new(event.seq.get().saturating_sub(1))),
         false => row.map(|row| row.fields.clone()).unwrap_or_default(),
     };
+    if row.is_some_and(InboxRow::is_of_follower) {
+        fields.change(|it| it.following = None);
+    }
     let mut begun = InboxRow {
         conversation: event.conversation,
         peer: peer_of(&event.view, user),

@@ -143,6 +143,7 @@ fn of_a_large_group_comes_only_what_concerns_the_user() {
 #[test]
 fn across_a_block_only_ones_own_standing_is_told() {
     let update = |blocked| DeliverStanding {
+        following: None,
         id: EventId::from_u128(1),
         conversation: pair().conversation_id(),
         view: ConversationView::Direct { pair: pair(), blocked },

@@ -15,6 +15,7 @@ mod delivery;
 pub mod fold;
 #[cfg(test)]
 mod fold_tests;
+mod following;
 mod inbox_writer;
 mod interest;
 mod presence;

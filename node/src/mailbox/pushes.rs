@@ -154,6 +154,7 @@ fn item_bytes(item: &PushItem) -> usize {
             | PushItem::Blocked { .. }
             | PushItem::Typing(_)
             | PushItem::Presence(_)
+            | PushItem::Following
             | PushItem::KeysWaiting(_) => 0,
         }
 }

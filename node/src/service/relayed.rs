@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
-use tertulia_shard_map::{ShardMap, Slot, UserId};
+use tertulia_shard_map::{ConversationId, ShardMap, Slot, UserId};
 use tertulia_wire::{
-    client::{BrowseGroups, OpenGroupPage, ProfileList, Relayed, Reply, SearchMessages, SearchPage, SearchPeople},
-    cluster::{FramedReply, Refusal, RelayOrigin, call},
+    client::{
+        BrowseGroups, OpenGroupPage, ProfileList, Relayed, Reply, RoomFollowing, SearchMessages, SearchPage,
+        SearchPeople,
+    },
+    cluster::{FollowAction, FollowChange, FramedReply, Person, ProfileRecord, Refusal, RelayOrigin, call},
 };
 
 use super::{Shared, directory};
@@ -41,6 +44,8 @@ impl CommandCaller {
             Relayed::SearchMessages(it) => self.search_messages(&it).await.map(Reply::SearchPage),
             Relayed::SearchPeople(it) => self.search_people(&it).await.map(Reply::Profiles),
             Relayed::BrowseGroups(it) => Box::pin(self.open_groups(&it)).await.map(Reply::OpenGroups),
+            Relayed::FollowRoom(it) => Box::pin(self.follow(it.conversation_id, FollowAction::Follow)).await,
+            Relayed::UnfollowRoom(it) => Box::pin(self.follow(it.conversation_id, FollowAction::Stop)).await,
             Relayed::ListSessions(_) => self.list_sessions().await,
             Relayed::SignOut(it) => self.sign_out(&it).await,
             Relayed::CreateReport(it) => Box::pin(self.create_report(it)).await,
@@ -81,13 +86,31 @@ impl CommandCaller {
         }
     }
 
+    async fn follow(&self, room: ConversationId, action: FollowAction) -> Result<Reply, Refusal> {
+        let people = vec![self.profile().await?.map_or(Person::bare(self.user), |it| it.person(self.user, room))];
+        match self
+            .shared
+            .peers
+            .ask_owner(|map| map.slot_of_conversation(room), FollowChange { room, action, people })
+            .await
+        {
+            // Stopping must not reveal whether a room exists.
+            Err(Refusal::NotFound) if action == FollowAction::Stop => {}
+            answer => drop(answer?),
+        }
+        Ok(Reply::Following(RoomFollowing::new(room)))
+    }
+
+    async fn profile(&self) -> Result<Option<ProfileRecord>, Refusal> {
+        let found = self.shared.store(self.serving)?.profiles(self.slot, self.serving.epoch, &[self.user]).await;
+        Ok(found.map_err(|error| self.shared.refusal(&error))?.pop())
+    }
+
     /// The user's team, which may be empty. `None` in a cluster without teams.
     async fn team(&self) -> Result<Option<String>, Refusal> {
         if !self.shared.config.conversations.teams.are_on() {
             return Ok(None);
         }
-        let found = self.shared.store(self.serving)?.profiles(self.slot, self.serving.epoch, &[self.user]).await;
-        let own = found.map_err(|error| self.shared.refusal(&error))?.pop();
-        Ok(Some(own.map(|it| it.fields.value().team).unwrap_or_default()))
+        Ok(Some(self.profile().await?.map(|it| it.fields.value().team).unwrap_or_default()))
     }
 }

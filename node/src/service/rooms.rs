@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tertulia_runtime::rpc::{Connection, Responder};
-use tertulia_shard_map::Slot;
+use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     Trace,
     client::ConversationSettings,
@@ -12,7 +12,7 @@ use tertulia_wire::{
         RoomSubscription, SUBSCRIPTIONS_PER_CALL_MAX,
         call::{
             Request as _,
-            rooms::{Page, Rules, Subscribe},
+            rooms::{Followers, Page, Rules, Subscribe},
         },
     },
     limits::HISTORY_PAGE_DEFAULT,
@@ -21,6 +21,7 @@ use tertulia_wire::{
 use super::{NodeService, Shared, conversations};
 use crate::{
     cluster::slots::Serving,
+    log::append::Request,
     store::{ConversationKey, page_bytes},
 };
 
@@ -33,6 +34,10 @@ impl NodeService {
         match call {
             RoomCall::Rules { room } => self.read_at(served(room), Rules { room }, trace, reply, rules),
             RoomCall::Page { room } => self.read_at(served(room), Page { room }, trace, reply, page),
+            RoomCall::Follow(change) => self.write(Request::Follow(Box::new(change)), trace, reply),
+            RoomCall::Followers { room, after, limit } => {
+                self.read_at(served(room), Followers { room, after, limit }, trace, reply, followers)
+            }
             RoomCall::Subscribe { rooms } if rooms.len() > SUBSCRIPTIONS_PER_CALL_MAX => {
                 reply.refuse(Refusal::Invalid(format!("expected at most {SUBSCRIPTIONS_PER_CALL_MAX} rooms")));
             }
@@ -78,4 +83,9 @@ async fn page(
     reactions.for_each(|it| it.mine = false);
     let are_current = before.last_seq >= page.last_seq;
     Ok((if are_current { before } else { rules(shared, slot, serving, Rules { room }).await? }, page))
+}
+
+async fn followers(shared: Arc<Shared>, slot: Slot, serving: Serving, read: Followers) -> Result<Vec<UserId>, Refusal> {
+    rules(shared.clone(), slot, serving, Rules { room: read.room }).await?;
+    shared.store(serving)?.followers((slot, serving.epoch), &read).await.map_err(|error| shared.refusal(&error))
 }

@@ -9,8 +9,8 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
-    DIRECT, GROUP, MemberPast, Store, StoreError, WrittenKind, conversation_column, counter, look_up::column_of,
-    record::open, user_from,
+    DIRECT, GROUP, MemberPast, Store, StoreError, StoredFollowers, WrittenKind, conversation_column, counter,
+    look_up::column_of, record::open, user_from,
 };
 
 /// Uses the primary key.
@@ -29,7 +29,7 @@ const MEMBERS: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.deliv
             m.blocks_peer, m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
      CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id AND NOT x.large LIMIT 1) c \
-     CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 AND y.conversation_id = c.id \
+     CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 AND y.conversation_id = c.id AND y.follows_until_ms IS NULL \
                          AND (y.left_seq IS NULL OR c.kind = 1 AND y.left_seq = c.deleted_seq) OFFSET 0) m";
 
 /// The statements that run on every cache miss. A test checks their query plans.
@@ -57,6 +57,8 @@ pub struct StoredConversation {
     pub newest: Vec<StoredPosition>,
     /// All current members; empty for a large group.
     pub members: Vec<StoredMember>,
+    /// Set for a room.
+    pub followers: Option<StoredFollowers>,
     pub settings: Open<ConversationSettings>,
     /// The seq at which the conversation was last deleted; zero if it never was.
     pub deleted_seq: Seq,
@@ -113,6 +115,13 @@ impl Store {
                 conversation.members.push(member);
             }
         }
+        let is_room = |it: &&mut StoredConversation| it.settings.get().is_some_and(ConversationSettings::is_room);
+        let (room_keys, rooms): (Vec<_>, Vec<_>) =
+            keys.iter().zip(&mut found).filter_map(|(key, it)| Some((*key, it.as_mut().filter(is_room)?))).unzip();
+        for (room, mut followers) in rooms.into_iter().zip(self.load_followers(&client, &room_keys).await?) {
+            followers.iter_mut().flat_map(|it| &mut it.all).for_each(|it| ahead.apply(room.id, &mut it.row));
+            room.followers = followers;
+        }
         Ok(found.into_iter().flatten().collect())
     }
 }
@@ -140,6 +149,7 @@ fn conversation(id: ConversationId, row: &Row) -> Result<StoredConversation, Sto
         deleted_seq: Seq::new(counter(row.try_get("deleted_seq")?)),
         newest: Vec::new(),
         members: Vec::new(),
+        followers: None,
     })
 }
 

@@ -55,7 +55,8 @@ const BODIES: &str = "SELECT want.ord, e.body FROM unnest($2::uuid[], $3::uuid[]
 const MEMBERS_OF: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
             m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
-     JOIN member m ON m.slot = $1 AND m.conversation_id = want.conversation AND m.user_id = want.user_id AND m.left_seq IS NULL";
+     JOIN member m ON m.slot = $1 AND m.conversation_id = want.conversation AND m.user_id = want.user_id AND m.left_seq IS NULL \
+         AND m.follows_until_ms IS NULL";
 /// Reads one slot, by the partition's index on (conversation_id, seq). A position whose row retention has deleted
 /// counts as the last such one.
 const POSITIONS: &str = "SELECT want.ord, e.message_no - (e.seq > want.seq AND e.kind = 1 AND NOT e.silent)::int \
@@ -64,10 +65,10 @@ const POSITIONS: &str = "SELECT want.ord, e.message_no - (e.seq > want.seq AND e
                    ORDER BY x.seq LIMIT 1) e ON true";
 /// Reads by primary key; sorts all members of one group.
 const SENIORITY: &str = "SELECT m.user_id, m.role, m.joined_seq FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL \
-     ORDER BY m.role DESC, m.joined_seq, m.user_id LIMIT $3";
+     AND m.follows_until_ms IS NULL ORDER BY m.role DESC, m.joined_seq, m.user_id LIMIT $3";
 /// Uses the primary key.
-const EVERYBODY: &str =
-    "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL";
+const EVERYBODY: &str = "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL \
+         AND m.follows_until_ms IS NULL";
 /// Uses the primary key.
 const MEMBERS_EVER: &str = "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2";
 /// Uses the partition's index on (conversation_id, seq). 129 is a shadowed message, and an imported one's key begins

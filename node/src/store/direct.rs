@@ -43,12 +43,12 @@ const CANDIDATES: &str = concat!(
 );
 /// Which of the given users are in these conversations with the user, by primary keys. Any node may run it while the
 /// store has the slot. Conversations without events only record a block, and do not count. For a look-up, those in whose
-/// name the back end has written count too, by the index on (conversation_id, sender_id, temp_id).
+/// name the back end has written count too, by the index on (conversation_id, sender_id, temp_id). That is all that counts for followers.
 const CO_MEMBERS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
      FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
                 ARRAY(SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = own.conversation_id \
-                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5) \
+                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5) AND coalesce(m.follows_until_ms, own.follows_until_ms) IS NULL \
                       UNION ALL SELECT u FROM unnest($4) u WHERE NOT $5 AND EXISTS (SELECT 1 FROM event e \
                           WHERE e.slot = $1 AND e.conversation_id = own.conversation_id AND e.sender_id = u OFFSET 0)) AS users \
          FROM member own WHERE own.slot = $1 AND own.conversation_id = ANY ($2) AND own.user_id = $3 AND own.left_seq IS NULL \

@@ -156,6 +156,7 @@ fn conversation(row: &Row) -> Result<Option<ListedConversation>, StoreError> {
         ConversationView::Group { name: row.try_get(7)?, size: size(row.try_get(8)?) }
     };
     let record = ConversationRecord {
+        is_follower: false,
         view,
         members: counter(row.try_get(9)?),
         created_by: user_from(row.try_get(10)?),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{EventId, UserId};
 use tertulia_wire::{
-    EventKind, MessageBody,
+    EventKind, EventRecord, MessageBody, Role,
     cluster::{DeliverEntry, Membership, Recipient},
     decode_message,
 };
@@ -57,6 +57,15 @@ pub struct Mentions {
     pub all: bool,
 }
 
+impl Mentions {
+    #[must_use]
+    pub fn with(mut self, sender: UserId) -> Self {
+        self.users.retain(|user| *user != sender);
+        self.users.insert(0, sender);
+        self
+    }
+}
+
 pub fn mentions(kind: EventKind, body: &[u8]) -> Mentions {
     if kind != EventKind::Message {
         return Mentions::default();
@@ -65,6 +74,11 @@ pub fn mentions(kind: EventKind, body: &[u8]) -> Mentions {
     users.sort_unstable();
     users.dedup();
     Mentions { users, all }
+}
+
+/// Whether an event of a large room goes to all its followers' mailboxes, and so notifies them: a message of the app or of an admin.
+pub fn is_announcement(record: &EventRecord, sender_role: Option<Role>) -> bool {
+    record.counts_as_message() && (record.sender.to_u128() == 0 || sender_role >= Some(Role::Admin))
 }
 
 /// Recipients whose membership the entry does not change.

@@ -33,7 +33,7 @@ macro_rules! view {
             "(SELECT ",
             owner!(),
             " AS owner, CASE WHEN $7 >= 2 THEN coalesce(c.floor_seq, 0) + 1 \
-                             WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL) \
+                             WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL AND NOT grant_has_expired(m.follows_until_ms)) \
                              THEN greatest(coalesce(m.first_seq, m.joined_seq), c.floor_seq + 1, CASE WHEN $7 = 0 THEN m.cleared_seq + 1 END) \
                         END AS first_seq, \
                     least(CASE WHEN $7 < 2 THEN m.left_seq END, l.seq) AS last_seq, l.seq AS log_seq, l.id AS log_id, c.emptyings \
@@ -181,7 +181,7 @@ pub type OwnReaction = (Seq, String);
 /// What a reaction adds to a page beyond its emoji, in bytes.
 const REACTION_BYTES: usize = 16;
 
-/// The reader's id and access mode: 0 for a current member, 1 for a mailbox, which also sees a former member's events,
+/// The reader's id and access mode: 0 for a current member or follower, 1 for a mailbox, which also sees a former one's events,
 /// 2 for the app, which sees everything, and 3 for a room's viewer.
 fn reader_columns(reader: Reader) -> (Uuid, i32) {
     match reader {

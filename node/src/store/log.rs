@@ -1,7 +1,7 @@
 //! Reads a slot's log for fan-out: events and current member standings, in id order.
 
 use std::{
-    collections::{HashMap, HashSet},
+    collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
 };
 
@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 use super::{
     DIRECT, LOG_READ_TIMEOUT, Store, StoreError, conversation_column, conversation_from,
-    conversations::NEWEST_EVENTS,
+    conversations::{NEWEST_EVENTS, role},
     counter,
     direct::pair_blocks,
     event_column, event_from,
@@ -26,7 +26,7 @@ use super::{
     record::{RECORD_COLUMNS, record, record_columns},
     slot_column, user_column, user_from,
 };
-use crate::store::entry::{LogEntry, Mentions, Reach, mentions, staying};
+use crate::store::entry::{LogEntry, Mentions, Reach, is_announcement, mentions, staying};
 
 /// A page of the log. Events, members and the journal are read in one snapshot, so that no entry is missed. Uses the
 /// indexes on (id) and (standing_id), and primary keys. A direct conversation that a user has left, by an account merge
@@ -38,44 +38,73 @@ const LOG: &str = concat!(
     pair_blocks!(),
     " OR c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = c.id \
                                    AND (b.blocks_peer OR b.left_seq IS NOT NULL)), \
-            c.large AND EXISTS (SELECT 1 FROM member s WHERE s.slot = $1 AND s.conversation_id = c.id AND s.user_id = e.sender_id \
-                                AND e.seq BETWEEN s.joined_seq AND coalesce(s.left_seq, e.seq)), ",
+            (SELECT s.role FROM member s WHERE c.large AND s.follows_until_ms IS NULL AND s.slot = $1 AND s.conversation_id = c.id \
+                AND s.user_id = e.sender_id AND e.seq BETWEEN s.joined_seq AND coalesce(s.left_seq, e.seq)), ",
     record_columns!(),
-    ", c.deleted_seq FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
+    ", c.deleted_seq, e.follows FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
                     0::bigint AS read_message_no, false AS blocks_peer, x.id, x.conversation_id, x.seq, x.message_no, x.kind, \
                     x.sender_id, x.created_at_ms, x.temp_id, x.body, x.target_seq, x.target_id, x.edited_at_ms, x.deleted_at_ms, \
-                    x.timer_s, x.on_behalf, x.silent, x.keeps_unread \
+                    x.timer_s, x.on_behalf, x.silent, x.keeps_unread, false AS follows \
              FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3) \
             UNION ALL \
             (SELECT true, m.user_id, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
-                    m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false, false \
+                    m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false, false, \
+                    m.follows_until_ms IS NOT NULL \
              FROM member m WHERE m.slot = $1 AND m.standing_id > $2 ORDER BY m.standing_id LIMIT $3) \
             UNION ALL \
             (SELECT true, j.user_id, greatest(j.delivered_seq, m.delivered_seq), greatest(j.read_seq, m.read_seq), \
                     greatest(j.read_message_no, m.read_message_no), m.blocks_peer, \
-                    j.standing_id, j.conversation_id, 0, 0, 0::smallint, j.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false, false \
+                    j.standing_id, j.conversation_id, 0, 0, 0::smallint, j.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false, false, \
+                    m.follows_until_ms IS NOT NULL \
              FROM journaled_marks($1) j CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 \
                  AND y.conversation_id = j.conversation_id AND y.user_id = j.user_id LIMIT 1) m \
              WHERE j.key > $2 AND j.standing_id > $2 AND (m.standing_id < j.standing_id) IS NOT FALSE \
              ORDER BY j.key, j.place LIMIT $3)) e \
      JOIN conversation c ON c.slot = $1 AND c.id = e.conversation_id ORDER BY e.id LIMIT $3"
 );
-/// Every member that groups have now or had, by primary key.
-const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq, first_seq_of(m) FROM member m \
-     WHERE m.slot = $1 AND m.conversation_id = ANY ($2)";
-/// Those of these users who are or were members of the large groups, by primary key.
-const MENTIONED: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq, first_seq_of(m) \
-     FROM unnest($2::uuid[], $3::uuid[]) AS want (id, user_id) \
-     JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = want.user_id";
+macro_rules! spans {
+    ($from:literal) => {
+        concat!("SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq, first_seq_of(m), m.follows_until_ms IS NOT NULL FROM ", $from)
+    };
+}
+/// Every member and follower that groups have now or had, by primary key.
+const MEMBERS: &str = spans!("member m WHERE m.slot = $1 AND m.conversation_id = ANY ($2)");
+/// The same, without the members.
+const FOLLOWERS: &str =
+    spans!("member m WHERE m.slot = $1 AND m.conversation_id = ANY ($2) AND m.follows_until_ms IS NOT NULL");
+/// Those of these users who are or were members or followers of the large groups, by primary key.
+const NAMED: &str = spans!(
+    "unnest($2::uuid[], $3::uuid[]) AS want (id, user_id) \
+     JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = want.user_id"
+);
 /// Members who wrote in groups lately, by the partition's index on (conversation_id, seq) and by primary key.
 const SENDERS: &str = "SELECT DISTINCT want.id, e.sender_id FROM unnest($2::uuid[]) AS want (id) \
      CROSS JOIN LATERAL (SELECT x.sender_id, x.kind FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
                          ORDER BY x.seq DESC LIMIT $3) e \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = e.sender_id AND m.left_seq IS NULL \
-     WHERE e.kind = 1";
+     WHERE e.kind = 1 AND m.follows_until_ms IS NULL";
 
-/// A user, when they joined, the first event that they get, and when they left.
-type MemberSpan = (UserId, Seq, Seq, Option<Seq>);
+/// A user's latest time as a member or follower.
+struct MemberSpan {
+    joined_seq: Seq,
+    left_seq: Option<Seq>,
+    /// The first event that they may read.
+    first_seq: Seq,
+    follows: bool,
+}
+
+type MemberSpans = BTreeMap<UserId, MemberSpan>;
+
+impl MemberSpan {
+    /// `None` for an event outside the span.
+    fn membership(&self, record: &EventRecord, size: GroupSize) -> Option<Membership> {
+        let (from, membership) = match self.follows {
+            true => (self.joined_seq.next(), Membership::Follows),
+            false => (self.joined_seq, Membership::of_member(self.first_seq, record, size)),
+        };
+        (from..=self.left_seq.unwrap_or(record.seq)).contains(&record.seq).then_some(membership)
+    }
+}
 
 /// A log entry whose recipients are not yet resolved.
 struct Found {
@@ -83,10 +112,12 @@ struct Found {
     conversation: ConversationId,
     /// Set for an event that may change the members.
     change: Option<GroupBody>,
-    /// For an event of a large group: whether its sender is a member rather than the app.
-    sender_is_member: bool,
-    /// The users that a large group's message mentions, including non-members.
-    mentioned: Mentions,
+    /// Whether the event goes to all followers of a large room.
+    is_announcement: bool,
+    /// The user of a standing, if they are or were a follower.
+    follower: Option<UserId>,
+    /// For an event of a large group: its sender and whom it mentions, including non-members.
+    named: Mentions,
     /// The conversation's latest deletion; zero if there was none.
     deleted_seq: Seq,
 }
@@ -114,7 +145,15 @@ impl Store {
         let slot = slot_column(slot);
         let statement = self.layout().planned(&client, LOG, slot).await?;
         let rows = client.query(&statement, &[&slot, &event_column(after), &i64::from(limit)]).await?;
-        let found = rows.iter().map(found).collect::<Result<Vec<Found>, StoreError>>()?;
+        let mut found = rows.iter().map(found).collect::<Result<Vec<Found>, StoreError>>()?;
+        // Only a user's newest standing is stored, so any may have replaced the one that started their following.
+        let followers = Vec::from_iter(found.iter().filter_map(|it| Some((it.conversation, it.follower?))));
+        let followings = self.followings(&client, slot, &followers).await?;
+        for it in &mut found {
+            if let (DeliverEntry::Standing(standing), Some(user)) = (&mut it.entry, it.follower) {
+                standing.following = followings.get(&(it.conversation, user)).cloned().map(Box::new);
+            }
+        }
 
         let groups = |wanted: &dyn Fn(&Found) -> bool| -> Vec<Uuid> {
             let ids: HashSet<ConversationId> = found.iter().filter(|it| wanted(it)).map(|it| it.conversation).collect();
@@ -122,32 +161,33 @@ impl Store {
         };
         let to_all = groups(&|it| it.concerns_all_members());
         let to_senders = groups(&|it| it.concerns_senders());
-        let mentioned = found.iter().flat_map(|it| it.mentioned.users.iter().map(|user| (it.conversation, *user)));
-        let mentioned: HashSet<(Uuid, Uuid)> = mentioned
+        let named = found.iter().flat_map(|it| it.named.users.iter().map(|user| (it.conversation, *user)));
+        let named: HashSet<(Uuid, Uuid)> = named
             .map(|(conversation, user)| (conversation_column(conversation), user_column(user)))
             .filter(|(conversation, _)| !to_all.contains(conversation))
             .collect();
-        let mut members: HashMap<ConversationId, Vec<MemberSpan>> = HashMap::new();
+        let mut members: HashMap<ConversationId, MemberSpans> = HashMap::new();
         let mut senders: HashMap<ConversationId, Vec<UserId>> = HashMap::new();
         let mut member_rows = Vec::new();
-        if !to_all.is_empty() {
-            let statement = self.layout().planned(&client, MEMBERS, slot).await?;
-            member_rows = client.query(&statement, &[&slot, &to_all]).await?;
+        for (sql, groups) in [(MEMBERS, to_all), (FOLLOWERS, groups(&|it| it.is_announcement))] {
+            if !groups.is_empty() {
+                let statement = self.layout().planned(&client, sql, slot).await?;
+                member_rows.extend(client.query(&statement, &[&slot, &groups]).await?);
+            }
         }
-        if !mentioned.is_empty() {
-            let (conversations, users): (Vec<Uuid>, Vec<Uuid>) = mentioned.into_iter().unzip();
-            let statement = self.layout().planned(&client, MENTIONED, slot).await?;
+        if !named.is_empty() {
+            let (conversations, users): (Vec<Uuid>, Vec<Uuid>) = named.into_iter().unzip();
+            let statement = self.layout().planned(&client, NAMED, slot).await?;
             member_rows.extend(client.query(&statement, &[&slot, &conversations, &users]).await?);
         }
         for row in member_rows {
-            let left = row.try_get::<_, Option<i64>>(3)?.map(|seq| Seq::new(counter(seq)));
-            let member = (
-                user_from(row.try_get(1)?),
-                Seq::new(counter(row.try_get(2)?)),
-                Seq::new(counter(row.try_get(4)?)),
-                left,
-            );
-            members.entry(conversation_from(row.try_get(0)?)).or_default().push(member);
+            let span = MemberSpan {
+                joined_seq: Seq::new(counter(row.try_get(2)?)),
+                left_seq: row.try_get::<_, Option<i64>>(3)?.map(|seq| Seq::new(counter(seq))),
+                first_seq: Seq::new(counter(row.try_get(4)?)),
+                follows: row.try_get(5)?,
+            };
+            members.entry(conversation_from(row.try_get(0)?)).or_default().insert(user_from(row.try_get(1)?), span);
         }
         if !to_senders.is_empty() {
             let statement = self.layout().planned(&client, SENDERS, slot).await?;
@@ -155,8 +195,8 @@ impl Store {
                 senders.entry(conversation_from(row.try_get(0)?)).or_default().push(user_from(row.try_get(1)?));
             }
         }
-        let of =
-            |id| (members.get(&id).map_or(&[][..], Vec::as_slice), senders.get(&id).map_or(&[][..], Vec::as_slice));
+        let nobody = MemberSpans::new();
+        let of = |id| (members.get(&id).unwrap_or(&nobody), senders.get(&id).map_or(&[][..], Vec::as_slice));
         Ok(found.into_iter().map(|found| found.addressed(of)).collect())
     }
 }
@@ -171,7 +211,7 @@ impl Found {
                 }
                 ConversationView::Group { size: GroupSize::Small, .. } => true,
                 ConversationView::Group { size: GroupSize::Large, .. } => {
-                    self.mentioned.all || self.change.as_ref().is_some_and(|change| change.became_large)
+                    self.named.all || self.change.as_ref().is_some_and(|change| change.became_large)
                 }
             },
             DeliverEntry::Standing(standing) => matches!(standing.view, ConversationView::Direct { blocked: true, .. }),
@@ -188,59 +228,54 @@ impl Found {
         )
     }
 
-    fn addressed<'a>(self, of: impl Fn(ConversationId) -> (&'a [MemberSpan], &'a [UserId])) -> LogEntry {
+    fn addressed<'a>(self, of: impl Fn(ConversationId) -> (&'a MemberSpans, &'a [UserId])) -> LogEntry {
         let (members, senders) = of(self.conversation);
         let to_all = self.concerns_all_members();
-        let has_lost_members = members.iter().any(|(.., left)| left.is_some());
+        let has_lost_members = || members.values().any(|it| it.left_seq.is_some());
         let (recipients, reach): (Arc<[Recipient]>, Reach) = match &self.entry {
             // A conversation's deletion goes to all current and former members. Earlier events go to nobody.
             DeliverEntry::Event(event) if event.record.seq <= self.deleted_seq => {
-                let users = if to_all { members } else { &[] };
-                (
-                    users.iter().map(|&(user, ..)| Recipient { user, membership: Membership::Leaves }).collect(),
-                    Reach::Recipients,
-                )
+                let users = members.keys().filter(|_| to_all);
+                (users.map(|&user| Recipient { user, membership: Membership::Leaves }).collect(), Reach::Recipients)
             }
             DeliverEntry::Event(DeliverEvent { view: ConversationView::Direct { pair, .. }, .. }) if !to_all => {
                 (both(*pair), Reach::Recipients)
             }
             DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { pair, .. }, .. })
-                if !has_lost_members =>
+                if !has_lost_members() =>
             {
                 (both(*pair), Reach::Recipients)
             }
             DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { .. }, .. }) => {
-                (staying(members.iter().map(|(user, ..)| *user)), Reach::Recipients)
+                (staying(members.keys().copied()), Reach::Recipients)
             }
             DeliverEntry::Event(event) => {
                 let changing = changing(&event.record, self.change.as_ref());
-                let seq = event.record.seq;
-                let has = |joined: Seq, left: Option<Seq>| joined <= seq && left.is_none_or(|left| seq <= left);
                 let (size, reach) = match event.view {
                     ConversationView::Group { size: GroupSize::Large, .. } => (GroupSize::Large, Reach::Interested),
                     _ => (GroupSize::Small, Reach::Recipients),
                 };
-                let then = members.iter().filter(|(_, joined, _, left)| has(*joined, *left));
-                let then = then.map(|&(user, _, first, _)| Recipient {
-                    user,
-                    membership: Membership::of_member(first, &event.record, size),
-                });
-                let now: Vec<Recipient> = if to_all {
-                    then.collect()
+                let recipient = |(&user, span): (&UserId, &MemberSpan)| {
+                    Some(Recipient { user, membership: span.membership(&event.record, size)? })
+                };
+                let now: Vec<Recipient> = if to_all || self.is_announcement {
+                    let concerned =
+                        members.iter().filter(|(user, span)| to_all || span.follows || self.named.users.contains(user));
+                    concerned.filter_map(recipient).collect()
                 } else {
-                    let sender = Recipient { user: event.record.sender, membership: Membership::Stays };
-                    // All members were loaded if the group became large among these events, so stop once the mentioned
-                    // users are found.
-                    let mentioned = then.filter(|it| it.user != sender.user && self.mentioned.users.contains(&it.user));
-                    let mentioned = mentioned.take(self.mentioned.users.len());
-                    self.sender_is_member.then_some(sender).into_iter().chain(mentioned).collect()
+                    self.named
+                        .users
+                        .iter()
+                        .filter_map(|user| members.get_key_value(user))
+                        .filter_map(recipient)
+                        .collect()
                 };
                 let stays = now.into_iter().filter(|stays| !changing.iter().any(|it| it.user == stays.user));
                 (stays.chain(changing.iter().copied()).collect(), reach)
             }
             DeliverEntry::Standing(standing) => {
                 let own = standing.standing.user;
-                let others = senders.iter().copied().filter(|user| *user != own);
+                let others = senders.iter().copied().filter(|user| *user != own && self.follower.is_none());
                 (staying(std::iter::once(own).chain(others)), Reach::Recipients)
             }
         };
@@ -267,7 +302,7 @@ fn changing(record: &EventRecord, change: Option<&GroupBody>) -> Vec<Recipient> 
             let gone = change.members.iter().filter(|it| it.role == Role::Member);
             gone.map(|it| it.user).map(as_membership(Membership::Leaves)).collect()
         }
-        EventKind::Updated => {
+        EventKind::Updated if record.conversation.is_direct() => {
             let both = |it: &Succession| {
                 [as_membership(Membership::Joins)(it.into), as_membership(Membership::Leaves)(it.from)]
             };
@@ -288,15 +323,18 @@ fn found(row: &Row) -> Result<Found, StoreError> {
             EventKind::Created | EventKind::Joined | EventKind::Left => {
                 Some(decode_group(&record.body).map_err(|_| StoreError::Unreadable("event.body"))?)
             }
-            EventKind::Updated if conversation.is_direct() => decode_group(&record.body).ok(),
+            EventKind::Updated => decode_group(&record.body).ok(),
             _ => None,
         };
-        let mentioned = match view {
-            ConversationView::Group { size: GroupSize::Large, .. } => mentions(record.kind, &record.body),
-            _ => Mentions::default(),
+        let (named, is_announcement) = match view {
+            ConversationView::Group { size: GroupSize::Large, .. } => {
+                let sender_role = row.try_get::<_, Option<i16>>(12)?.map(role).transpose()?;
+                (mentions(record.kind, &record.body).with(record.sender), is_announcement(&record, sender_role))
+            }
+            _ => (Mentions::default(), false),
         };
         let entry = DeliverEntry::Event(DeliverEvent { record, view, origin: None, trace: None });
-        return Ok(Found { entry, conversation, change, sender_is_member: row.try_get(12)?, mentioned, deleted_seq });
+        return Ok(Found { entry, conversation, change, is_announcement, follower: None, named, deleted_seq });
     }
     let conversation = conversation_from(row.try_get(first + 1)?);
     let seq = |index| -> Result<Seq, StoreError> { Ok(Seq::new(counter(row.try_get(index)?))) };
@@ -312,14 +350,17 @@ fn found(row: &Row) -> Result<Found, StoreError> {
             blocks_peer: row.try_get(5)?,
         },
         origin: None,
+        following: None,
     };
+    let follower = row.try_get::<_, bool>(first + RECORD_COLUMNS + 1)?.then_some(standing.standing.user);
     let entry = DeliverEntry::Standing(standing);
     Ok(Found {
         entry,
         conversation,
         change: None,
-        sender_is_member: false,
-        mentioned: Mentions::default(),
+        is_announcement: false,
+        follower,
+        named: Mentions::default(),
         deleted_seq,
     })
 }

@@ -9,6 +9,7 @@ use tertulia_wire::{
         ConversationRead, ConversationRecord, ConversationView, Head, MemberRecord, MembersPage, MembersRead, Reader,
     },
 };
+use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
@@ -33,27 +34,29 @@ const CONVERSATION: &str = concat!(
        ",
     pair_blocks!(),
     " OR c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
-                              AND (b.blocks_peer OR b.left_seq IS NOT NULL)), c.settings \
+                              AND (b.blocks_peer OR b.left_seq IS NOT NULL)), c.settings, m.follows_until_ms IS NOT NULL AND m.left_seq IS NULL \
      FROM (VALUES (1)) one \
-     LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND (m.left_seq IS NULL OR $7 = 1) \
+     LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 \
+         AND (m.left_seq IS NULL AND NOT grant_has_expired(m.follows_until_ms) OR $7 = 1) \
      LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 AND ($7 >= 2 OR m.user_id IS NOT NULL)"
 );
 
-/// Uses primary keys.
+/// Uses primary keys. A follower finds only themselves, and nobody else finds them.
 const MEMBERS: &str = concat!(
     "SELECT head.owner, head.may, head.hidden, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq \
      FROM (SELECT ",
     owner!(),
-    " AS owner, ($7 = 2 OR EXISTS (SELECT 1 FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id = $6 \
-                                   AND x.left_seq IS NULL)) \
+    " AS owner, own.follows_until_ms IS NOT NULL AS follows, ($7 = 2 OR own.user_id IS NOT NULL) \
             AND EXISTS (SELECT 1 FROM event x WHERE x.slot = $1 AND x.conversation_id = $5) AS may, \
             $7 < 2 AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 AND c.id = $5 AND (c.large OR ",
     pair_blocks!(),
     " OR c.kind = 1 \
                 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
-                            AND (b.blocks_peer OR b.left_seq IS NOT NULL)))) AS hidden) head \
+                            AND (b.blocks_peer OR b.left_seq IS NOT NULL)))) AS hidden \
+           FROM (VALUES (1)) one LEFT JOIN member own ON own.slot = $1 AND own.conversation_id = $5 AND own.user_id = $6 AND own.left_seq IS NULL) head \
      LEFT JOIN LATERAL (SELECT * FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id > $8 \
-                        AND x.left_seq IS NULL ORDER BY x.user_id LIMIT $9) m ON head.may"
+                        AND x.left_seq IS NULL AND CASE WHEN head.follows THEN x.user_id = $6 ELSE x.follows_until_ms IS NULL END \
+                        ORDER BY x.user_id LIMIT $9) m ON head.may"
 );
 
 /// Reads by primary key, the end of each log by the partition's index on (conversation_id, seq).
@@ -108,6 +111,7 @@ impl Store {
             role: row.try_get::<_, Option<i16>>(9)?.map_or(Ok(outsider), role)?,
             last_seq: Seq::new(counter(last_seq)),
             settings: self.without_expired_pins((slot, epoch), read.conversation, open(row, 12)?).await?,
+            is_follower: row.try_get(13)?,
         }))
     }
 
@@ -162,14 +166,7 @@ impl Store {
         let mut heads = vec![None; conversations.len()];
         for row in &rows {
             let index = usize::try_from(row.try_get::<_, i64>(0)? - 1).unwrap_or(usize::MAX);
-            *heads.get_mut(index).ok_or(StoreError::Unreadable("ordinality"))? = Some(Head {
-                name: row.try_get(1)?,
-                last_seq: Seq::new(counter(row.try_get(2)?)),
-                last_event_id: event_from(row.try_get(3)?),
-                last_at_ms: row.try_get(4)?,
-                last_message_no: MessageNo::new(counter(row.try_get(5)?)),
-                settings_seq: open::<ConversationSettings>(row, 6)?.get().map(|settings| settings.seq),
-            });
+            *heads.get_mut(index).ok_or(StoreError::Unreadable("ordinality"))? = Some(head(row, 1)?);
         }
         Ok(heads)
     }
@@ -191,4 +188,16 @@ impl Store {
         }
         Ok(settings)
     }
+}
+
+/// Reads the columns from `first` on: name, seq, id, created_at_ms, message_no, settings.
+pub(super) fn head(row: &Row, first: usize) -> Result<Head, StoreError> {
+    Ok(Head {
+        name: row.try_get(first)?,
+        last_seq: Seq::new(counter(row.try_get(first + 1)?)),
+        last_event_id: event_from(row.try_get(first + 2)?),
+        last_at_ms: row.try_get(first + 3)?,
+        last_message_no: MessageNo::new(counter(row.try_get(first + 4)?)),
+        settings_seq: open::<ConversationSettings>(row, first + 5)?.get().map(|settings| settings.seq),
+    })
 }

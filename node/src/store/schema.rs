@@ -35,6 +35,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V25__key_device_use"
     "V26__keeps_unread"
     "V27__teams"
+    "V28__followers"
 );
 
 macro_rules! functions {
@@ -49,7 +50,7 @@ macro_rules! functions {
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
     "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
-    "bans" "directory" "journal"
+    "bans" "directory" "journal" "followers"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.

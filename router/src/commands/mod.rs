@@ -8,6 +8,7 @@
 
 mod event;
 mod execute;
+mod followers;
 mod lists;
 mod live;
 mod outcome;

@@ -3,7 +3,8 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::cluster::{
-    APP_OWNERSHIP, Action, Append, Appended, BANS, FORMER_IDS_MAX, MembersRead, Person, Reader, Refusal, TEAMS, call,
+    APP_OWNERSHIP, Action, Append, Appended, Authority, BANS, FORMER_IDS_MAX, MembersRead, Person, Reader, Refusal,
+    TEAMS, call,
 };
 
 use super::{Failure, steps::Steps};
@@ -34,6 +35,11 @@ impl Steps<'_> {
     /// Repeats an append that was answered with [`Refusal::NeedsPeople`].
     pub(super) async fn append_with_people(&self, mut append: Append) -> Result<Appended, Failure> {
         self.add_people(&mut append).await?;
+        // A mention can make a follower, so it needs the same consent as adding to a group.
+        if append.authority == Authority::Member {
+            let unwilling = self.unwilling(append.sender, &append.mentioned_in_group()).await?;
+            append.terms.change(|terms| terms.unwilling.extend(unwilling));
+        }
         append.terms.change(|terms| terms.level = terms.level.max(TEAMS));
         self.ask(Key::Conversation(append.conversation), append).await
     }
@@ -76,9 +82,16 @@ impl Steps<'_> {
     }
 
     async fn add_people(&self, append: &mut Append) -> Result<(), Failure> {
+        let people = self.people(&append.named_users(), append.conversation).await?;
+        append.terms.change(|terms| terms.people = Some(people));
+        Ok(())
+    }
+
+    /// Those of the users who have a profile.
+    pub(super) async fn people(&self, users: &[UserId], conversation: ConversationId) -> Result<Vec<Person>, Failure> {
         let mut people: Vec<Person> = Vec::new();
         // Each named id, and the profile to read for it. The target of a merge may itself have been merged.
-        let mut unread: Vec<(UserId, UserId)> = append.named_users().into_iter().map(|id| (id, id)).collect();
+        let mut unread: Vec<(UserId, UserId)> = users.iter().map(|&id| (id, id)).collect();
         for _ in 0..=FORMER_IDS_MAX {
             let profiles = self.profiles(&Vec::from_iter(unread.iter().map(|(_, id)| *id))).await?;
             unread.retain_mut(|(named, id)| {
@@ -86,7 +99,7 @@ impl Steps<'_> {
                 let heir = profile.fields.get().and_then(|it| it.merged_into);
                 match heir {
                     Some(heir) => *id = heir,
-                    None => people.push(profile.person(*named, append.conversation)),
+                    None => people.push(profile.person(*named, conversation)),
                 }
                 heir.is_some()
             });
@@ -94,7 +107,6 @@ impl Steps<'_> {
                 break;
             }
         }
-        append.terms.change(|terms| terms.people = Some(people));
-        Ok(())
+        Ok(people)
     }
 }

@@ -163,6 +163,7 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
         settings_seq,
         kept,
         deleted_seq,
+        following,
         decides_mute: _,
         has_key: _,
         hides_presence: _,
@@ -170,6 +171,7 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
     } = row.fields.value();
     ConversationRow {
         unread: row.unread(),
+        follows: following.is_some(),
         conversation_id: row.conversation,
         kind,
         peer_id: row.peer,

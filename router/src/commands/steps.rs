@@ -122,7 +122,7 @@ impl Steps<'_> {
         }))
     }
 
-    async fn unwilling(&self, adder: UserId, users: &[UserId]) -> Result<Vec<UserId>, Failure> {
+    pub(super) async fn unwilling(&self, adder: UserId, users: &[UserId]) -> Result<Vec<UserId>, Failure> {
         let by_slot = self.routes.users_by_slot(users).ok_or(Failure::Hold(HoldReason::NoMap))?;
         let of_slot = |(slot, users)| self.unwilling_of_slot(WhoAddsRead { slot, adder, users });
         stream::iter(by_slot).map(of_slot).buffer_unordered(OWNERS_AT_ONCE).try_concat().await

@@ -48,7 +48,7 @@ impl Restraints {
     pub fn person(&self, user: UserId, room: ConversationId) -> Person {
         let read = |it: &Inner| (it.former_ids.clone(), it.team.clone(), it.grants.until_ms(room));
         let (former_ids, team, granted_until_ms) = self.0.as_deref().map(read).unwrap_or_default();
-        Person { named: user, id: user, former_ids, team, granted_until_ms }
+        Person { named: user, id: user, former_ids, team, granted_until_ms, is_disabled: false }
     }
 
     pub(super) fn has_sanctions(&self) -> bool {

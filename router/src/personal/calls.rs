@@ -9,8 +9,8 @@ use tertulia_wire::{
     EventRecord,
     client::ProfileFields,
     cluster::{
-        Answer, Append, Call, ConversationLabel, InboxPosition, InboxRead, InboxRow, Involvement, PersonalJob,
-        PersonalJobKind, ProfileRecord, Refusal,
+        Answer, Append, Call, ConversationLabel, FollowAction, InboxPosition, InboxRead, InboxRow, Involvement,
+        PersonalJob, PersonalJobKind, ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
@@ -46,6 +46,16 @@ impl Calls {
             Err(Failure::Refused(refusal)) => Err(refusal.into()),
             Err(failure) => bail!(error_of(failure).message),
         }
+    }
+
+    pub async fn change_following(
+        &self,
+        room: ConversationId,
+        action: FollowAction,
+        user: UserId,
+    ) -> anyhow::Result<()> {
+        let steps = Steps { routes: &self.0, deadline: Instant::now() + CALL_TIMEOUT, trace: None };
+        steps.change_following(room, action, user).await.or_else(|failure| bail!(error_of(failure).message))
     }
 
     pub async fn label(&self, conversation: ConversationId) -> anyhow::Result<Option<ConversationLabel>> {

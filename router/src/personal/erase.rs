@@ -14,8 +14,8 @@ use tertulia_wire::{
     audit::{Act, Actor, Outcome},
     client::KeptChange,
     cluster::{
-        Action, Append, Authority, Block, BlockChange, ErasedRows, HistoryRange, HistoryRead, Involvement, Keep,
-        ListedErasure, PersonalJobKind, Reader, Refusal, call, removed, server_temp_id,
+        Action, Append, Authority, Block, BlockChange, ErasedRows, FollowAction, HistoryRange, HistoryRead,
+        Involvement, Keep, ListedErasure, PersonalJobKind, Reader, Refusal, call, removed, server_temp_id,
     },
     decode_message, decode_reaction,
 };
@@ -161,6 +161,7 @@ impl Attempt {
             self.erase_rows(key, rows).await?;
         }
         if let Some(joined_seq) = joined_seq.filter(|_| !conversation.is_direct()) {
+            self.context.calls.change_following(conversation, FollowAction::Stop, user).await?;
             let (temp_id, action) =
                 (server_temp_id(format_args!("erased:{user}:{joined_seq}")), Action::Remove { users: vec![user] });
             self.append(removed::MEMBERSHIPS, as_app(conversation, APP, temp_id, action)).await?;

@@ -74,6 +74,8 @@ impl AsApp {
             ("audience_may", change.audience_may.is_some()),
             ("audience_rate", change.audience_rate.is_some()),
             ("visitors", change.visitors.is_some()),
+            ("writers_follow", change.writers_follow.is_some()),
+            ("mentioned_follow", change.mentioned_follow.is_some()),
         ];
         self.allow(Resource::Rooms, &rooms)?;
         self.allow(Resource::Teams, &[("team", change.team.is_some())])?;

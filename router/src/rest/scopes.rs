@@ -21,7 +21,7 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
         ["users", _, "exports" | "erasure" | "merge", ..] => Resource::PersonalData,
         ["conversations", _, "signals" | "streams", ..] => Resource::Messages,
         ["conversations", _, "bans", ..] => Resource::Bans,
-        ["conversations", _, "grants", _] => Resource::Rooms,
+        ["conversations", _, "grants" | "followers", ..] => Resource::Rooms,
         ["directory", _] => Resource::Directory,
         ["teams", _] => Resource::Teams,
         ["feed"] => Resource::Feed,

@@ -36,6 +36,7 @@ fn envelope(encode: impl FnOnce(&mut Vec<u8>)) -> Bytes {
 pub(crate) fn resync_name(reason: ResyncReason) -> &'static str {
     match reason {
         ResyncReason::Overflow => "overflow",
+        ResyncReason::Following => "following",
         ResyncReason::OwnerChanged => "owner_changed",
     }
 }

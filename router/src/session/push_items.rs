@@ -5,7 +5,8 @@ use tertulia_shard_map::{UserId, with_missing_texts};
 use tertulia_wire::{
     EventKind, EventRecord, Trace,
     client::{
-        BlockChanged, Event, EventPush, Format, KeptConversation, KeysWaiting, NewMessage, Push, Receipt, TypingState,
+        BlockChanged, Event, EventPush, Format, KeptConversation, KeysWaiting, NewMessage, Push, Receipt, Resync,
+        ResyncReason, TypingState,
     },
     cluster::{BlockChange, LivePush, PushItem},
     limits::TYPING_EXPIRES_MS,
@@ -118,6 +119,7 @@ fn push_of(item: &PushItem, receipts: Option<&Receipts>) -> Push {
             LivePush::Signal(signal) => Push::Signal(signal.clone()),
             LivePush::Delta(delta) => Push::StreamDelta(delta.clone()),
         },
+        PushItem::Following => Push::Resync(Resync { reason: ResyncReason::Following }),
         PushItem::KeysWaiting(device) => Push::KeysWaiting(KeysWaiting { device_id: *device }),
     }
 }

@@ -175,6 +175,10 @@ impl RouterInbox {
                 push_queue.set_flags(flags);
                 stays
             }
+            PushItem::Following => {
+                push_queue.resync(ResyncReason::Following);
+                false
+            }
             PushItem::Receipt { standing, .. } => push_queue.wants_receipts_of(standing.user),
             _ => true,
         }

@@ -303,6 +303,7 @@ impl Service for Scripted {
                 let (view, role) = (ConversationView::Group { name: "us".into(), size: GroupSize::Small }, Role::Owner);
                 let (created_by, created_at_ms) = (UserId::from_u128(5), 1);
                 let record = ConversationRecord {
+                    is_follower: false,
                     view,
                     created_by,
                     created_at_ms,

@@ -55,6 +55,7 @@ impl Conversation {
         let is_direct = self.id.is_direct();
         ConversationRow {
             preview: None,
+            follows: false,
             conversation_id: self.id,
             kind: if is_direct { ConversationKind::Direct } else { ConversationKind::Group },
             peer_id: is_direct.then_some(self.other),

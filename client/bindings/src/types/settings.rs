@@ -144,6 +144,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             audience_may: _,
             audience_rate: _,
             visitors: _,
+            writers_follow: _,
+            mentioned_follow: _,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -266,6 +268,8 @@ impl ConversationChange {
             audience_may: None,
             audience_rate: None,
             visitors: None,
+            writers_follow: None,
+            mentioned_follow: None,
             r#type: None,
             closed: None,
             closed_reason: None,

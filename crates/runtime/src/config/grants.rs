@@ -69,9 +69,7 @@ impl Scope {
         .into_iter()
         .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
         .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
-        .filter(|scope| {
-            !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams | Rooms, Access::Read))
-        })
+        .filter(|scope| !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams, Access::Read)))
     }
 }
 

@@ -300,6 +300,12 @@ commands! {
         BrowseGroups = "group:browse" in "v0_5" -> OpenGroupPage {
             summary: "List the team's open groups", tag: "Conversations", level: crate::level::TEAMS, rate: RateClass::Search,
         }
+        FollowRoom = "room:follow" in "v0_5" -> RoomFollowing {
+            summary: "Follow a room", tag: "Conversations", level: crate::level::ROOMS, rate: RateClass::Account,
+        }
+        UnfollowRoom = "room:unfollow" in "v0_5" -> RoomFollowing {
+            summary: "Stop following a room", tag: "Conversations", level: crate::level::ROOMS, rate: RateClass::Account,
+        }
     }
 }
 
@@ -343,6 +349,7 @@ replies! {
         Renewed(Renewed) = "renewed",
         Streams(StreamList) = "streams",
         OpenGroups(OpenGroupPage) = "group:page" in "v0_5",
+        Following(RoomFollowing) = "room:following" in "v0_5",
         /// The reply to any command that failed.
         Error(ErrorReply) = "error",
     }

@@ -88,6 +88,10 @@ pub struct ConversationRow {
     /// With `previews`. Absent if the user has left, the conversation's owner did not answer, or the page is full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preview: Option<Box<ConversationPreview>>,
+    /// The user follows this room, and is no member. With `left_seq` that has ended: do not list it.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub follows: bool,
 }
 
 /// `history`: returns a conversation's events in `seq` order. Give at most one of `after_seq` and `before_seq`. With

@@ -8,6 +8,7 @@ mod codec;
 mod conversation;
 mod envelope;
 mod event;
+mod following;
 mod frame;
 mod kept;
 mod kinds;
@@ -38,6 +39,7 @@ pub use codec::{
 };
 pub use conversation::*;
 pub use event::*;
+pub use following::*;
 pub use frame::FrameBuilder;
 pub use kept::*;
 #[cfg(feature = "openapi")]

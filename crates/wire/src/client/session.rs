@@ -181,6 +181,9 @@ pub struct Resync {
 pub enum ResyncReason {
     /// This session's queue was full and pushes were dropped.
     Overflow,
+    /// The user has started or stopped following a room.
+    #[cfg(feature = "v0_5")]
+    Following,
     /// The owner of this user's mailbox changed, and pushes may have been missed. Treat unknown reasons like this one.
     #[serde(other)]
     OwnerChanged,

@@ -119,6 +119,9 @@ pub struct ConversationRecord {
     pub last_seq: Seq,
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub settings: Open<ConversationSettings>,
+    /// Whether the reader only follows the room. Since level 18.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_follower: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -47,6 +47,9 @@ pub struct DeliverStanding {
     pub view: ConversationView,
     pub standing: Standing,
     pub origin: Option<SessionId>,
+    /// Set if the user's following of a room may have changed. Since level 18.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub following: Option<Box<super::Following>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,13 +96,15 @@ pub enum Membership {
     Leaves,
     /// As `Stays`, with the recipient's first event, where the mailbox needs it to withhold edits of older messages. Since level 7.
     StaysSince(Seq),
+    /// The recipient follows the room. This can arrive before the standing that says so. Since level 18.
+    Follows,
 }
 
 impl Membership {
     /// The value for a recipient who remains a member. It carries `joined_seq` if the event edits a message from before that,
     /// and when the group becomes large: its later events name no recipients, so the mailbox must remember it.
     pub fn of_member(joined_seq: Seq, event: &EventRecord, size: GroupSize) -> Self {
-        let has_become_large = size == GroupSize::Large && event.kind == EventKind::Joined;
+        let has_become_large = size == GroupSize::Large && matches!(event.kind, EventKind::Joined | EventKind::Updated);
         if has_become_large || event.edits_before(joined_seq) { Self::StaysSince(joined_seq) } else { Self::Stays }
     }
 }
@@ -181,6 +186,8 @@ pub enum PushItem {
     },
     /// A signal or a part of a streamed message. It is not stored. Since level 8.
     Live(Box<super::LivePush>),
+    /// The user has started or stopped following a room. Since level 18.
+    Following,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -113,6 +113,11 @@ impl InboxRow {
         self.left_seq.is_some() && self.fields.get().is_some_and(|it| it.deleted_seq == self.left_seq)
     }
 
+    /// Whether the user follows the room, or did until `left_seq`.
+    pub fn is_of_follower(&self) -> bool {
+        self.fields.get().is_some_and(|it| it.following.is_some())
+    }
+
     /// The first event that the user may read and has not cleared.
     pub fn first_seq(&self) -> Seq {
         self.fields.get().map_or(self.joined_seq, |it| it.first_seq(self.joined_seq))
@@ -148,6 +153,9 @@ pub struct RowFields {
     /// The conversation's latest deletion. Since level 8.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleted_seq: Option<Seq>,
+    /// In the row of a room's present or former follower: the log entry that last said so. Since level 18.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub following: Option<EventId>,
 }
 
 impl RowFields {
@@ -244,7 +252,14 @@ impl ProfileRecord {
     /// What a conversation's owner needs to know of the user, who was named by this id or a former one.
     pub fn person(&self, named: UserId, conversation: ConversationId) -> super::Person {
         let (ProfileFields { former_ids, grants, .. }, team) = (self.fields.value(), self.team().map(str::to_owned));
-        super::Person { named, id: self.user, former_ids, team, granted_until_ms: grants.until_ms(conversation) }
+        super::Person {
+            named,
+            id: self.user,
+            former_ids,
+            team,
+            granted_until_ms: grants.until_ms(conversation),
+            is_disabled: self.disabled,
+        }
     }
 }
 

@@ -181,7 +181,7 @@ pub enum PersonalAnswer {
 pub struct Involvement {
     pub conversation: ConversationId,
     pub has_events: bool,
-    /// `None` unless the user is a member now.
+    /// `None` unless the user is a member or follower now.
     pub joined_seq: Option<Seq>,
     /// The other user of a direct conversation, if this one blocks them.
     pub blocks: Option<UserId>,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Epoch, Seq, UserId};
 
-use super::HistoryEvents;
+use super::{Head, HistoryEvents, Person};
 use crate::{Open, settings::ConversationSettings};
 
 /// The most rooms in one call that subscribes.
@@ -20,6 +20,9 @@ pub enum RoomAnswer {
     },
     /// `None` for a room whose slot the node does not serve, or if it has too many rooms.
     Subscribed(Vec<Option<RoomTotals>>),
+    /// Those who could not be made followers, by the ids that named them.
+    LeftOut(Vec<UserId>),
+    Followers(Vec<UserId>),
 }
 
 /// What decides who may watch a room.
@@ -33,9 +36,9 @@ pub struct RoomRules {
 
 #[cfg(feature = "v0_5")]
 impl RoomRules {
-    pub fn admit(&self, person: &super::Person, now_ms: i64) -> bool {
+    pub fn admit(&self, person: &Person, now_ms: i64) -> bool {
         self.settings.get().is_some_and(|settings| person.is_in_audience(settings, now_ms))
-            && !person.former_ids.iter().chain([&person.id]).any(|id| self.banned.contains(id))
+            && !person.ids().any(|id| self.banned.contains(id))
     }
 
     pub fn admit_visitors(&self) -> bool {
@@ -71,4 +74,32 @@ pub struct GrantChange {
     pub room: ConversationId,
     pub until_ms: i64,
     pub at_ms: i64,
+}
+
+/// A change of a room's followers (ADR 65). It can be repeated.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FollowChange {
+    pub room: ConversationId,
+    pub action: FollowAction,
+    pub people: Vec<Person>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FollowAction {
+    /// A user's own request.
+    Follow,
+    /// The back end's request, which also takes those who have only a grant.
+    Add,
+    Stop,
+    /// Their access may have changed. Like every action, it also ends the following of all whose grants have expired.
+    Recheck,
+    /// They take the place of this merged account, if it follows.
+    Replace(UserId),
+}
+
+/// Where a user has started or stopped following a room.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Following {
+    pub has_ended: bool,
+    pub head: Head,
 }

@@ -18,7 +18,7 @@ use tokio::sync::{Semaphore, mpsc, watch};
 
 use self::sweeper::{Settlement, Sweeper};
 use crate::{
-    cluster::slots::SlotTable,
+    cluster::{peers::Peers, slots::SlotTable},
     jobs::webhooks,
     log::expiring::Expiring,
     store::{Consumer, LaneConnection, LaneId, PerStore, RetentionRules, Stores},
@@ -34,6 +34,7 @@ pub struct RetentionParts {
     pub table: SlotTable,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub expiring: Expiring,
+    pub peers: Peers,
 }
 
 /// Serves routers' calls about unused files. Cheap to clone.

@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 
+use futures_util::future::join_all;
 use tertulia_runtime::clock;
-use tertulia_shard_map::Slot;
-use tertulia_wire::cluster::{Refusal, ReleasedFile, SAFETY};
+use tertulia_shard_map::{ConversationId, Slot};
+use tertulia_wire::cluster::{FollowAction, FollowChange, Refusal, ReleasedFile, SAFETY};
 use tokio::{
     sync::{mpsc, oneshot},
     time::{Instant, sleep_until},
@@ -84,6 +85,7 @@ impl Sweeper {
         match outcome {
             Ok(step) => {
                 count(&step);
+                self.end_expired_grants(owned.0, &step.rooms).await;
                 // With cluster-wide rules, the log must be polled for new events.
                 let looks_again = self.rules.are_on().then_some(now_ms + self.rules.interval_ms);
                 let next_ms = step.next_ms.into_iter().chain(looks_again).min().unwrap_or(i64::MAX);
@@ -98,6 +100,12 @@ impl Sweeper {
             }
         }
         Ok(Instant::now() + started.elapsed().min(TICK))
+    }
+
+    /// Only a room's lane can change its followers. After a failure the room is due again.
+    async fn end_expired_grants(&self, slot: Slot, rooms: &[ConversationId]) {
+        let change = |room| FollowChange { room, action: FollowAction::Recheck, people: Vec::new() };
+        join_all(rooms.iter().map(|room| self.parts.peers.ask_owner(move |_| slot, change(*room)))).await;
     }
 
     async fn follow_slots(&mut self) {

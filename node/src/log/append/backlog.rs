@@ -36,7 +36,12 @@ impl Command {
     pub fn append(&self) -> Option<&Append> {
         match &self.request {
             Request::Append(append) => Some(append),
-            Request::Mark(_) | Request::Block(_) | Request::Typing(_) | Request::Live(_) | Request::Import(_) => None,
+            Request::Mark(_)
+            | Request::Block(_)
+            | Request::Follow(_)
+            | Request::Typing(_)
+            | Request::Live(_)
+            | Request::Import(_) => None,
         }
     }
 

@@ -6,17 +6,19 @@ use std::collections::BTreeSet;
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    EventKind, GroupBody, Role,
+    EventKind, Role,
     cluster::{Append, Authority, Person, Refusal},
     limits::BANS_MAX,
 };
 
 use super::{
     commit::{Audience, NewEvent},
+    followers,
     group::{self, NotApplied},
     log::CommandContext,
     past,
     rights::APP,
+    update,
 };
 use crate::store::PastChange;
 
@@ -32,7 +34,7 @@ fn person(append: &Append, user: UserId) -> Option<&Person> {
 }
 
 fn ids_of(append: &Append, user: UserId) -> impl Iterator<Item = UserId> {
-    let named = person(append, user).into_iter().flat_map(|it| it.former_ids.iter().chain([&it.id]));
+    let named = person(append, user).into_iter().flat_map(Person::ids);
     // A session knows its own user's. Below level 18, routers also put there those of a user whose ban is lifted.
     let own = append.terms.get().into_iter().flat_map(|terms| &terms.former_ids);
     named.chain(own).copied().chain([user])
@@ -64,6 +66,9 @@ pub(super) fn ban(
         return Err(Refusal::LimitReached(format!("a group can have at most {BANS_MAX} bans; lift some first")).into());
     }
     let event = if removes { group::remove(context, append, &everybody)? } else { updated(context) };
+    for user in users {
+        followers::stop(context, append.person(*user).map_or(*user, |it| it.id));
+    }
     for user in new {
         past::write(context, PastChange::Banned { user, by: append.sender, at_ms: context.at_ms, is_locked });
         context.details.bans.entry(context.id).or_default().insert(user, is_locked);
@@ -91,11 +96,12 @@ pub(super) fn unban(
     Ok(updated(context))
 }
 
-/// The event for a change of bans that removes no member. Like every `Updated` event, it carries the settings.
+/// The event for a change of bans that removes no member.
 fn updated(context: &mut CommandContext<'_, '_>) -> NewEvent {
-    let seq = context.conversation.last_seq.next();
-    context.conversation.settings.change(|settings| settings.seq = seq);
-    let settings = context.conversation.settings.clone();
-    let body = GroupBody { settings, changed: vec!["bans".to_owned()], ..GroupBody::default() };
-    group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)
+    group::change(
+        EventKind::Updated,
+        &update::without_settings(context.conversation, "bans"),
+        Vec::new(),
+        Audience::Usual,
+    )
 }

@@ -5,13 +5,16 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    EventKind, EventRecord, Since, Target,
-    cluster::{Append, DeliverEntry, DeliverEvent, GroupSize, Membership, Recipient},
+    EventKind, EventRecord, Open, Since, Target,
+    cluster::{
+        Action, Append, Authority, DeliverEntry, DeliverEvent, GroupSize, Membership, Recipient, server_temp_id,
+    },
 };
 
 use super::{
     conversation::Existence,
     expiry::{self, Cause},
+    followers,
     log::{CommandContext, Decision, Due},
     rights::APP,
     standing,
@@ -49,6 +52,7 @@ pub(super) fn commit(
     payload_hash: i64,
     new: NewEvent,
 ) -> Decision {
+    followers::end_expired(context);
     let keeps_unread = standing::keep_unread(context, append);
     let id = context.next_id();
     if context.id.is_direct() && context.conversation.last_seq.get() == 0 {
@@ -92,12 +96,27 @@ pub(super) fn commit(
     let event = DeliverEvent { record: record.clone(), view: conversation.view(), origin: append.origin, trace: None };
     let reach =
         if conversation.is_large() && audience != Audience::Changing { Reach::Interested } else { Reach::Recipients };
-    let recipients = recipients(context, &record, &changing, audience);
+    let members = recipients(context, &record, &changing, audience);
+    let recipients = followers::add_event(context.conversation, &record, audience, members);
     let entry = LogEntry { entry: DeliverEntry::Event(event), recipients, reach };
     let is_by_outsider = append.sender != APP && context.conversation.member(append.sender).is_none();
     context.draft.event(store::NewEvent { slot: context.slot, record, payload_hash, is_by_outsider }, entry);
     expiry::note(context, Cause::Event { timer });
     Decision::Commit(Due::Event(context.draft.batch.events.len() - 1))
+}
+
+/// The command of the next event, if no caller has asked for that.
+pub(super) fn by_server(context: &CommandContext<'_, '_>, reason: &str, action: Action) -> Append {
+    Append {
+        conversation: context.id,
+        direct_peer: None,
+        sender: APP,
+        authority: Authority::App,
+        origin: None,
+        temp_id: server_temp_id(format_args!("{reason}:{}", context.conversation.last_seq.next())),
+        action,
+        terms: Open::default(),
+    }
 }
 
 fn recipients(
@@ -121,8 +140,7 @@ fn recipients(
         conversation.present().map(|(user, _)| user).chain(stored.filter(|user| !conversation.knows(*user))).collect()
     } else {
         // Mentioned members are recipients too, so that they are notified.
-        let mentioned = mentions(record.kind, &record.body).users.into_iter().filter(|user| *user != record.sender);
-        let concerned = std::iter::once(record.sender).chain(mentioned);
+        let concerned = mentions(record.kind, &record.body).with(record.sender).users.into_iter();
         concerned.filter(|user| conversation.member(*user).is_some()).collect()
     };
     let stays = stays.into_iter().filter(|user| !changing.iter().any(|it| it.user == *user)).map(|user| {
@@ -150,6 +168,7 @@ pub(super) fn begin(context: &mut CommandContext<'_, '_>) {
             role: member.role,
             joined_seq: member.joined_seq,
             left_seq: None,
+            follows_until_ms: None,
         });
     }
 }

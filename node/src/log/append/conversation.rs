@@ -13,7 +13,7 @@ use tertulia_wire::{
     decode_message,
 };
 
-use super::slow_mode::LastMessages;
+use super::{followers::Followers, slow_mode::LastMessages};
 use crate::store::{
     MemberPast, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
     WrittenConversation, WrittenKind, both, entry::staying,
@@ -48,6 +48,8 @@ pub struct Conversation {
     pub(super) last_messages: Option<Box<LastMessages>>,
     /// The Unix time up to which a room's audience has used its rate.
     pub(super) audience_busy_until_us: i64,
+    /// Set for a room.
+    pub(super) followers: Option<Box<Followers>>,
     /// Current members, and `None` for users who are known not to be members.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
@@ -113,6 +115,7 @@ impl Conversation {
             settings: Open::default(),
             last_messages: None,
             audience_busy_until_us: 0,
+            followers: None,
             members: HashMap::new(),
             completeness: Completeness::Complete,
             everybody: None,
@@ -155,6 +158,7 @@ impl Conversation {
             settings,
             members: members.into_iter().map(|member| (member.user, Some(member.into()))).collect(),
             completeness,
+            followers: stored.followers.map(|it| Box::new(it.into())),
             last_messages: None,
             audience_busy_until_us: 0,
             everybody: None,
@@ -165,7 +169,8 @@ impl Conversation {
 
     /// Its size for the cache's bound.
     pub fn weight(&self) -> usize {
-        1 + self.members.len() / MEMBERS_PER_WEIGHT + self.settings.len() / SETTINGS_BYTES_PER_WEIGHT
+        1 + (self.members.len() + self.follower_count()) / MEMBERS_PER_WEIGHT
+            + self.settings.len() / SETTINGS_BYTES_PER_WEIGHT
     }
 
     pub fn written(&self, id: ConversationId) -> WrittenConversation {
@@ -234,6 +239,9 @@ impl Conversation {
     /// `None`: no longer a member.
     pub fn set_member(&mut self, user: UserId, member: Option<Member>) {
         self.everybody = None;
+        if let Some(followers) = &mut self.followers {
+            followers.all.remove(&user);
+        }
         if member.is_none() && self.is_complete() {
             self.members.remove(&user);
         } else {
@@ -241,9 +249,19 @@ impl Conversation {
         }
     }
 
+    /// A member or a follower: somebody with an inbox row and marks.
+    pub fn reader(&self, user: UserId) -> Option<&Member> {
+        self.member(user).or_else(|| Some(&self.follower(user)?.row))
+    }
+
+    pub(super) fn reader_mut(&mut self, user: UserId) -> Option<&mut Member> {
+        let member = self.members.get_mut(&user).and_then(Option::as_mut);
+        member.or_else(|| Some(&mut self.followers.as_mut()?.all.get_mut(&user)?.row))
+    }
+
     /// Updates a standing without changing the membership.
     pub fn set_standing(&mut self, standing: Standing) {
-        if let Some(Some(member)) = self.members.get_mut(&standing.user) {
+        if let Some(member) = self.reader_mut(standing.user) {
             member.standing = standing;
         }
     }

@@ -9,17 +9,16 @@ use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     EventKind, GroupBody, GroupMember, Open,
     client::ConversationSettings,
-    cluster::{Action, Answer, Append, Authority, Membership, Recipient, Refusal, server_temp_id},
+    cluster::{Action, Answer, Append, Authority, Membership, Recipient, Refusal},
 };
 
 use super::{
     Request,
-    commit::{Audience, commit},
+    commit::{Audience, by_server, commit},
     conversation::{Conversation, Kind, Member},
     group,
     log::{CommandContext, Decision},
     past,
-    rights::APP,
 };
 use crate::store::{PastChange, WrittenExpiry};
 
@@ -73,6 +72,7 @@ pub(super) fn decide(
 
     let conversation = &mut *context.conversation;
     (conversation.deleted_seq, conversation.member_count) = (seq, 0);
+    conversation.followers = None;
     if let Kind::Group { name, .. } = &mut conversation.kind {
         name.clear();
     }
@@ -123,16 +123,7 @@ pub(super) fn reopen(context: &mut CommandContext<'_, '_>, opener: UserId) {
         settings_seq: context.conversation.settings.get().map(|settings| settings.seq),
         ..GroupBody::default()
     };
-    let append = Append {
-        conversation: context.id,
-        direct_peer: None,
-        sender: APP,
-        authority: Authority::App,
-        origin: None,
-        temp_id: server_temp_id(format_args!("reopened:{joined_seq}")),
-        action: Action::Join { code: None },
-        terms: Open::default(),
-    };
+    let append = by_server(context, "reopened", Action::Join { code: None });
     let joining = pair.iter().map(|&(user, _)| Recipient { user, membership: Membership::Joins }).collect();
     commit(context, &append, 0, group::change(EventKind::Joined, &body, joining, Audience::Changing));
 }

@@ -112,10 +112,9 @@ impl Draft {
                 let replaced = std::mem::replace(&mut self.batch.standings[index], written);
                 // Move the entry to the end, in id order: the new watermarks may refer to events later in this batch.
                 let before = entries.remove(entries.partition_point(|it| it.id() < replaced.id));
-                if let DeliverEntry::Standing(before) = &before.entry
-                    && before.origin != delivery.origin
-                {
-                    delivery.origin = None;
+                if let DeliverEntry::Standing(before) = before.entry {
+                    delivery.origin = delivery.origin.filter(|origin| before.origin == Some(*origin));
+                    delivery.following = delivery.following.take().or(before.following);
                 }
                 let missing = before.recipients.iter().filter(|it| !entry.recipients.contains(it));
                 entry.recipients = entry.recipients.iter().chain(missing).copied().collect();

@@ -17,6 +17,7 @@ use super::{
     deletion,
     details::TargetMessage,
     direct::has_begun,
+    followers,
     log::{CommandContext, Decision},
     rights::Right,
     rooms, teams,
@@ -99,6 +100,9 @@ pub(super) fn decide(
     };
     if append.is(Treatment::Withheld) {
         return Err(Refusal::Withheld);
+    }
+    if new.kind == EventKind::Message {
+        followers::before_message(context, append, !is_shadowed && !append.is_silent())?;
     }
     context.conversation.audience_busy_until_us = audience_busy_until_us;
     let starts_wait = new.kind == EventKind::Message && !append.is_imported() && !append.is_silent();

@@ -180,7 +180,7 @@ fn join(context: &mut CommandContext<'_, '_>, kind: EventKind, mut body: GroupBo
     }
     context.conversation.member_count += body.members.len() as u64;
     let mut audience = Audience::Usual;
-    if !context.conversation.is_large() && context.conversation.member_count > context.fanout_limit {
+    if !context.conversation.is_large() && context.conversation.reader_count() > context.fanout_limit {
         // The member cache is still complete, so this event can go to everybody.
         context.conversation.become_large();
         body.became_large = true;
@@ -305,7 +305,15 @@ pub(super) fn write(
     left_seq: Option<Seq>,
 ) {
     let (slot, conversation) = (context.slot, context.id);
-    context.draft.member(WrittenMember { slot, conversation, user, role, joined_seq, left_seq });
+    context.draft.member(WrittenMember {
+        slot,
+        conversation,
+        user,
+        role,
+        joined_seq,
+        left_seq,
+        follows_until_ms: None,
+    });
 }
 
 pub(super) fn change(kind: EventKind, body: &GroupBody, changing: Vec<Recipient>, audience: Audience) -> NewEvent {

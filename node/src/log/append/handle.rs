@@ -7,7 +7,9 @@ use std::sync::{
 
 use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, UserId};
-use tertulia_wire::cluster::{Answer, Append, Block, Import, ImportEntry, LiveCall, Mark, Refusal, Typing};
+use tertulia_wire::cluster::{
+    Answer, Append, Block, FollowChange, Import, ImportEntry, LiveCall, Mark, Refusal, Typing,
+};
 use tokio::sync::mpsc;
 
 use crate::store::{Consumer, TakenSlot};
@@ -31,6 +33,7 @@ pub enum Request {
     Append(Box<Append>),
     Mark(Mark),
     Block(Block),
+    Follow(Box<FollowChange>),
     /// A typing indicator. It writes nothing, but goes through the lane because the lane has the member list.
     Typing(Typing),
     /// A signal or a part of a streamed message. Writes nothing.
@@ -46,6 +49,7 @@ impl Request {
             Self::Append(_) => "append",
             Self::Mark(_) => "mark",
             Self::Block(_) => "block",
+            Self::Follow(_) => "follow",
             Self::Typing(_) => "typing",
             Self::Live(_) => "live",
             Self::Import(_) => "import",
@@ -58,6 +62,7 @@ impl Request {
             Self::Append(append) => append.conversation,
             Self::Mark(mark) => mark.conversation,
             Self::Block(block) => block.conversation,
+            Self::Follow(change) => change.room,
             Self::Typing(typing) => typing.conversation,
             Self::Live(live) => live.conversation,
             Self::Import(import) => import.entries[0].conversation,
@@ -70,6 +75,7 @@ impl Request {
             Self::Append(append) => append.sender,
             Self::Mark(mark) => mark.user,
             Self::Block(block) => block.user,
+            Self::Follow(change) => change.people.first().map_or(super::APP, |it| it.id),
             Self::Typing(typing) => typing.user,
             Self::Live(live) => live.user,
             Self::Import(import) => import.entries[0].user,
@@ -88,6 +94,9 @@ impl Request {
         }
         if let Self::Live(live) = self {
             return COMMAND_BYTES + live.action.content_bytes() + USER_BYTES * live.action.users().len();
+        }
+        if let Self::Follow(change) = self {
+            return COMMAND_BYTES + USER_BYTES * change.people.len();
         }
         let Self::Append(append) = self else { return COMMAND_BYTES };
         let content = append.action.payload_bytes() + USER_BYTES * append.action.users().len();

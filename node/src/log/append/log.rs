@@ -24,7 +24,7 @@ use super::{
     details::Details,
     direct,
     draft::Draft,
-    event, group, hand_over,
+    event, followers, group, hand_over,
     hash::{bare_body, check, payload_hash},
     live, rooms, standing,
     streams::Streams,
@@ -283,6 +283,7 @@ impl Log {
             },
             Request::Mark(mark) => standing::mark(&mut context, mark),
             Request::Block(block) => standing::block(&mut context, block),
+            Request::Follow(change) => followers::decide(&mut context, change),
             Request::Typing(typing) => Ok(standing::typing(&mut context, typing)),
             Request::Live(call) => live::decide(&context, &mut self.streams, call),
             Request::Import(_) => Err(Refusal::Internal),
@@ -318,6 +319,9 @@ impl Log {
                 }
             }
             self.conversations.reweigh(&written.id, Conversation::weight);
+        }
+        for follower in batch.members.iter().filter(|it| it.follows_until_ms.is_some()) {
+            self.conversations.reweigh(&follower.conversation, Conversation::weight);
         }
         for event in &batch.events {
             self.streams.end(event.record.conversation, event.record.sender, &event.record.temp_id);
@@ -423,7 +427,7 @@ fn provisional(request: &Request) -> Result<Option<Kind>, Refusal> {
             }
             Ok(Some(Kind::Direct(pair)))
         }
-        Request::Mark(_) | Request::Live(_) | Request::Typing(_) | Request::Import(_) => Ok(None),
+        Request::Mark(_) | Request::Follow(_) | Request::Live(_) | Request::Typing(_) | Request::Import(_) => Ok(None),
     }
 }
 

@@ -22,6 +22,7 @@ mod encryption;
 mod event;
 mod expiry;
 mod fair_queue;
+mod followers;
 mod group;
 mod hand_over;
 mod handle;

@@ -39,10 +39,12 @@ pub(super) fn set_member(context: &mut CommandContext<'_, '_>, user: UserId, mem
 /// Clears the member's history up to the mark. Returns whether that changed anything.
 pub(super) fn clear(context: &mut CommandContext<'_, '_>, mark: &Mark) -> bool {
     let cleared_seq = mark.cleared.min(mark.read);
-    let Some(&member) = context.conversation.member(mark.user).filter(|it| it.past.cleared_seq < cleared_seq) else {
+    let Some(member) = context.conversation.reader_mut(mark.user).filter(|it| it.past.cleared_seq < cleared_seq) else {
         return false;
     };
-    set_member(context, mark.user, Member { past: MemberPast { cleared_seq, ..member.past }, ..member });
+    member.past.cleared_seq = cleared_seq;
+    let Member { joined_seq, past, .. } = *member;
+    write(context, PastChange::Member { user: mark.user, joined_seq, past });
     true
 }
 

@@ -28,6 +28,9 @@ pub(super) fn admit(context: &CommandContext<'_, '_>, append: &Append) -> Result
         Action::Message { .. } | Action::Edit { .. } => AudienceRight::Write,
         Action::React { .. } => AudienceRight::React,
         Action::Delete { .. } => AudienceRight::Read,
+        Action::Leave if context.conversation.follower(append.sender).is_some() => {
+            return Err(Refusal::NotAllowed("you follow this room and are no member; use `room:unfollow`".into()));
+        }
         _ => return Err(Refusal::NotFound),
     };
     append.people().ok_or(Refusal::NeedsPeople)?;

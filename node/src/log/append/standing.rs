@@ -20,7 +20,7 @@ use crate::store::entry::{LogEntry, Reach, staying};
 
 pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<Decision, Refusal> {
     let conversation = &mut *context.conversation;
-    let old = conversation.member(mark.user).ok_or(Refusal::NotFound)?.standing;
+    let old = conversation.reader(mark.user).ok_or(Refusal::NotFound)?.standing;
     // Do not reveal a conversation that exists only because of a block.
     if conversation.last_seq.get() == 0 {
         return Err(Refusal::NotFound);
@@ -45,7 +45,9 @@ pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<
     let news_after = if new.read_seq > old.read_seq { old.read_seq } else { old.delivered_seq };
     let recipients = match &conversation.kind {
         Kind::Direct(_) => conversation.everybody(),
-        Kind::Group { .. } if conversation.is_large() => staying([mark.user]),
+        Kind::Group { .. } if conversation.is_large() || conversation.follower(mark.user).is_some() => {
+            staying([mark.user])
+        }
         Kind::Group { .. } => {
             let others = conversation.senders_after(news_after).into_iter().filter(|user| *user != mark.user);
             let others = others.filter(|user| conversation.member(*user).is_some());
@@ -63,7 +65,7 @@ pub(super) fn mark(context: &mut CommandContext<'_, '_>, mark: &Mark) -> Result<
 /// sender's read mark moves only to that position. Call it before the event is added.
 pub(super) fn keep_unread(context: &mut CommandContext<'_, '_>, append: &Append) -> bool {
     let conversation = &*context.conversation;
-    let Some((seen, member)) = append.seen_seq().zip(conversation.member(append.sender)) else {
+    let Some((seen, member)) = append.seen_seq().zip(conversation.reader(append.sender)) else {
         return append.terms.get().is_some_and(|terms| terms.imported_keeps_unread);
     };
     let seen = seen.min(conversation.last_seq);
@@ -122,7 +124,14 @@ pub(super) fn stamp(
     context.conversation.set_standing(standing);
     let id = context.next_id();
     let view = context.conversation.view();
-    let entry = DeliverEntry::Standing(DeliverStanding { id, conversation: context.id, view, standing, origin });
+    let entry = DeliverEntry::Standing(DeliverStanding {
+        id,
+        conversation: context.id,
+        view,
+        standing,
+        origin,
+        following: None,
+    });
     context.draft.standing(context.slot, LogEntry { entry, recipients, reach: Reach::Recipients });
 }
 

@@ -13,7 +13,7 @@ use super::{
     direct, encryption,
     event::target,
     expiry::{self, Cause},
-    group,
+    followers, group,
     log::{CommandContext, Decision},
     rights::{APP, Right},
     rooms, teams,
@@ -67,6 +67,7 @@ pub(super) fn decide(
     }
     settings.seq = context.conversation.last_seq.next();
     settings.had_read_timers |= settings.timer().is_some_and(|timer| timer.from == TimerStart::Reading);
+    followers::change_audience(context, before.audience, settings.audience);
     let has_new_rules = expiry::rules(&settings) != expiry::rules(&before);
     body.settings = Open::new(settings);
     body.changed = changed.into_iter().map(str::to_owned).collect();
@@ -78,11 +79,18 @@ pub(super) fn decide(
     Ok(commit(context, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)))
 }
 
+/// The body of the next event, which changes `what` and no setting. Like every update, it carries the settings.
+pub(super) fn without_settings(conversation: &mut Conversation, what: &str) -> GroupBody {
+    let seq = conversation.last_seq.next();
+    conversation.settings.change(|settings| settings.seq = seq);
+    GroupBody { settings: conversation.settings.clone(), changed: vec![what.to_owned()], ..GroupBody::default() }
+}
+
 fn allow_settings(conversation: &Conversation, append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
     if append.authority == Authority::Member && change.needs_back_end() {
         return Err(Refusal::NotAllowed(
             "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked`, \
-             `hidden_until_message`, `encryption`, `app_owned`, `team`, `audience…` and `visitors`, \
+             `hidden_until_message`, `encryption`, `app_owned`, `team` and a room's settings, \
              and `encrypted` after a group's creation"
                 .into(),
         ));

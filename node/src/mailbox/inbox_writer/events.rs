@@ -14,7 +14,10 @@ use super::{
 };
 use crate::{
     jobs::notify::{Fact, Item},
-    mailbox::fold::{EventFacts, Folded, apply, fill, fold, is_visible_to, peer_of, stand},
+    mailbox::{
+        fold::{EventFacts, Folded, apply, fill, fold, is_visible_to, peer_of, stand},
+        following,
+    },
     metrics as names,
     store::WatchPair,
 };
@@ -81,7 +84,7 @@ impl InboxWriter {
                 }
             }
         };
-        // A large group delivers only the messages that mention the user, so no filter is needed here.
+        // A large group delivers only the messages that concern the user, so no filter is needed here.
         if self.notify.is_on() && !event.is_imported {
             let item = Item { slot, user, conversation: event.conversation, seq: event.seq };
             if event.sender == user {
@@ -150,10 +153,9 @@ impl InboxWriter {
             changes.facts.extend([Fact::Seen(seen), Fact::Read(Item { seq: update.standing.read_seq, ..seen })]);
         }
         let Some(row) = self.row(changes, &key) else { return false };
-        if let Some(row) = row
-            && is_visible_to(item.user, update)
-            && let Some(changed) = stand(row, item.user, &update.standing)
-        {
+        let followed = following::fold(row, item.user, update);
+        let row = followed.as_ref().or(row).filter(|_| is_visible_to(item.user, update));
+        if let Some(changed) = row.and_then(|row| stand(row, item.user, &update.standing)).or(followed) {
             changes.rows.insert(key, (slot, changed));
         }
         self.mirror_block(slot, item, update, changes)

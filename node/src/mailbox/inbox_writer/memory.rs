@@ -264,6 +264,7 @@ mod tests {
         let marks =
             Standing { user: by, delivered_seq: seq, read_seq: seq, read_message_no: MessageNo::new(1), blocks_peer };
         let entry = FoldEntry::Standing(DeliverStanding {
+            following: None,
             id: EventId::from_u128(1),
             conversation: pair.conversation_id(),
             view: ConversationView::Direct { pair, blocked: blocks_peer },

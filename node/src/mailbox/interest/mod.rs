@@ -119,6 +119,12 @@ impl Interest {
         self.remove(user, conversation)
     }
 
+    /// As [`leaves`](Self::leaves), for a follower, who can stop before the first event that they would get.
+    pub fn unfollows(&mut self, user: UserId, room: ConversationId, seq: Seq) -> Option<ConversationId> {
+        self.users.get_mut(&user)?.insert(room, GroupMembership::Gone { at: seq });
+        self.remove(user, room)
+    }
+
     /// Records that the user's last session ended. Returns the groups that have no attached member left.
     pub fn left(&mut self, user: UserId) -> Vec<ConversationId> {
         let memberships = self.users.remove(&user).unwrap_or_default();

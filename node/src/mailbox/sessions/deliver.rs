@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tertulia_runtime::{clock, telemetry::traces::Step};
-use tertulia_shard_map::{Slot, UserId};
+use tertulia_shard_map::{Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind,
     cluster::{
@@ -16,6 +16,7 @@ use super::{
     super::{
         delivery::{DeliverReply, Ticket},
         fold::{EventFacts, is_pushed, size_of},
+        following,
         inbox_writer::{FoldEntry, FoldItem, FoldJob, Start},
         pushes::Pushes,
     },
@@ -132,6 +133,7 @@ impl Sessions {
             Membership::Joins => Some(
                 facts.inheritance.as_ref().map_or(facts.first_seq.unwrap_or(facts.seq), |it| it.succession.joined_seq),
             ),
+            Membership::Follows => Some(Seq::new(1)),
             Membership::Stays | Membership::Leaves => None,
         };
         if is_large && to.membership == Membership::Leaves {
@@ -157,7 +159,17 @@ impl Sessions {
         }
     }
 
-    fn take_standing(&self, slot: Slot, user: UserId, update: &DeliverStanding, pushes: &mut Pushes) {
+    fn take_standing(&mut self, slot: Slot, user: UserId, update: &DeliverStanding, pushes: &mut Pushes) {
+        if let Some(following) = following::of(user, update) {
+            let (room, seq) = (update.conversation, following.head.last_seq);
+            if following.has_ended {
+                self.interest.remove(self.large.unfollows(user, room, seq));
+            } else if size_of(&update.view) == GroupSize::Large {
+                self.interest.add(self.large.joins(user, room, seq.next(), clock::unix_ms()));
+                self.large.set_joined_seq(user, room, Seq::new(1));
+            }
+            return self.push_to_user(slot, user, None, PushItem::Following, pushes);
+        }
         if !is_pushed(user, update) {
             return;
         }

@@ -47,6 +47,8 @@ pub struct WrittenMember {
     pub role: Role,
     pub joined_seq: Seq,
     pub left_seq: Option<Seq>,
+    /// Set for a room's follower, who must be in [`AppendBatch::pasts`] too.
+    pub follows_until_ms: Option<i64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

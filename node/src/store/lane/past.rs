@@ -1,4 +1,4 @@
-//! Commits members' history access, bans, and deletions of conversations, in the statement of their batch.
+//! Commits members' history access, followers, bans, and deletions of conversations, in the statement of their batch.
 
 use std::sync::OnceLock;
 
@@ -6,7 +6,7 @@ use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tokio_postgres::types::ToSql;
 
 use super::{LaneConnection, collect};
-use crate::store::{StoreError, column, conversation_column, slot_column, user_column};
+use crate::store::{AppendBatch, StoreError, column, conversation_column, slot_column, user_column};
 
 /// A member's history access, where it differs from the default of all events since joining.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -33,17 +33,17 @@ pub enum PastChange {
 }
 
 impl LaneConnection {
-    /// Commits a batch together with `changes`. `of_batch` are the parameters of `statement`, which must be the same in
+    /// Commits a batch that has `pasts`. `of_batch` are the parameters of `statement`, which must be the same in
     /// every call.
     pub(super) async fn append_with_past(
         &mut self,
-        changes: &[WrittenPast],
+        batch: &AppendBatch,
         statement: &str,
         of_batch: &[&(dyn ToSql + Sync)],
     ) -> Result<(), StoreError> {
         static WHOLE: OnceLock<String> = OnceLock::new();
         let (mut members, mut deletions, mut bans) = (Vec::new(), Vec::new(), Vec::new());
-        for it in changes {
+        for it in &batch.pasts {
             let (slot, conversation) = (slot_column(it.slot), conversation_column(it.conversation));
             match it.change {
                 PastChange::Member { user, joined_seq, past } => {
@@ -57,7 +57,8 @@ impl LaneConnection {
                 PastChange::Deleted(seq) => deletions.push((slot, conversation, column(seq.get()))),
             }
         }
-        let params: [&(dyn ToSql + Sync); 14] = [
+        let followers = Vec::from_iter(batch.members.iter().filter(|it| it.follows_until_ms.is_some()));
+        let params: [&(dyn ToSql + Sync); 18] = [
             &collect(&bans, |it| it.0),
             &collect(&bans, |it| it.1),
             &collect(&bans, |it| it.2),
@@ -72,12 +73,16 @@ impl LaneConnection {
             &collect(&deletions, |it| it.0),
             &collect(&deletions, |it| it.1),
             &collect(&deletions, |it| it.2),
+            &collect(&followers, |it| slot_column(it.slot)),
+            &collect(&followers, |it| conversation_column(it.conversation)),
+            &collect(&followers, |it| user_column(it.user)),
+            &collect(&followers, |it| it.follows_until_ms),
         ];
         let whole = WHOLE.get_or_init(|| {
             let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
             // Bans are written first, because deleting a conversation must lift all of them.
-            let (of_bans, of_past) = places.split_at(6);
-            format!("{statement}, commit_lockable_bans({}), commit_past({})", of_bans.join(","), of_past.join(","))
+            let [bans, past, followers] = [0..6, 6..14, 14..18].map(|range| places[range].join(","));
+            format!("{statement}, commit_lockable_bans({bans}), commit_past({past}), commit_followers({followers})")
         });
         self.ask(whole, &[of_batch, &params].concat()).await.map(drop)
     }

@@ -7,10 +7,12 @@ use tertulia_wire::{client::Timer, cluster::ReleasedFile};
 use tokio_postgres::types::ToSql;
 
 use super::{AppendBatch, LaneConnection, append, collect};
-use crate::store::{Consumer, StoreError, column, conversation_column, counter, retention::timer_column, slot_column};
+use crate::store::{
+    Consumer, StoreError, column, conversation_column, conversation_from, counter, retention::timer_column, slot_column,
+};
 
-const EXPIRE: &str =
-    "SELECT disappeared, expired, removed, next_ms FROM expire_slot($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
+const EXPIRE: &str = "SELECT disappeared, expired, removed, next_ms, rooms_with_expired_grants($5, $7) \
+     FROM expire_slot($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14)";
 const SETTLE: &str = "SELECT settle_files($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
 /// The append statement followed by `commit_expiry`. Postgres calls the functions from left to right.
@@ -60,7 +62,7 @@ impl RetentionRules {
 }
 
 /// The result of one step of a retention sweep.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpiryStep {
     /// The messages whose timers ran out.
     pub disappeared: u64,
@@ -70,6 +72,8 @@ pub struct ExpiryStep {
     pub removed: u64,
     /// When the slot's next step is due.
     pub next_ms: Option<i64>,
+    /// The rooms in which a follower's grant has expired.
+    pub rooms: Vec<ConversationId>,
 }
 
 impl LaneConnection {
@@ -96,6 +100,7 @@ impl LaneConnection {
             expired: counter(row.try_get(1)?),
             removed: counter(row.try_get(2)?),
             next_ms: row.try_get(3)?,
+            rooms: row.try_get::<_, Vec<uuid::Uuid>>(4)?.into_iter().map(conversation_from).collect(),
         })
     }
 
@@ -133,7 +138,7 @@ impl LaneConnection {
         ];
         let params = [of_batch, &params].concat();
         if !batch.pasts.is_empty() {
-            return self.append_with_past(&batch.pasts, &APPEND, &params).await;
+            return self.append_with_past(batch, &APPEND, &params).await;
         }
         self.ask(APPEND.as_str(), &params).await.map(drop)
     }

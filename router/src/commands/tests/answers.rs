@@ -107,6 +107,7 @@ fn the_ack_of_any_other_event_is_what_was_committed() {
 
 fn conversation_record(view: ConversationView) -> Outcome {
     Outcome::Answered(Answer::Conversation(ConversationRecord {
+        is_follower: false,
         view,
         created_by: OTHER,
         created_at_ms: 5,

@@ -18,7 +18,7 @@ use tertulia_wire::{
     Open,
     audit::{Act, Actor, Outcome},
     cluster::{
-        AfterSave, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord, PushPreferences,
+        AfterSave, FollowAction, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord, PushPreferences,
         SetNotifications,
         call::{self, Request},
     },
@@ -123,6 +123,10 @@ impl Merge<'_> {
         let slots: Vec<_> = context.calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
             for involvement in context.calls.involvements(slot, from).await? {
+                // A ban now holds for `into` too.
+                if involvement.joined_seq.is_some() || involvement.banned_at_ms.is_some() {
+                    context.calls.change_following(involvement.conversation, FollowAction::Replace(from), into).await?;
+                }
                 if involvement.joined_seq.is_some() {
                     self.hand_over(involvement.conversation, &read).await?;
                 }

@@ -6,7 +6,7 @@ use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
 use tertulia_wire::{
     client::{ErrorCode, UnixMs},
-    cluster::{GrantChange, Refusal, call},
+    cluster::{FollowAction, GrantChange, Refusal, call},
 };
 use utoipa::ToSchema;
 
@@ -41,22 +41,18 @@ pub async fn grant_room_as_app(
     if until_ms <= at_ms {
         return Err(Problem::new(ErrorCode::BadRequest, "`expires_at_ms` is in the past"));
     }
-    ask.steps().ask(Key::Conversation(room), call::rooms::Rules { room }).await.map_err(|failure| match failure {
-        Failure::Refused(Refusal::NotFound) => {
-            Problem::new(ErrorCode::NotFound, "no such group, or it has no `audience`")
-        }
-        other => other.into(),
-    })?;
+    ask.steps().ask(Key::Conversation(room), call::rooms::Rules { room }).await.map_err(room_problem)?;
     if user.to_u128() == 0 || ask.profile(user).await?.is_some_and(|it| it.disabled) {
         return Err(Problem::new(ErrorCode::Forbidden, "this user cannot sign in"));
     }
     ask.call(Key::User(user), GrantChange { user, room, until_ms, at_ms }).await?;
+    app.ask().steps().change_following(room, FollowAction::Recheck, user).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// End a user's grant
 ///
-/// The user's sessions stop watching, unless the room admits them anyway.
+/// The user stops watching and following, unless the room admits them anyway.
 #[utoipa::path(delete, path = "/v1/app/conversations/{conversation_id}/grants/{user_id}", tag = "App: conversations",
     params(MemberPath), responses((status = 204, description = "The user has no grant")))]
 pub async fn revoke_grant_as_app(
@@ -67,5 +63,15 @@ pub async fn revoke_grant_as_app(
     if app.ask().profile(user).await?.is_some_and(|it| it.fields.value().grants.until_ms(room).is_some()) {
         app.ask().call(Key::User(user), GrantChange { user, room, until_ms: 0, at_ms: unix_ms() }).await?;
     }
+    app.ask().steps().change_following(room, FollowAction::Recheck, user).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) fn room_problem(failure: Failure) -> Problem {
+    match failure {
+        Failure::Refused(Refusal::NotFound) => {
+            Problem::new(ErrorCode::NotFound, "no such group, or it has no `audience`")
+        }
+        other => other.into(),
+    }
 }

@@ -8,6 +8,7 @@ pub mod deletion;
 pub mod direct;
 pub mod directory;
 pub mod feed;
+pub mod followers;
 pub mod grants;
 pub mod lists;
 pub mod live;

@@ -51,7 +51,8 @@ pub struct Pagination {
 ///
 /// Returns the user's conversations, ordered by their newest event, newest first. A conversation that gets a new event
 /// while you page moves to a page that you have already read. Use `sync` to follow changes. A conversation
-/// with `hidden_until_message` is left out while it has no message, so a page can be shorter than `limit`.
+/// with `hidden_until_message` is left out while it has no message, and so is a room that the user no longer follows.
+/// So a page can be shorter than `limit`.
 #[utoipa::path(get, path = "/v1/conversations", tag = "Conversations", params(ListParams),
     responses((status = 200, description = "A page of results", body = ConversationList)))]
 pub async fn list_conversations(
@@ -63,7 +64,7 @@ pub async fn list_conversations(
     let steps = ask.steps();
     let hidden = steps.hidden(read.user, &page.rows).await;
     let mut list = list_of(&ask, &read, &params, page).await;
-    list.conversations.retain(|row| !hidden.contains(&row.conversation_id));
+    list.conversations.retain(|row| !(hidden.contains(&row.conversation_id) || row.follows && row.left_seq.is_some()));
     Ok(Json(list))
 }
 

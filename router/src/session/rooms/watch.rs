@@ -70,7 +70,7 @@ pub(super) async fn member_at(
     let Some(reader) = user.map(Reader::Member) else { return Ok(None) };
     match steps.ask(Key::Conversation(room), ConversationRead { conversation: room, reader }).await {
         Err(Failure::Refused(Refusal::NotFound)) => Ok(None),
-        found => Ok(Some(found?.last_seq)),
+        found => Ok(Some(found?).filter(|it| !it.is_follower).map(|it| it.last_seq)),
     }
 }
 

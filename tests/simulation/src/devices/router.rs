@@ -62,6 +62,7 @@ pub fn event_of(record: &EventRecord) -> ClientEvent {
 fn conversation_row(row: &InboxRow) -> ConversationRow {
     ConversationRow {
         preview: None,
+        follows: false,
         unread: row.unread(),
         conversation_id: row.conversation,
         kind: ConversationKind::Direct,

@@ -151,6 +151,7 @@ impl Partition {
             StoredPosition { seq, message_no, kind: record.kind, sender: record.sender }
         });
         Some(StoredConversation {
+            followers: None,
             id,
             kind: it.kind.clone(),
             member_count: it.members,
@@ -203,7 +204,7 @@ impl Partition {
         let standings = self.members.iter().filter_map(|(&(conversation, _), member)| {
             let (id, standing) = member.standing.filter(|(id, _)| *id > after)?;
             let view = self.view(conversation);
-            let told = DeliverStanding { id, conversation, view, standing, origin: None };
+            let told = DeliverStanding { following: None, id, conversation, view, standing, origin: None };
             Some(self.entry(conversation, DeliverEntry::Standing(told)))
         });
         let mut entries: Vec<LogEntry> = events.chain(standings).collect();

@@ -109,6 +109,7 @@ fn a_reply() -> impl Strategy<Value = Reply> {
     let row = (conversation(), option::of(user()), seq(), any::<u128>(), any::<i64>(), any::<u64>()).prop_map(
         |(conversation_id, peer_id, last_seq, event, last_at_ms, unread)| ConversationRow {
             preview: None,
+            follows: false,
             conversation_id,
             kind: ConversationKind::Direct,
             peer_id,

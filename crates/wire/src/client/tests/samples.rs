@@ -61,6 +61,8 @@ const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"session:sign_out","data":{"scope":"others"}}"#,
     r#"{"id":7,"type":"report:create","data":{"temp_id":"t","reason":"spam","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","comment":"again"}}"#,
     r#"{"id":7,"type":"group:browse","data":{"after":"01JDDDDDDDDDDDDDDDDDDDDDDD","limit":9}}"#,
+    r#"{"id":7,"type":"room:follow","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
+    r#"{"id":7,"type":"room:unfollow","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
 ];
 
 const REPLIES: &[&str] = &[
@@ -93,6 +95,7 @@ const REPLIES: &[&str] = &[
     r#"{"id":7,"type":"renewed","data":{"token_expires_in_ms":60000}}"#,
     r#"{"id":7,"type":"streams","data":{"streams":[{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","temp_id":"t","offset":0,"text":"Hi","expires_in_ms":15000}]}}"#,
     r#"{"id":7,"type":"group:page","data":{"groups":[{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","name":"general","members":3}],"has_more":false}}"#,
+    r#"{"id":7,"type":"room:following","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
     r#"{"id":7,"type":"error","error":{"code":"limit_reached","message":"no","retryable":false}}"#,
 ];
 
@@ -114,7 +117,7 @@ const PUSHES: &[&str] = &[
     r#"{"type":"resync","data":{"reason":"overflow"}}"#,
     r#"{"type":"goaway","data":{"retry_after_ms":3000}}"#,
     r#"{"type":"upgraded","data":{"level":18}}"#,
-    r#"{"type":"room:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","name":"us","settings":{"seq":9,"pinned":[{"message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"invitations":[{"id":"i","created_by":"01JAAAAAAAAAAAAAAAAAAAAAAA","expires_at_ms":5}],"had_read_timers":true,"description":"d","picture_url":"https://example.org/a.png","who_writes":"admin","who_adds":"member","who_changes":"owner","who_mentions_all":"member","open":true,"custom":{},"disappear_after_s":60,"disappear_from":"reading","retention_days":30,"retention_messages":1000,"type":"match","closed":true,"closed_reason":"over","slow_mode_s":30,"history":"all","title":"Lamp","app_data":{},"locked":true,"hidden_until_message":true,"encrypted":true,"encryption":"required","encryption_on":true,"audience":"team","audience_may":"write","audience_rate":5,"visitors":true},"events":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"delete","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"has_more":true,"last_seq":12,"users":[{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana"}],"files":[{"key":"k","url":"https://example.org/k","expires_at_ms":5}],"viewers":3}}"#,
+    r#"{"type":"room:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","name":"us","settings":{"seq":9,"pinned":[{"message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"invitations":[{"id":"i","created_by":"01JAAAAAAAAAAAAAAAAAAAAAAA","expires_at_ms":5}],"had_read_timers":true,"description":"d","picture_url":"https://example.org/a.png","who_writes":"admin","who_adds":"member","who_changes":"owner","who_mentions_all":"member","open":true,"custom":{},"disappear_after_s":60,"disappear_from":"reading","retention_days":30,"retention_messages":1000,"type":"match","closed":true,"closed_reason":"over","slow_mode_s":30,"history":"all","title":"Lamp","app_data":{},"locked":true,"hidden_until_message":true,"encrypted":true,"encryption":"required","encryption_on":true,"audience":"team","audience_may":"write","audience_rate":5,"visitors":true,"writers_follow":true,"mentioned_follow":true},"events":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"delete","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"has_more":true,"last_seq":12,"users":[{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana"}],"files":[{"key":"k","url":"https://example.org/k","expires_at_ms":5}],"viewers":3}}"#,
     r#"{"type":"room:update","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","events":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"delete","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"users":[{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana"}],"files":[{"key":"k","url":"https://example.org/k","expires_at_ms":5}],"viewers":3,"hearts":2}}"#,
     r#"{"type":"room:ended","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
 ];

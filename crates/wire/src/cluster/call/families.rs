@@ -380,6 +380,13 @@ pub mod rooms {
             /// Asks for [`Notice::Room`]. It is answered from memory.
             Subscribe { rooms: Vec<RoomSubscription> } -> RoomAnswer::Subscribed(Vec<Option<RoomTotals>>)
                 => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
+            Follow(change: FollowChange) -> RoomAnswer::LeftOut(Vec<UserId>) => {
+                from: ROUTERS | NODES, level: ROOMS, rate: None,
+                users: change.people.iter().filter(|_| change.action == FollowAction::Add).map(|it| it.id)
+            }
+            /// In order of their ids.
+            Followers { room: ConversationId, after: Option<UserId>, limit: u32 } -> RoomAnswer::Followers(Vec<UserId>)
+                => { from: ROUTERS, level: ROOMS, rate: None, users: [] }
         }
     }
 }

@@ -180,7 +180,7 @@ calls! {
             users: [],
         }
         WhoAdds(read: WhoAddsRead) -> Answer::WhoAdds(Vec<WhoAdds>) as "who_adds"
-            => { from: ROUTERS, level: OPEN_FIELDS, rate: None, users: [] }
+            => { from: ROUTERS | NODES, level: OPEN_FIELDS, rate: None, users: [] }
         ChangeSchedule(change: Box<ScheduleChange>) -> Answer::ChangeSchedule as "change_schedule" => {
             from: ROUTERS,
             level: scheduled(change).and_then(|it| it.terms.get()).map_or(ANY, |it| it.level).max(OPEN_FIELDS),

@@ -11,7 +11,7 @@ use tertulia_wire::{
 use super::Log;
 use crate::{
     log::append::{Request, bans, conversation::Conversation, details::Lookups, rights::Right},
-    store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey, entry::mentions},
+    store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey},
 };
 
 impl Log {
@@ -65,6 +65,7 @@ impl Log {
                 }
                 Request::Mark(mark) => position(mark.read),
                 Request::Live(live) => live.action.users().iter().copied().for_each(member),
+                Request::Follow(change) => change.people.iter().map(|it| it.id).for_each(member),
                 Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
             }
         }
@@ -108,7 +109,11 @@ impl Log {
     /// The distinct groups whose bans must be loaded.
     pub fn wanted_bans<'a>(commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
         let wanted = |(slot, request): (Slot, &Request)| {
-            let Request::Append(append) = request else { return None };
+            let append = match request {
+                Request::Append(append) => append,
+                Request::Follow(change) => return Some(ConversationKey { slot, id: change.room }),
+                _ => return None,
+            };
             let checks_bans = matches!(
                 append.action,
                 Action::Add { .. }
@@ -164,7 +169,7 @@ impl Log {
 /// The users besides the sender whose membership the command depends on.
 fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
     match &append.action {
-        Action::Message { body } => mentions(EventKind::Message, body).users,
+        Action::Message { .. } => append.mentioned_in_group(),
         Action::Join { code } => {
             Vec::from_iter(conversation.invitation(append.conversation, code.as_deref()).map(|it| it.created_by))
         }

@@ -174,6 +174,7 @@ fn members_of_a_large_group_are_looked_up_when_they_matter() {
     lane.log.load(
         SLOT,
         StoredConversation {
+            followers: None,
             id: GROUP,
             kind: WrittenKind::Group { name: "many".into(), large: true },
             member_count: 1000,
@@ -217,6 +218,7 @@ fn the_last_owner_of_a_large_group_goes_when_it_is_known_who_follows() {
     lane.log.load(
         SLOT,
         StoredConversation {
+            followers: None,
             id: GROUP,
             kind: WrittenKind::Group { name: "many".into(), large: true },
             member_count: 1,

@@ -165,6 +165,7 @@ fn stored_direct(id: ConversationId, pair: DirectPair, last_seq: u64) -> StoredC
         sender: pair.lo(),
     };
     StoredConversation {
+        followers: None,
         id,
         kind: WrittenKind::Direct(pair),
         member_count: 2,

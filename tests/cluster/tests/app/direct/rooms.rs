@@ -1,6 +1,7 @@
 //! Rooms: `docs/build/rooms.md`.
 
 mod faults;
+mod followers;
 mod random;
 mod typescript;
 mod viewers;
@@ -54,6 +55,18 @@ impl<'a> Room<'a> {
         self.app.ok("PUT", &self.at(&format!("grants/{user}")), json!({ "expires_at_ms": expires_at_ms })).await;
     }
 
+    /// Returns those who were left out.
+    async fn add_followers(&self, users: &[&str]) -> Value {
+        self.app.ok("POST", &self.at("followers"), json!({ "user_ids": users })).await["left_out"].take()
+    }
+
+    async fn followers(&self) -> Vec<String> {
+        let mut all: Vec<String> =
+            serde_json::from_value(self.app.get(&self.at("followers")).await["user_ids"].take()).unwrap();
+        all.sort();
+        all
+    }
+
     async fn visitor_token(&self) -> String {
         self.app.cluster.login_with_claims("any", json!({ "sub": null, "tertulia_room": self.id })).await.token
     }
@@ -70,6 +83,7 @@ impl<'a> Room<'a> {
             pages: Vec::new(),
             updates: Vec::new(),
             profile_changes: 0,
+            pushed: Vec::new(),
         }
     }
 
@@ -90,6 +104,8 @@ struct Viewer {
     pages: Vec<RoomPage>,
     updates: Vec<RoomUpdate>,
     profile_changes: usize,
+    /// The texts that have come as `dm:new`.
+    pushed: Vec<String>,
 }
 
 impl Viewer {
@@ -125,9 +141,20 @@ impl Viewer {
                 }
                 Push::RoomEnded(_) => self.last_seq = None,
                 Push::ProfileChanged(_) => self.profile_changes += 1,
+                Push::New(new) => self.pushed.extend(new.message.content),
                 _ => {}
             }
         }
+    }
+
+    /// Waits until the user follows with this many unread messages, or for `None`, does not follow.
+    async fn follows_with(&mut self, unread: Option<u64>) {
+        eventually(&format!("{unread:?} unread in {}", self.room), async || {
+            let mut rows = self.socket.sync(None).await.0.into_iter();
+            let row = rows.find(|it| it.conversation_id == self.room && it.follows && it.left_seq.is_none());
+            (row.map(|it| it.unread) == unread).then_some(())
+        })
+        .await;
     }
 
     fn texts(&self) -> Vec<&str> {

@@ -18,7 +18,7 @@ const PUBLIC: &str = "GET /, GET /app.js, GET /docs, GET /v1/openapi.json, GET /
     POST /desk/api/development, GET /console/app.js, GET /console/state, GET /console/history/*";
 
 /// What names a conversation and succeeds for an outsider too: it has no effect there, and shows nothing.
-const IGNORES_OUTSIDERS: &str = "room:unwatch, dm:typing, history:batch, schedule:list, GET /v1/schedule, \
+const IGNORES_OUTSIDERS: &str = "room:unwatch, room:unfollow, POST /v1/room/unfollow, dm:typing, history:batch, schedule:list, GET /v1/schedule, \
     PUT /v1/conversations/{conversation_id}/mute, DELETE /v1/conversations/{conversation_id}/mute";
 
 /// What shows the names of open groups to their whole team.
@@ -45,7 +45,7 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Notify::FirstPending, Processes::Report, \
     Processes::Findings, Processes::Facts, Processes::Routers, Rooms::*, Grant";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
-    Conversation, Members, History, Thread, Profiles, Reports::Written, Rooms::Rules, Personal::Conversations, Processes::Report";
+    Conversation, Members, History, Thread, Profiles, Reports::Written, Rooms::Rules, Rooms::Follow, WhoAdds, Personal::Conversations, Processes::Report";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
     List::Labels, Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
     Processes::Facts";

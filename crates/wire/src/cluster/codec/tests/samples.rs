@@ -393,6 +393,7 @@ pub fn answers() -> Vec<Answer> {
         Answer::Mark(Marked { delivered: Seq::new(2), read: Seq::new(1) }),
         Answer::Block,
         Answer::Conversation(ConversationRecord {
+            is_follower: false,
             view: ConversationView::Group { name: "us".into(), size: GroupSize::Small },
             created_by: ANA,
             created_at_ms: 1,
@@ -488,6 +489,7 @@ pub fn push_items() -> Vec<PushItem> {
 
 pub fn entries() -> Vec<DeliverEntry> {
     let standing = DeliverStanding {
+        following: None,
         id: EVENT,
         conversation: CONVERSATION,
         view: event().view,

@@ -1,11 +1,11 @@
-//! Changes a room's audience, grants, bans and members at random. After each step, everybody has exactly the access of a model.
+//! Changes a room's audience, grants, bans, members and followers at random. After each step, everybody has exactly the access of a model.
 
 use futures_util::future::join_all;
 use rand::{prelude::*, rngs::StdRng};
 
 use super::*;
 
-const STEPS: u32 = 25;
+const STEPS: u32 = 40;
 
 struct Person<'a> {
     id: String,
@@ -15,6 +15,29 @@ struct Person<'a> {
     has_grant: bool,
     is_banned: bool,
     is_member: bool,
+    following: Option<Following>,
+    /// The texts that were written while they had no row.
+    withheld: Vec<String>,
+}
+
+struct Following {
+    unread: u64,
+    is_by_grant: bool,
+}
+
+impl Person<'_> {
+    fn needs_grant(&self, settings: &Value) -> bool {
+        !self.is_in_team || settings["audience"] != "team"
+    }
+
+    fn is_viewer(&self, settings: &Value) -> bool {
+        settings["audience"] != "nobody" && !self.is_banned && (self.has_grant || !self.needs_grant(settings))
+    }
+
+    fn follow_if_admitted(&mut self, settings: &Value) {
+        let (unread, is_by_grant) = (self.following.as_ref().map_or(0, |it| it.unread), self.needs_grant(settings));
+        self.following = (self.is_viewer(settings) && !self.is_member).then_some(Following { unread, is_by_grant });
+    }
 }
 
 struct World<'a> {
@@ -29,6 +52,13 @@ impl<'a> World<'a> {
         let settings =
             json!({ "team": "a", "audience": "team", "audience_may": "write", "audience_rate": 200, "visitors": true });
         let (room, mut people) = (Room::create(cluster, &format!("room {seed}"), settings.clone()).await, Vec::new());
+        // With the cluster's `fanout_limit`, the first or the second person makes some rooms large.
+        for host in 0..seed % 3 {
+            assert_eq!(
+                room.app.code("POST", &room.at("members"), json!({ "user_ids": [format!("host{host}")] })).await,
+                "ok"
+            );
+        }
         for (router, team) in [(1, "a"), (2, "b")] {
             let id = format!("{team}{seed}");
             let rest = Caller { cluster, token: cluster.login_in_team(&id, Some(team)).token, root: "/v1" };
@@ -41,6 +71,8 @@ impl<'a> World<'a> {
                 has_grant: false,
                 is_banned: false,
                 is_member: false,
+                following: None,
+                withheld: Vec::new(),
             });
         }
         Self { visitor: room.connect(1, &room.visitor_token().await).await, room, people, settings }
@@ -56,7 +88,7 @@ impl<'a> World<'a> {
             assert_eq!(code, "ok");
             *is_listed ^= true;
         };
-        match rng.random_range(0..6) {
+        match rng.random_range(0..12) {
             0 => {
                 toggle("bans", &mut person.is_banned).await;
                 person.is_member = false;
@@ -71,6 +103,27 @@ impl<'a> World<'a> {
                 // A grant is not ordered with the room's events, so wait until the session knows of it.
                 let changes = person.viewer.profile_changes;
                 person.viewer.until(|it| it.profile_changes > changes).await;
+                if person.following.is_some() {
+                    person.follow_if_admitted(&self.settings);
+                }
+            }
+            4..=6 if self.settings["audience"] != "nobody" => {
+                person.follow_if_admitted(&self.settings);
+                assert_eq!(
+                    room.add_followers(&[&person.id]).await == json!([]),
+                    person.is_member || person.following.is_some()
+                );
+            }
+            7 | 8 => {
+                if !person.needs_grant(&self.settings) {
+                    person.follow_if_admitted(&self.settings);
+                }
+                let has_row = person.following.is_some() || person.is_member && self.settings["audience"] != "nobody";
+                assert_eq!(person.viewer.ask("room:follow").await.is_ok(), has_row);
+            }
+            9 => {
+                person.following = None;
+                person.viewer.ask("room:unfollow").await.unwrap();
             }
             _ => {
                 self.settings["audience"] = json!(["nobody", "granted", "granted", "team", "team"].choose(rng));
@@ -79,19 +132,41 @@ impl<'a> World<'a> {
                 room.set(self.settings.clone()).await;
             }
         }
+        for it in &mut self.people {
+            let (ends, needs_grant) = (it.is_member || !it.is_viewer(&self.settings), it.needs_grant(&self.settings));
+            it.following.take_if(|it| ends || needs_grant && !it.is_by_grant);
+        }
     }
 
     async fn check(&mut self, step: &str) {
+        for it in &mut self.people {
+            it.viewer.follows_with(it.following.as_ref().map(|it| it.unread)).await;
+        }
         self.room.write(step).await;
+        self.count_message(None);
+        let mut writers = Vec::new();
         let (settings, is_room) = (&self.settings, self.settings["audience"] != "nobody");
         check_watch(&mut self.visitor, is_room && settings["visitors"] == true, step).await;
         for it in &mut self.people {
-            let is_viewer =
-                is_room && !it.is_banned && (it.has_grant || it.is_in_team && settings["audience"] == "team");
+            let is_viewer = it.is_viewer(settings);
+            if it.following.is_some() {
+                it.viewer.until(|it| it.pushed.iter().any(|text| text == step)).await;
+            } else if !it.is_member {
+                it.withheld.push(step.to_owned());
+            }
+            assert!(it.withheld.iter().all(|text| !it.viewer.pushed.contains(text)), "{step}");
             check_watch(&mut it.viewer, is_viewer || is_room && it.is_member, step).await;
             assert_eq!(it.rest.status(&self.room.at("messages")).await == 200, it.is_member || is_viewer, "{step}");
             let may_write = it.is_member || is_viewer && settings["audience_may"] == "write";
             assert_eq!(it.rest.write(&self.room.path, "hi").await == "ok", may_write, "{step}");
+            writers.extend(may_write.then(|| it.id.clone()));
+        }
+        writers.iter().for_each(|id| self.count_message(Some(id)));
+    }
+
+    fn count_message(&mut self, sender: Option<&str>) {
+        for Person { id, following, .. } in &mut self.people {
+            following.iter_mut().for_each(|it| it.unread = if sender == Some(id) { 0 } else { it.unread + 1 });
         }
     }
 }
@@ -106,7 +181,7 @@ async fn check_watch(viewer: &mut Viewer, may_watch: bool, step: &str) {
 
 #[tokio::test]
 async fn nobody_gets_an_event_without_access_and_everybody_with_it_does() {
-    let cluster = &small().set("conversations.teams", "from_token").start().await;
+    let cluster = &small().set("conversations.teams", "from_token").set("node.fanout_limit", 2).start().await;
     let run = async |seed| {
         let (mut world, mut rng) = (World::new(cluster, seed).await, StdRng::seed_from_u64(seed));
         for step in 0..STEPS {

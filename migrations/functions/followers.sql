@@ -1,0 +1,46 @@
+-- === A room's followers ===
+-- See docs/adr/0065-following-is-a-standing.md. A room's `expiry` row of kind 5 is due no later than the first of its followers' grants.
+
+-- Whether a row of `member` is that of a follower whose grant has expired.
+CREATE OR REPLACE FUNCTION grant_has_expired(p_follows_until_ms bigint) RETURNS boolean LANGUAGE sql STABLE AS $$
+    SELECT p_follows_until_ms IS NOT NULL AND p_follows_until_ms <= date_part('epoch', now()) * 1000
+$$;
+
+-- Follows commit_events in its statement, which has written these rows as members'.
+CREATE OR REPLACE FUNCTION commit_followers(f_slot integer[], f_conversation uuid[], f_user uuid[], f_until bigint[])
+RETURNS void LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+DECLARE
+    x record;
+BEGIN
+    FOR x IN SELECT f.slot, f.conversation, f.until_ms, array_agg(f.user_id) AS users
+             FROM unnest(f_slot, f_conversation, f_user, f_until) AS f (slot, conversation, user_id, until_ms) GROUP BY 1, 2, 3
+    LOOP
+        UPDATE member m SET follows_until_ms = x.until_ms WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.user_id = ANY (x.users);
+        CONTINUE WHEN x.until_ms = 9223372036854775807;
+        INSERT INTO expiry AS y (slot, conversation_id, kind, due_at_ms) VALUES (x.slot, x.conversation, 5, x.until_ms)
+            ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = least(y.due_at_ms, excluded.due_at_ms);
+    END LOOP;
+END $$;
+
+-- Follows expire_slot in its statement. Returns rooms that have a follower whose grant has expired, and makes them due again in a second.
+CREATE OR REPLACE FUNCTION rooms_with_expired_grants(p_slot integer, p_now bigint) RETURNS uuid[]
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+DECLARE
+    room     uuid;
+    rooms    uuid[] := '{}';
+    first_ms bigint;
+BEGIN
+    -- The lock orders this with commit_followers.
+    FOR room IN SELECT y.conversation_id FROM expiry y WHERE y.slot = p_slot AND y.kind = 5 AND y.due_at_ms <= p_now
+                ORDER BY y.due_at_ms LIMIT 32 FOR UPDATE SKIP LOCKED
+    LOOP
+        first_ms := (SELECT nullif(min(m.follows_until_ms), 9223372036854775807) FROM member m
+                     WHERE m.slot = p_slot AND m.conversation_id = room AND m.left_seq IS NULL);
+        IF first_ms <= p_now THEN
+            rooms := rooms || room;
+            first_ms := p_now + 1000;
+        END IF;
+        UPDATE expiry y SET due_at_ms = first_ms WHERE y.slot = p_slot AND y.conversation_id = room AND y.kind = 5;
+    END LOOP;
+    RETURN rooms;
+END $$;
