@@ -89,8 +89,11 @@ async fn only_a_shared_conversation_lets_a_user_reach_or_look_up_another() {
 #[tokio::test]
 async fn doctor_advises_the_safe_values_until_they_are_set() {
     let cluster = start(false).await;
-    let safe =
-        [("conversations.users_use_pseudonyms", "false"), ("profiles.users_edit", ""), ("profiles.picture_hosts", "")];
+    let safe = [
+        ("conversations.users_use_pseudonyms", "false"),
+        ("profiles.users_edit", ""),
+        ("profiles.picture_hosts", "example.org"),
+    ];
     let advised = async || {
         let printed = String::from_utf8(cluster.ctl_async(&["doctor"]).await.stdout).unwrap();
         // The open sign-in shows that the router has answered.
