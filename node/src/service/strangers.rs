@@ -37,7 +37,8 @@ pub(super) async fn find(
         candidates.retain(|it| it.peer.is_none_or(|peer| read.others.contains(&peer)));
     }
     let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
-    let mut ids: Vec<ConversationId> = candidates.iter().map(|it| it.conversation).collect();
+    let mut ids: Vec<ConversationId> =
+        read.rooms.iter().copied().chain(candidates.iter().map(|it| it.conversation)).collect();
     // Always check the direct conversations, which may not be in the inbox yet.
     ids.extend(read.others.iter().map(|other| DirectPair::new(read.user, *other).conversation_id()));
 

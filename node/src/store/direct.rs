@@ -43,16 +43,19 @@ const CANDIDATES: &str = concat!(
 );
 /// Which of the given users are in these conversations with the user, by primary keys. Any node may run it while the
 /// store has the slot. Conversations without events only record a block, and do not count. For a look-up, those in whose
-/// name the back end has written count too, by the index on (conversation_id, sender_id, temp_id). That is all that counts for followers.
+/// name the back end has written count too, by the index on (conversation_id, sender_id, temp_id). That is all that counts for
+/// followers, and for viewers of the rooms `$6`.
 const CO_MEMBERS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
      FROM (VALUES (1)) one LEFT JOIN ( \
          SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
                 ARRAY(SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = own.conversation_id \
-                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5) AND coalesce(m.follows_until_ms, own.follows_until_ms) IS NULL \
+                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5) AND m.follows_until_ms IS NULL AND own.is_member \
                       UNION ALL SELECT u FROM unnest($4) u WHERE NOT $5 AND EXISTS (SELECT 1 FROM event e \
                           WHERE e.slot = $1 AND e.conversation_id = own.conversation_id AND e.sender_id = u OFFSET 0)) AS users \
-         FROM member own WHERE own.slot = $1 AND own.conversation_id = ANY ($2) AND own.user_id = $3 AND own.left_seq IS NULL \
-             AND EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = own.conversation_id OFFSET 0)) s ON true";
+         FROM (SELECT x.conversation_id, x.follows_until_ms IS NULL AS is_member FROM member x \
+               WHERE x.slot = $1 AND x.conversation_id = ANY ($2) AND x.user_id = $3 AND x.left_seq IS NULL \
+               UNION ALL SELECT room, false FROM unnest($6::uuid[]) room) own \
+         WHERE EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = own.conversation_id OFFSET 0)) s ON true";
 
 /// A conversation of a user's that others may be in.
 #[derive(Debug, Clone, Copy)]
@@ -97,7 +100,9 @@ impl Store {
         let (slot, user, reaches) = (slot_column(slot), user_column(read.user), read.approach == Approach::Reach);
         let ids: Vec<Uuid> = conversations.iter().copied().map(conversation_column).collect();
         let others: Vec<Uuid> = read.others.iter().copied().map(user_column).collect();
-        let params = Params { layout: self.layout(), slot, all: vec![&slot, &ids, &user, &others, &reaches] };
+        let rooms: Vec<Uuid> =
+            read.rooms.iter().filter(|it| conversations.contains(it)).copied().map(conversation_column).collect();
+        let params = Params { layout: self.layout(), slot, all: vec![&slot, &ids, &user, &others, &reaches, &rooms] };
         let rows = self.ask_for(Some(read.user), Query::Consent, CO_MEMBERS, &params).await?;
         owned(&rows)?;
         let mut co_members = Vec::new();

@@ -103,7 +103,7 @@ async fn run(
             (Reply::Ok, None)
         }
         Planned::Query(Query { work, asked }) => {
-            let work = work.without_strangers(&asked, screen);
+            let work = work.without_strangers(&asked, screen, []);
             let (outcome, left) = carry_out(routes, limits, &screened(work), deadline, trace).await;
             (asked.reply(outcome), left)
         }
@@ -163,13 +163,18 @@ pub async fn carry_out(
                 Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             }
         }
-        Work::KnownProfiles { reader, users, config } => {
+        Work::KnownProfiles { reader, users, config, rooms } => {
             let left =
                 match admit(limits, LimitKey::read(Reader::Member(*reader)).filter(|it| limits.counts(*it))).await {
                     Ok(left) => left,
                     Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
                 };
-            let read = StrangersRead { user: *reader, others: users.clone(), approach: Approach::LookUp };
+            let read = StrangersRead {
+                user: *reader,
+                others: users.clone(),
+                approach: Approach::LookUp,
+                rooms: rooms.clone(),
+            };
             let known: Vec<UserId> = match Box::pin(Steps { routes, deadline, trace }.strangers(*config, read)).await {
                 Ok(strangers) => users.iter().copied().filter(|user| !strangers.contains(user)).collect(),
                 Err(failure) => return (Outcome::Failed(failure), left),

@@ -2,7 +2,7 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     client::{Command, ErrorCode, ErrorReply},
     cluster::{Append, Call, HistoryFrom, Mark, Reader, Typing},
@@ -70,6 +70,8 @@ pub enum Work {
         reader: UserId,
         users: Vec<UserId>,
         config: ConversationsConfig,
+        /// The rooms that the session watches.
+        rooms: Vec<ConversationId>,
     },
     /// Fetches the texts of these users' ids, for this router to remember. Answered as an empty `Answer::UserTexts`.
     Texts(Vec<UserId>),

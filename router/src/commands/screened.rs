@@ -83,7 +83,7 @@ impl Screened {
             _ => None,
         };
         if let Some(approach) = approach {
-            let read = StrangersRead { user: append.sender, others: append.action.users().to_vec(), approach };
+            let read = StrangersRead::new(append.sender, append.action.users().to_vec(), approach);
             match steps.strangers(self.finding.moderation.conversations(), read).await {
                 Ok(strangers) => append.terms.change(|terms| terms.unwilling = strangers),
                 Err(failure) => return Outcome::Failed(failure),

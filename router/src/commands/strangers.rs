@@ -2,9 +2,9 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_runtime::config::ConversationsConfig;
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
-    cluster::{Approach, ProfileRecord, StrangersRead},
+    cluster::{Approach, ProfileRecord, Reader, Refusal, StrangersRead},
     teams::is_same_team,
 };
 
@@ -14,10 +14,15 @@ use crate::{metrics::STRANGERS, moderation::Screen};
 impl Work {
     /// The same work, without the profiles of strangers if they are hidden.
     #[must_use]
-    pub fn without_strangers(self, asked: &ReplyContext, screen: Option<Screen<'_>>) -> Self {
+    pub fn without_strangers(
+        self,
+        asked: &ReplyContext,
+        screen: Option<Screen<'_>>,
+        rooms: impl IntoIterator<Item = ConversationId>,
+    ) -> Self {
         match (self, asked, screen.map(|it| it.moderation.conversations())) {
             (Self::Profiles(users), &ReplyContext::Profiles { reader }, Some(config)) if config.has_strangers() => {
-                Self::KnownProfiles { reader, users, config }
+                Self::KnownProfiles { reader, users, config, rooms: Vec::from_iter(rooms) }
             }
             (work, ..) => work,
         }
@@ -44,6 +49,14 @@ impl Steps<'_> {
         }
         if read.others.is_empty() {
             return Ok(Vec::new());
+        }
+        // A session has its seat before the room has admitted it.
+        for room in std::mem::take(&mut read.rooms) {
+            match self.viewer(room, Reader::Member(read.user)).await {
+                Ok(_) => read.rooms.push(room),
+                Err(Failure::Refused(Refusal::NotFound)) => {}
+                Err(failure) => return Err(failure),
+            }
         }
         let approach = if read.approach == Approach::Reach { "reach" } else { "look_up" };
         let found = self.ask(Key::User(read.user), read).await?;

@@ -39,7 +39,7 @@ impl ClusterAccess<'_> {
     /// Those of `others` who are to be treated as if they had no devices.
     pub async fn strangers(&self, user: UserId, others: &[UserId], approach: Approach) -> Result<Vec<UserId>, Problem> {
         let config = self.screen.map(|it| it.moderation.conversations()).unwrap_or_default();
-        Ok(self.steps().strangers(config, StrangersRead { user, others: others.to_vec(), approach }).await?)
+        Ok(self.steps().strangers(config, StrangersRead::new(user, others.to_vec(), approach)).await?)
     }
 
     /// Reads key data of one user.

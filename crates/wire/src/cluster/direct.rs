@@ -1,7 +1,7 @@
 //! Finds users who share no conversation, for clusters with `conversations.users_open_direct` off. Since level 8.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 
 /// Asks the owner of the user's slot which of `others` are strangers to the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -9,6 +9,15 @@ pub struct StrangersRead {
     pub user: UserId,
     pub others: Vec<UserId>,
     pub approach: Approach,
+    /// Rooms that admit the user, whose writers they may look up. Since level 18.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rooms: Vec<ConversationId>,
+}
+
+impl StrangersRead {
+    pub const fn new(user: UserId, others: Vec<UserId>, approach: Approach) -> Self {
+        Self { user, others, approach, rooms: Vec::new() }
+    }
 }
 
 /// The way in which one user wants to reach another, for the permission check.

@@ -93,7 +93,8 @@ impl Core {
             }
             Ok(Planned::Query(Query { work, asked })) => {
                 let screen = self.shared.moderation.screen(&self.restraints, now.unix_ms);
-                let work = work.without_strangers(&asked, Some(screen)).screened(screen);
+                let rooms = self.seats.iter().filter(|it| it.is_in_use()).map(|it| it.room);
+                let work = work.without_strangers(&asked, Some(screen), rooms).screened(screen);
                 self.query(id, kind, asked, Job::Hold(work), now, effects);
                 Ok(())
             }

@@ -148,3 +148,19 @@ async fn a_removal_finds_a_spammer_in_all_rooms_and_the_page_shows_what_is_left(
         assert_eq!(room.watch(1, &spammer.token).await.texts(), ["welcome"]);
     }
 }
+
+#[tokio::test]
+async fn among_strangers_a_session_finds_the_writers_of_a_room_while_it_watches() {
+    let cluster = &small().set("conversations.users_open_direct", false).start().await;
+    let (room, ana, bea) =
+        tokio::join!(Room::public(cluster), Caller::user(cluster, "ana"), Caller::user(cluster, "bea"));
+    Caller::user(cluster, "host").await;
+    assert_eq!(room.app.code("POST", &room.at("members"), json!({ "user_ids": ["host"] })).await, "ok");
+    assert_eq!(bea.write(&room.path, "hi").await, "ok");
+    let mut anas = room.connect(1, &ana.token).await;
+    for (step, found) in [("room:watch", 1), ("room:unwatch", 0)] {
+        anas.ask(step).await.unwrap();
+        let reply = anas.socket.call(command("profile:get", &json!({ "user_ids": ["bea", "host"] }))).await;
+        assert!(matches!(&reply, Reply::Profiles(list) if list.users.len() == found), "{reply:?}");
+    }
+}
