@@ -34,7 +34,7 @@ events are strings.
 
 The Rust crate has the same calls with typed ids; `cargo doc -p tertulia-client --open` shows them. These differ: `user` for
 `user_id`, `set_stage` for `foreground`, `background` and `offline`, `devices` for `key_devices`, `forget_device` for
-`forget_key_device`, one `sign_out` with an argument for the four, one `report` with a `ReportTarget` for the three, and `request` with `protocol::SearchMessages` or `protocol::SearchPeople` for the search on the server.
+`forget_key_device`, one `sign_out` with an argument for the four, one `report` with a `ReportTarget` for the three, and `request` with a command of `protocol` for rooms and for the search on the server.
 """
 ITEM = re.compile(r"^((?:///.*\n)*)((?:#\[.*\n)+)(?:pub )?(struct|enum|trait|impl|fn) (\w+)(.*;$|(?s:.*?)^\})", re.M)
 CALL = re.compile(

@@ -11,6 +11,7 @@ mod keys;
 mod live;
 mod push;
 mod reports;
+mod rooms;
 mod schedule;
 mod search;
 mod sessions;

@@ -95,9 +95,9 @@ pub(crate) const fn kind_column(kind: ConversationKind) -> i64 {
 
 const ROW: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, name, listed, joined_seq, left_seq, last_seq, newest_at_ms, \
         last_message_no, read_message_no, others_delivered_seq, others_read_seq, told_seq, told_id, told_settings_seq, kept, read_seq) \
-    VALUES (:id, :kind, :peer, :name, 1, :joined, :left, :last, :newest_at_ms, :last_message_no, :read_message_no, :delivered, :read, :last, :last_id, \
+    VALUES (:id, :kind, :peer, :name, :listed, :joined, :left, :last, :newest_at_ms, :last_message_no, :read_message_no, :delivered, :read, :last, :last_id, \
         :settings_seq, :kept, :read_seq) \
-    ON CONFLICT (conversation_id) DO UPDATE SET kind = excluded.kind, peer_id = excluded.peer_id, name = excluded.name, listed = 1, \
+    ON CONFLICT (conversation_id) DO UPDATE SET kind = excluded.kind, peer_id = excluded.peer_id, name = excluded.name, listed = excluded.listed, \
         doubted = 0, told_seq = excluded.told_seq, told_id = excluded.told_id, told_settings_seq = excluded.told_settings_seq, \
         kept = CASE WHEN excluded.kept ->> 'version' > coalesce(kept ->> 'version', 0) THEN excluded.kept ELSE kept END, \
         joined_seq = excluded.joined_seq, left_seq = excluded.left_seq, last_seq = excluded.last_seq, \
@@ -188,6 +188,7 @@ impl Commit<'_> {
                 ":read_message_no": Count(row.last_message_no.get().saturating_sub(row.unread)), ":read_seq": count(row.read_seq),
                 ":delivered": count(row.others_delivered_seq), ":read": count(row.others_read_seq),
                 ":settings_seq": count(row.settings_seq.unwrap_or_default()), ":kept": row.kept.as_ref().map(Json),
+                ":listed": !row.is_unfollowed(),
             })?;
             badge::keep_preview(self.transaction, row)?;
             self.touched.conversation(row.conversation_id);

@@ -136,3 +136,13 @@ fn a_database_of_version_7_keeps_its_data_and_asks_for_its_rows_once_more() {
     assert_eq!(texts(&store), ["hola"]);
     assert!(summary(&store).unwrap().settings.open);
 }
+
+#[test]
+fn a_room_is_listed_only_while_it_is_followed() {
+    let mut store = store();
+    for (left_seq, listed) in [(None, 1), (Some(Seq::new(3)), 0), (None, 1)] {
+        let rows = vec![ConversationRow { follows: true, left_seq, ..row(3, 0) }];
+        store.commit(&[Change::Rows { rows, rev: Rev::new(1) }]).unwrap();
+        assert_eq!(store.reads().conversations(None, 10).unwrap().len(), listed);
+    }
+}

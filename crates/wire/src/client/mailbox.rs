@@ -94,6 +94,17 @@ pub struct ConversationRow {
     pub follows: bool,
 }
 
+impl ConversationRow {
+    /// Whether it is of a room that the user no longer follows, which no list shows.
+    pub const fn is_unfollowed(&self) -> bool {
+        #[cfg(feature = "v0_5")]
+        if self.follows {
+            return self.left_seq.is_some();
+        }
+        false
+    }
+}
+
 /// `history`: returns a conversation's events in `seq` order. Give at most one of `after_seq` and `before_seq`. With
 /// neither, it returns the newest page.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

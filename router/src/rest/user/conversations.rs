@@ -64,7 +64,7 @@ pub async fn list_conversations(
     let steps = ask.steps();
     let hidden = steps.hidden(read.user, &page.rows).await;
     let mut list = list_of(&ask, &read, &params, page).await;
-    list.conversations.retain(|row| !(hidden.contains(&row.conversation_id) || row.follows && row.left_seq.is_some()));
+    list.conversations.retain(|row| !hidden.contains(&row.conversation_id) && !row.is_unfollowed());
     Ok(Json(list))
 }
 
