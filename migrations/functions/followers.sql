@@ -8,18 +8,19 @@ $$;
 
 -- Follows commit_events in its statement, which has written these rows as members'.
 CREATE OR REPLACE FUNCTION commit_followers(f_slot integer[], f_conversation uuid[], f_user uuid[], f_until bigint[])
-RETURNS void LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
-DECLARE
-    x record;
+RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
-    FOR x IN SELECT f.slot, f.conversation, f.until_ms, array_agg(f.user_id) AS users
-             FROM unnest(f_slot, f_conversation, f_user, f_until) AS f (slot, conversation, user_id, until_ms) GROUP BY 1, 2, 3
-    LOOP
-        UPDATE member m SET follows_until_ms = x.until_ms WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.user_id = ANY (x.users);
-        CONTINUE WHEN x.until_ms = 9223372036854775807;
-        INSERT INTO expiry AS y (slot, conversation_id, kind, due_at_ms) VALUES (x.slot, x.conversation, 5, x.until_ms)
-            ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = least(y.due_at_ms, excluded.due_at_ms);
-    END LOOP;
+    IF cardinality(f_slot) = 0 THEN
+        RETURN;
+    END IF;
+    -- Never inserts. Unlike an UPDATE with a join, this finds each row by its key whatever the statistics say.
+    INSERT INTO member (slot, conversation_id, user_id, follows_until_ms, role, joined_seq, left_seq)
+        SELECT f.*, 0, 1, 0 FROM unnest(f_slot, f_conversation, f_user, f_until) AS f
+        ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET follows_until_ms = excluded.follows_until_ms, first_seq = 1;
+    INSERT INTO expiry AS y (slot, conversation_id, kind, due_at_ms)
+        SELECT f.slot, f.room, 5, min(f.until_ms) FROM unnest(f_slot, f_conversation, f_until) AS f (slot, room, until_ms)
+        WHERE f.until_ms < 9223372036854775807 GROUP BY 1, 2
+        ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = least(y.due_at_ms, excluded.due_at_ms);
 END $$;
 
 -- Follows expire_slot in its statement. Returns rooms that have a follower whose grant has expired, and makes them due again in a second.

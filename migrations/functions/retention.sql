@@ -39,7 +39,7 @@ BEGIN
     FOR x IN SELECT * FROM unnest(w_slot, w_conversation, w_read_at) AS w (slot, conversation, read_at) WHERE w.read_at IS NOT NULL LOOP
         SELECT (array_agg(s.user_id ORDER BY s.mark))[1], array_agg(s.mark ORDER BY s.mark) INTO slowest, marks FROM (
             SELECT m.user_id, greatest(m.read_seq, m.joined_seq - 1) AS mark FROM member m
-            WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.left_seq IS NULL
+            WHERE m.slot = x.slot AND m.conversation_id = x.conversation AND m.left_seq IS NULL AND m.follows_until_ms IS NULL
               AND NOT (SELECT c.large FROM conversation c WHERE c.slot = x.slot AND c.id = x.conversation)
             ORDER BY 2 LIMIT 2) s;
         UPDATE expiry y SET kind = 2, due_at_ms = least(y.due_at_ms, x.read_at + y.keep_ms), keep_ms = NULL, sender_id = NULL

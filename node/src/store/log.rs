@@ -8,6 +8,7 @@ use std::{
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, GroupBody, Role, Succession,
+    client::ConversationSettings,
     cluster::{
         ConversationView, DeliverEntry, DeliverEvent, DeliverStanding, GroupSize, Membership, Recipient, Standing,
     },
@@ -23,7 +24,7 @@ use super::{
     direct::pair_blocks,
     event_column, event_from,
     history::size,
-    record::{RECORD_COLUMNS, record, record_columns},
+    record::{RECORD_COLUMNS, open, record, record_columns},
     slot_column, user_column, user_from,
 };
 use crate::store::entry::{LogEntry, Mentions, Reach, is_announcement, mentions, staying};
@@ -41,7 +42,8 @@ const LOG: &str = concat!(
             (SELECT s.role FROM member s WHERE c.large AND s.follows_until_ms IS NULL AND s.slot = $1 AND s.conversation_id = c.id \
                 AND s.user_id = e.sender_id AND e.seq BETWEEN s.joined_seq AND coalesce(s.left_seq, e.seq)), ",
     record_columns!(),
-    ", c.deleted_seq, e.follows FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
+    ", c.deleted_seq, e.follows, CASE WHEN c.large AND e.kind = 1 THEN c.settings END \
+     FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
                     0::bigint AS read_message_no, false AS blocks_peer, x.id, x.conversation_id, x.seq, x.message_no, x.kind, \
                     x.sender_id, x.created_at_ms, x.temp_id, x.body, x.target_seq, x.target_id, x.edited_at_ms, x.deleted_at_ms, \
                     x.timer_s, x.on_behalf, x.silent, x.keeps_unread, false AS follows \
@@ -329,7 +331,9 @@ fn found(row: &Row) -> Result<Found, StoreError> {
         let (named, is_announcement) = match view {
             ConversationView::Group { size: GroupSize::Large, .. } => {
                 let sender_role = row.try_get::<_, Option<i16>>(12)?.map(role).transpose()?;
-                (mentions(record.kind, &record.body).with(record.sender), is_announcement(&record, sender_role))
+                let is_announcement = is_announcement(&record, sender_role)
+                    && open(row, first + RECORD_COLUMNS + 2)?.get().is_some_and(ConversationSettings::is_room);
+                (mentions(record.kind, &record.body).with(record.sender), is_announcement)
             }
             _ => (Mentions::default(), false),
         };

@@ -54,9 +54,10 @@ const MEMBERS: &str = concat!(
                 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
                             AND (b.blocks_peer OR b.left_seq IS NOT NULL)))) AS hidden \
            FROM (VALUES (1)) one LEFT JOIN member own ON own.slot = $1 AND own.conversation_id = $5 AND own.user_id = $6 AND own.left_seq IS NULL) head \
-     LEFT JOIN LATERAL (SELECT * FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id > $8 \
-                        AND x.left_seq IS NULL AND CASE WHEN head.follows THEN x.user_id = $6 ELSE x.follows_until_ms IS NULL END \
-                        ORDER BY x.user_id LIMIT $9) m ON head.may"
+     LEFT JOIN LATERAL ((SELECT * FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id > $8 \
+                        AND x.left_seq IS NULL AND x.follows_until_ms IS NULL AND NOT head.follows \
+                        ORDER BY x.user_id LIMIT $9) \
+         UNION ALL SELECT * FROM member x WHERE head.follows AND x.slot = $1 AND x.conversation_id = $5 AND x.user_id = $6 AND $6 > $8) m ON head.may"
 );
 
 /// Reads by primary key, the end of each log by the partition's index on (conversation_id, seq).

@@ -400,8 +400,7 @@ impl Committer {
         // Do this even after an error, because an earlier attempt may have been committed.
         batch.events.iter().for_each(|event| self.lane.store().feed_ends().written(event.slot));
         batch.expiries.iter().for_each(|expiry| self.outputs.expiring.note(expiry.slot));
-        let followers = batch.members.iter().filter(|it| it.follows_until_ms.is_some());
-        followers.for_each(|it| self.outputs.expiring.note(it.slot));
+        batch.followers().for_each(|it| self.outputs.expiring.note(it.slot));
         let error = match outcome {
             Ok(()) => {
                 record_commit(&awaiting, batch.events.len(), started.elapsed());

@@ -21,12 +21,11 @@ use super::{
     conversation::{Conversation, Kind, Member},
     group,
     log::{CommandContext, Decision, Due},
-    past,
     rights::APP,
     update,
 };
 use crate::store::{
-    MemberPast, PastChange, StoredFollower, StoredFollowers, WrittenMember,
+    MemberPast, StoredFollower, StoredFollowers, WrittenMember,
     entry::{LogEntry, Reach, is_announcement, mentions, staying},
 };
 
@@ -179,6 +178,11 @@ pub(super) fn add_event(
 pub(super) fn change_audience(context: &mut CommandContext<'_, '_>, before: RoomAudience, after: RoomAudience) {
     if after < before {
         stop_all(context, |until_ms| until_ms == WITHOUT_GRANT || after == RoomAudience::Nobody);
+    } else if after == RoomAudience::Users && before != after {
+        end_expired(context);
+        for user in Vec::from_iter(context.conversation.followers.iter().flat_map(|it| it.all.keys().copied())) {
+            start(context, user, WITHOUT_GRANT);
+        }
     }
 }
 
@@ -242,10 +246,10 @@ fn write(context: &mut CommandContext<'_, '_>, user: UserId, follower: Follower,
         None => followers.all.insert(user, follower),
         Some(_) => followers.all.remove(&user),
     };
-    let (Member { role, joined_seq, past, .. }, follows_until_ms) = (follower.row, Some(follower.until_ms));
+    let (Member { role, joined_seq, .. }, follows_until_ms) = (follower.row, Some(follower.until_ms));
     let (slot, conversation) = (context.slot, context.id);
     context.draft.member(WrittenMember { slot, conversation, user, role, joined_seq, left_seq, follows_until_ms });
-    past::write(context, PastChange::Member { user, joined_seq, past });
+    context.touch();
 }
 
 /// Adds the standing that starts or ends the user's inbox row. It marks all events so far as read.

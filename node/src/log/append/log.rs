@@ -320,7 +320,7 @@ impl Log {
             }
             self.conversations.reweigh(&written.id, Conversation::weight);
         }
-        for follower in batch.members.iter().filter(|it| it.follows_until_ms.is_some()) {
+        for follower in batch.followers() {
             self.conversations.reweigh(&follower.conversation, Conversation::weight);
         }
         for event in &batch.events {
@@ -352,7 +352,8 @@ impl Log {
         let events = batch.events.iter().map(|event| event.record.conversation);
         let standings = batch.standings.iter().map(|standing| standing.conversation);
         let conversations = batch.conversations.iter().map(|conversation| conversation.id);
-        for conversation in events.chain(standings).chain(conversations) {
+        let members = batch.members.iter().map(|member| member.conversation);
+        for conversation in events.chain(standings).chain(conversations).chain(members) {
             self.conversations.remove(&conversation);
         }
     }

@@ -47,7 +47,7 @@ pub struct WrittenMember {
     pub role: Role,
     pub joined_seq: Seq,
     pub left_seq: Option<Seq>,
-    /// Set for a room's follower, who must be in [`AppendBatch::pasts`] too.
+    /// Set for a room's follower.
     pub follows_until_ms: Option<i64>,
 }
 
@@ -136,6 +136,14 @@ impl AppendBatch {
     /// The standings to write to the `member` table rather than to the journal.
     pub fn written_standings(&self) -> &[WrittenStanding] {
         self.journal.as_ref().map_or(&self.standings, |step| &step.written)
+    }
+
+    pub fn followers(&self) -> impl Iterator<Item = &WrittenMember> {
+        self.members.iter().filter(|it| it.follows_until_ms.is_some())
+    }
+
+    pub(super) fn changes_access(&self) -> bool {
+        !self.pasts.is_empty() || self.followers().next().is_some()
     }
 
     /// Whether the batch has only plain messages, so that [`MESSAGES`] can write it.
@@ -258,7 +266,7 @@ impl LaneConnection {
             &collect(added, |s| column(s.standing.read_seq.get())),
             &collect(added, |s| column(s.standing.read_message_no.get())),
         ];
-        if !batch.expiries.is_empty() || !batch.pasts.is_empty() {
+        if !batch.expiries.is_empty() || batch.changes_access() {
             // Boxed, so that this rare path does not enlarge the future of every batch.
             return Box::pin(self.append_expiring(batch, &params)).await;
         }

@@ -33,7 +33,7 @@ pub enum PastChange {
 }
 
 impl LaneConnection {
-    /// Commits a batch that has `pasts`. `of_batch` are the parameters of `statement`, which must be the same in
+    /// Commits a batch that changes access. `of_batch` are the parameters of `statement`, which must be the same in
     /// every call.
     pub(super) async fn append_with_past(
         &mut self,
@@ -57,7 +57,7 @@ impl LaneConnection {
                 PastChange::Deleted(seq) => deletions.push((slot, conversation, column(seq.get()))),
             }
         }
-        let followers = Vec::from_iter(batch.members.iter().filter(|it| it.follows_until_ms.is_some()));
+        let followers = Vec::from_iter(batch.followers());
         let params: [&(dyn ToSql + Sync); 18] = [
             &collect(&bans, |it| it.0),
             &collect(&bans, |it| it.1),

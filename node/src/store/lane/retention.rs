@@ -137,7 +137,7 @@ impl LaneConnection {
             &collect(expiries, |it| it.read_at_ms),
         ];
         let params = [of_batch, &params].concat();
-        if !batch.pasts.is_empty() {
+        if batch.changes_access() {
             return self.append_with_past(batch, &APPEND, &params).await;
         }
         self.ask(APPEND.as_str(), &params).await.map(drop)

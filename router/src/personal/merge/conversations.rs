@@ -166,8 +166,12 @@ impl Merge<'_> {
     /// Moves pins, drafts and similar state to `into`. The originals are cleared, so that a later run does not restore
     /// what the user has undone.
     pub(super) async fn move_kept(&self) -> anyhow::Result<()> {
-        for InboxRow { conversation, fields, .. } in self.attempt.context.calls.inbox(self.from).await? {
-            let Some(theirs) = fields.value().kept else { continue };
+        for row in self.attempt.context.calls.inbox(self.from).await? {
+            let (conversation, Some(mut theirs)) = (row.conversation, row.fields.value().kept) else { continue };
+            if row.is_of_follower() {
+                // The end of the following has hidden it, and not the user.
+                theirs.hidden_seq = Seq::ZERO;
+            }
             if theirs.threads_read.is_empty() && inherited(&Kept::default(), &theirs).is_empty() {
                 continue;
             }

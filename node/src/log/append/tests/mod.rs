@@ -2,6 +2,7 @@
 
 mod direct;
 mod encryption;
+mod followers;
 mod groups;
 mod hand_overs;
 mod live;

@@ -159,4 +159,10 @@ async fn a_merge_carries_following_and_bans_and_an_erasure_ends_it() {
     room.app.ok("POST", "/users/eve/erasure", Value::Null).await;
     eventually("only ana to follow", async || (room.followers().await == ["ana"]).then_some(())).await;
     assert_eq!(room.add_followers(&["guest", "bea", "eve"]).await, json!(["bea", "eve"]));
+    eventually("the merge to end", async || {
+        (room.app.get("/users/guest/merge").await["state"] == "done").then_some(())
+    })
+    .await;
+    let row = Caller::user(cluster, "ana").await.get("/conversations").await["conversations"][0].take();
+    assert_eq!((&row["follows"], &row["kept"]), (&json!(true), &Value::Null));
 }
