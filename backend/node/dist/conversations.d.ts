@@ -264,6 +264,27 @@ export class ConversationCalls {
      */
     revokeGrant(conversationId: string, user: UserId): Promise<void>;
     /**
+     * Makes users follow a room. Resolves with those who were left out because they have no access.
+     * @param {string} conversationId
+     * @param {readonly UserId[]} users
+     * @returns {Promise<string[]>}
+     */
+    addFollowers(conversationId: string, users: readonly UserId[]): Promise<string[]>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     */
+    removeFollower(conversationId: string, user: UserId): Promise<void>;
+    /**
+     * The ids of a room's followers. Pages are fetched as you iterate.
+     * @param {string} conversationId
+     * @param {{ page_size?: number }} [options]
+     * @returns {AsyncGenerator<string, void>}
+     */
+    followers(conversationId: string, { page_size }?: {
+        page_size?: number;
+    }): AsyncGenerator<string, void>;
+    /**
      * All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate.
      * @param {{ type?: string, team?: TeamId, page_size?: number }} [options]
      * @returns {AsyncGenerator<ConversationSummary, void>}

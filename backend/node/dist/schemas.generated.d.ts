@@ -157,6 +157,8 @@ export type ConversationRow = {
     kept?: Kept;
     /** With `previews`. Absent if the user has left, the conversation's owner did not answer, or the page is full. */
     preview?: ConversationPreview;
+    /** The user follows this room, and is no member. With `left_seq` that has ended: do not list it. */
+    follows?: boolean;
 };
 /** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `picture_url`, and those that only the back end sets. */
 export type ConversationSettings = {
@@ -232,6 +234,10 @@ export type ConversationSettings = {
     audience_rate?: number;
     /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
     visitors?: boolean;
+    /** Whether a message makes its sender a follower of the room. Only the back end sets it. */
+    writers_follow?: boolean;
+    /** Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it. */
+    mentioned_follow?: boolean;
 };
 /** A conversation in the list of all. */
 export type ConversationSummary = {
@@ -908,6 +914,10 @@ export type SettingsChange = {
     audience_rate?: number;
     /** Whether a room admits people without an account, by a token that names it. Only the back end sets it. */
     visitors?: boolean;
+    /** Whether a message makes its sender a follower of the room. Only the back end sets it. */
+    writers_follow?: boolean;
+    /** Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it. */
+    mentioned_follow?: boolean;
 };
 /** A part of a message that is being written. */
 export type StreamDelta = {

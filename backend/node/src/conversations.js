@@ -404,6 +404,36 @@ export class ConversationCalls {
   }
 
   /**
+   * Makes users follow a room. Resolves with those who were left out because they have no access.
+   * @param {string} conversationId
+   * @param {readonly UserId[]} users
+   * @returns {Promise<string[]>}
+   */
+  async addFollowers(conversationId, users) {
+    const path = `${conversationPath(conversationId)}/followers`;
+    return (await this.#api.call("POST", path, {}, { user_ids: texts(users) })).left_out;
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   */
+  async removeFollower(conversationId, user) {
+    await this.#api.call("DELETE", `${conversationPath(conversationId)}/followers/${userSegment(user)}`);
+  }
+
+  /**
+   * The ids of a room's followers. Pages are fetched as you iterate.
+   * @param {string} conversationId
+   * @param {{ page_size?: number }} [options]
+   * @returns {AsyncGenerator<string, void>}
+   */
+  async *followers(conversationId, { page_size = 500 } = {}) {
+    const path = `${conversationPath(conversationId)}/followers`;
+    yield* this.#api.pages(path, { limit: page_size }, "user_ids", (after) => ({ after }));
+  }
+
+  /**
    * All conversations, or those of one type or team, in no useful order. Pages are fetched as you iterate.
    * @param {{ type?: string, team?: TeamId, page_size?: number }} [options]
    * @returns {AsyncGenerator<ConversationSummary, void>}

@@ -83,6 +83,11 @@ async function runARoom(chat) {
   const read = (token) => fetch(`${url}/v1/conversations/${room}`, { headers: { authorization: `Bearer ${token}` } });
   await chat.grant(room, "viewer", { expires_at_ms: Date.now() + 600_000 });
   assert.equal((await read(await tokens.sign("viewer"))).status, 200);
+  await chat.grant(room, 7, { expires_at_ms: Date.now() + 600_000 });
+  assert.deepEqual(await chat.addFollowers(room, ["viewer", 7, "outsider"]), ["outsider"]);
+  assert.deepEqual((await all(chat.followers(room, { page_size: 1 }))).sort(), ["7", "viewer"]);
+  await chat.removeFollower(room, 7);
+  assert.deepEqual(await all(chat.followers(room)), ["viewer"]);
   await chat.revokeGrant(room, "viewer");
   assert.equal((await read(await tokens.sign("viewer"))).status, 404);
   assert.match(await (await read(await tokens.signVisitor(room))).text(), /a visitor's token/);

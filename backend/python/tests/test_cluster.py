@@ -128,6 +128,11 @@ def run_a_room(chat: Tertulia) -> None:
 
     chat.grant(room, "viewer", expires_at_ms=int(time.time() + 600) * 1000)
     assert read(tokens.sign("viewer")).status == 200
+    chat.grant(room, 7, expires_at_ms=int(time.time() + 600) * 1000)
+    assert chat.add_followers(room, ["viewer", 7, "outsider"]) == ["outsider"]
+    assert sorted(chat.followers(room, page_size=1)) == ["7", "viewer"]
+    chat.remove_follower(room, 7)
+    assert list(chat.followers(room)) == ["viewer"]
     chat.revoke_grant(room, "viewer")
     assert read(tokens.sign("viewer")).status == 404
     assert b"a visitor's token" in read(tokens.sign_visitor(room)).data

@@ -570,6 +570,10 @@ class ConversationSettings(_ConversationSettings, total=False):
     """The messages, edits and reactions a second that the whole audience may send: 1 to 200, by default 20. Only the back end sets it."""
     visitors: bool
     """Whether a room admits people without an account, by a token that names it. Only the back end sets it."""
+    writers_follow: bool
+    """Whether a message makes its sender a follower of the room. Only the back end sets it."""
+    mentioned_follow: bool
+    """Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it."""
 
 
 class _Device(TypedDict):
@@ -906,6 +910,8 @@ class ConversationRow(_ConversationRow, total=False):
     """The user's own state of the conversation. Absent until it is first changed."""
     preview: ConversationPreview
     """With `previews`. Absent if the user has left, the conversation's owner did not answer, or the page is full."""
+    follows: bool
+    """The user follows this room, and is no member. With `left_seq` that has ended: do not list it."""
 
 
 class ReportDetails(TypedDict):

@@ -345,6 +345,19 @@ class ConversationCalls(Api):
     def revoke_grant(self, conversation_id: str, user: UserId) -> None:
         self._call("DELETE", f"{conversation_path(conversation_id)}/grants/{user_segment(user)}")
 
+    def add_followers(self, conversation_id: str, users: Iterable[UserId]) -> list[str]:
+        """Makes users follow a room. Returns those who were left out because they have no access."""
+        path = f"{conversation_path(conversation_id)}/followers"
+        return list(self._call("POST", path, body={"user_ids": texts(users)})["left_out"])
+
+    def remove_follower(self, conversation_id: str, user: UserId) -> None:
+        self._call("DELETE", f"{conversation_path(conversation_id)}/followers/{user_segment(user)}")
+
+    def followers(self, conversation_id: str, *, page_size: int = 500) -> Iterator[str]:
+        """The ids of a room's followers. Pages are fetched as you iterate."""
+        path = f"{conversation_path(conversation_id)}/followers"
+        return self._pages(path, {"limit": page_size}, "user_ids", lambda last: {"after": last})
+
     def all_conversations(
         self, *, type: str | None = None, team: TeamId | EllipsisType = ..., page_size: int = 500
     ) -> Iterator[ConversationSummary]:
