@@ -84,7 +84,7 @@ export const OPTION_TYPES = {
   ...SHARED_TYPES,
   scheme: ['"light"', '"dark"'],
   direction: ['"ltr"', '"rtl"'],
-  layout: ['"bubbles"', '"flat"'],
+  layout: ['"bubbles"', '"flat"', '"live"', '"overlay"'],
   without: ["string", "array"],
   menu: ["function"],
   findPeople: ["function"],
@@ -95,6 +95,9 @@ export const OPTION_TYPES = {
   onSignIn: ["function"],
   inviteLink: ["function"],
 };
+
+/** Whether the layout is one for a live chat. */
+export const isLive = (/** @type {Options} */ { layout }) => layout === "live" || layout === "overlay";
 
 /** The option `without` as a list. */
 export const featuresOff = (/** @type {Options} */ { without }) =>

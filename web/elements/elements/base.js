@@ -70,7 +70,7 @@ export class TertuliaElement extends Base {
    */
   url;
   /**
-   * A function is called again when its token expires or is refused, and after it has thrown. `null` for a guest. Shared by the page.
+   * A function is called again when its token expires or is refused, and after it has thrown. `null` for a guest. A visitor's token needs `userId` unset. Shared by the page.
    * @type {string | ((refused: string | null) => Promise<string | null> | string | null) | null | undefined}
    */
   token;
@@ -129,9 +129,9 @@ export class TertuliaElement extends Base {
    */
   direction;
   /**
-   * `flat` puts every message under its sender's name, as team tools and comment sections do. By default `bubbles`.
+   * `flat` puts every message under its sender's name, as team tools and comment sections do. `live` is denser, and has hearts in a room. `overlay` is `live` over a video. By default `bubbles`.
    * @attr layout
-   * @type {"bubbles" | "flat" | undefined}
+   * @type {"bubbles" | "flat" | "live" | "overlay" | undefined}
    */
   layout;
   /**
@@ -147,7 +147,7 @@ export class TertuliaElement extends Base {
   menu;
   /**
    * The app's own directory, in place of the cluster's search. `text` is empty at first. Where users cannot start direct
-   * conversations, it only suggests members for groups.
+   * conversations, it only suggests members for groups. In a room, it suggests whom to mention.
    * @type {((text: string) => Promise<Profile[]>) | undefined}
    */
   findPeople;
@@ -315,7 +315,7 @@ export class TertuliaElement extends Base {
       Reflect.set(this.merged, name, Reflect.get(this, name) ?? Reflect.get(provider.options, name));
     const { theme, direction } = preferences.values;
     const ofLocale = RIGHT_TO_LEFT.test(currentLocale ?? "") ? "rtl" : "";
-    this.root.dataset.theme = this.merged.scheme ?? theme;
+    this.root.dataset.theme = this.merged.layout === "overlay" ? "dark" : (this.merged.scheme ?? theme);
     this.root.dir = this.merged.direction ?? (direction === "auto" ? ofLocale : direction);
     this.root.lang = textLanguage;
 

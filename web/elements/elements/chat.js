@@ -1,5 +1,6 @@
 // <tertulia-chat>
 
+import { provider } from "../model/provider.js";
 import { TertuliaScreen } from "./screen.js";
 
 /**
@@ -10,7 +11,7 @@ export class TertuliaChat extends TertuliaScreen {
   static observedAttributes = [...TertuliaScreen.observedAttributes, "conversation-id"];
 
   /**
-   * The conversation to show. If the user goes to another, as by forwarding, the element only sends `tertulia-open`.
+   * The conversation or room to show. If the user goes to another, as by forwarding, the element only sends `tertulia-open`.
    * @attr conversation-id
    * @type {string | undefined}
    */
@@ -28,7 +29,12 @@ export class TertuliaChat extends TertuliaScreen {
 
   /** @protected */
   render() {
-    if (this.#place.id !== this.conversationId) this.#place = { id: this.conversationId };
+    if (this.#place.id !== this.conversationId) {
+      this.#place = { id: this.conversationId };
+      // A visitor's token is for one room, so ask the app for the next.
+      const visited = provider.session?.account?.visits;
+      if (visited && this.conversationId && visited !== this.conversationId) provider.retry();
+    }
     this.showFrame({ panes: "chat" }, this.#place);
   }
 }

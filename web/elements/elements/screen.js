@@ -33,6 +33,8 @@ import { TertuliaElement } from "./base.js";
  * @csspart link-card - A link's card.
  * @csspart composer - Where messages are written.
  * @csspart send - The send button.
+ * @csspart follow - The button that follows a room.
+ * @csspart heart - The button that sends a heart.
  * @csspart avatar - A picture or initials.
  * @csspart panel - A thread, the pinned messages, or a group's details.
  * @csspart dialog - A dialog or a popup.

@@ -3,6 +3,7 @@
 // Sessions open and close one at a time. The elements drop their views before a session closes, which saves their drafts.
 
 import { SHARED_TYPES, invalidOption } from "../options.js";
+import { asVisitor } from "../tertulia-client/rooms/index.js";
 import { validLocale } from "../tertulia-client/views/index.js";
 import { toast } from "../ui/announce.js";
 import { contentRules, setLanguage, t } from "../words/texts.js";
@@ -12,7 +13,7 @@ import { lastAccount } from "./last-account.js";
 import { notifyOfMessages } from "./notifications.js";
 import { Session, encryptionFlag } from "./session.js";
 import { browserStorage } from "./storage.js";
-import { STOP_REASONS, fetchToken, subjectOf, tokenProblem } from "./tokens.js";
+import { STOP_REASONS, fetchToken, roomOf, subjectOf, tokenProblem } from "./tokens.js";
 
 /** @typedef {import("../options.js").Options} Options */
 /** @typedef {import("../options.js").Problem} Problem */
@@ -107,12 +108,14 @@ class Provider {
    */
   signOut({ isEcho = false, confirm = (question) => globalThis.confirm(question) } = {}) {
     return this.#enqueue(async () => {
-      const open = this.session;
+      const visit = this.session?.account?.visits ? this.session : null;
+      const open = visit ? null : this.session;
       const account = this.#account === undefined ? lastAccount(this.options) : this.#account;
       this.#supersede();
       [this.session, this.#account] = [null, null];
       this.#show("loading");
       try {
+        await visit?.close();
         await (open ?? (account && (await Session.open(account, () => {}))))?.wipe();
         if (isEcho) return dropTabCaches(undefined);
         // An app with its own client also owns its storage.
@@ -227,18 +230,19 @@ class Provider {
   async #open(userId, firstToken) {
     const { token, encryption, recoverySecret } = this.options;
     const url = this.options.url || new URL(import.meta.url).origin;
-    const encrypts = Boolean(encryption ?? recoverySecret ?? browserStorage.getItem(encryptionFlag(userId)));
+    const visits = firstToken && userId === asVisitor().userId ? roomOf(firstToken) : undefined;
+    const encrypts = !visits && Boolean(encryption ?? recoverySecret ?? browserStorage.getItem(encryptionFlag(userId)));
     const { account, client } = this.session ?? {};
     const encryptsAlike = account?.encrypts === encrypts && !account.recoverySecret === !recoverySecret;
     this.#confirmed = this.#generation;
-    if (account?.userId === userId && account.url === url && encryptsAlike) {
+    if (account?.userId === userId && account.url === url && account.visits === visits && encryptsAlike) {
       Object.assign(account, { token, recoverySecret });
       if (client?.stoppedBy) client.start();
       return this.status === "loading" ? this.#showClient() : this.#show(this.status, this.problem);
     }
     await this.#close("loading");
     const session = await Session.open(
-      { url, userId, token, encrypts, recoverySecret },
+      { url, userId, token, encrypts, recoverySecret, visits },
       (it) => this.#report(it),
       firstToken,
     );
@@ -249,7 +253,9 @@ class Provider {
 
   #adopt(/** @type {Session} */ session) {
     const { client } = session;
-    [this.session, this.#account] = [session, session.account ?? null];
+    this.session = session;
+    // `signOut` must still find the last user's data after the page has become a visitor's.
+    if (!session.account?.visits) this.#account = session.account ?? null;
     // While the status is `loading`, it is not known whether the session is still wanted.
     const changed = (/** @type {Problem["ban"]} */ ban = undefined) =>
       this.status !== "loading" && this.#showClient(ban);

@@ -2,6 +2,7 @@
 
 import { browserFiles, files, memoryFiles } from "../tertulia-client/files/index.js";
 import { Client, internalUserId, webStorage } from "../tertulia-client/index.js";
+import { asVisitor, rooms } from "../tertulia-client/rooms/index.js";
 import { watchActivity } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { VERSION } from "../version.js";
@@ -15,7 +16,7 @@ import { fetchToken, tokenProblem } from "./tokens.js";
 /** @typedef {import("../options.js").Options} Options */
 /** @typedef {import("../options.js").Problem} Problem */
 /** @typedef {Exclude<Options["encryption"], boolean | null>} Encryption */
-/** @typedef {{ url: string, userId: string, token: Options["token"], encrypts: boolean } & Pick<Options, "recoverySecret">} Account */
+/** @typedef {{ url: string, userId: string, token: Options["token"], encrypts: boolean, visits?: string } & Pick<Options, "recoverySecret">} Account `visits` is a visitor's room */
 
 const LAST_SEND_MS = 2_000;
 
@@ -67,10 +68,12 @@ export class Session {
       platform: "web",
       version: VERSION,
       previews: true,
-      files: files({ store: isPersistent ? browserFiles() : memoryFiles() }),
+      files: files({ store: isPersistent && !account.visits ? browserFiles() : memoryFiles() }),
       storage: webStorage(browserStorage),
       // Each tab has its own cache, so that two of them do not overwrite each other's.
       cache: webStorage(tabStorage),
+      rooms: rooms(),
+      ...(account.visits ? { ...asVisitor(), storage: undefined } : {}),
     });
     return new Session(client, encryption, account);
   }
@@ -95,7 +98,7 @@ export class Session {
     const [{ client }, { signal }] = [this, this.#end];
     warnOfLostFiles(client, signal);
     if (!this.account) return;
-    rememberAccount(this.account);
+    if (!this.account.visits) rememberAccount(this.account);
     const ended = new Promise((resolve) => this.onClose(() => resolve(null)));
     // It is denied where storage is.
     navigator.locks?.request(sessionLock(client.userId), { mode: "shared" }, () => ended).catch(() => {});

@@ -31,6 +31,7 @@ export class ThreadCounts {
 
   /** Asks again if replies have come since. */
   async refresh() {
+    if (this.#conversation.isOnlyWatched) return;
     const newest = this.#conversation.log.events.findLast((event) => event.thread)?.seq ?? 0;
     if (this.#isAsking || newest <= this.#asOfSeq || this.#client.state !== "online") return;
     this.#isAsking = true;

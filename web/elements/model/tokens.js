@@ -1,5 +1,7 @@
 // Gets the app's tokens, and explains to its developers what is wrong with one.
 
+import { asVisitor } from "../tertulia-client/rooms/index.js";
+
 /** As long as the client waits for a token. */
 const TIMEOUT_MS = 30_000;
 
@@ -45,10 +47,14 @@ export async function fetchToken(source, refused) {
 
 /** The server verifies the token. This only chooses whose storage is opened. */
 export function subjectOf(/** @type {string} */ token) {
-  const { sub } = claimsOf(token);
+  const { sub, tertulia_room: room } = claimsOf(token);
+  if (sub == null && room) return asVisitor().userId;
   if (sub == null) throw new TypeError("it has no `sub`, so set `userId`");
   return String(sub);
 }
+
+/** The room that a visitor's token names. */
+export const roomOf = (/** @type {string} */ token) => String(claimsOf(token).tertulia_room);
 
 export const tokenProblem = (/** @type {unknown} */ error) => ({
   code: "token_failed",

@@ -7,6 +7,8 @@ import { currentLayer, openDialogs } from "./layers.js";
 
 const TOAST_MS = 6_000;
 const SPOKEN_MAX = 5;
+/** A text must not stay in the page when its message is deleted. Screen readers have queued it by then. */
+const SPOKEN_MS = 3_000;
 
 /** Screen readers announce only changes of a region that was there before. */
 export const liveRegions = () => [
@@ -31,6 +33,7 @@ export function attempt(/** @type {Promise<unknown>} */ action) {
 export function announce(/** @type {string} */ text) {
   const news = currentLayer()?.querySelector(".news");
   if (!news) return;
-  news.append(h("p", {}, text));
+  const line = news.appendChild(h("p", {}, text));
+  setTimeout(() => line.remove(), SPOKEN_MS);
   if (news.childElementCount > SPOKEN_MAX) news.firstElementChild?.remove();
 }

@@ -1,4 +1,4 @@
-// Icons for sound, video, polls and places. The phone's screens copy `icons.js`, and have their own of these.
+// Icons for sound, video, polls, places and hearts. The phone's screens copy `icons.js`, and have their own of these.
 
 import { icon } from "./icons.js";
 
@@ -10,3 +10,5 @@ export const place = () =>
   icon(
     "M12 21c4.3-4.2 6.5-7.8 6.5-11a6.5 6.5 0 0 0-13 0c0 3.2 2.2 6.8 6.5 11zM12 7.5a2.5 2.5 0 1 0 0 5 2.5 2.5 0 0 0 0-5z",
   );
+export const heart = () =>
+  icon("M12 20c-5.5-3.8-8.5-7-8.5-10.6A4.6 4.6 0 0 1 12 7a4.6 4.6 0 0 1 8.5 2.4c0 3.6-3 6.8-8.5 10.6z");

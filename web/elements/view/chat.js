@@ -1,5 +1,6 @@
 // The list and one conversation: side by side, one at a time in a narrow box, or only one of the two.
 
+import { isLive } from "../options.js";
 import { lookUpView, summaryOfEvent } from "../tertulia-client/views/index.js";
 import { announce, attempt, toast } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
@@ -13,6 +14,8 @@ import { Sidebar } from "./sidebar.js";
 import { Welcome } from "./welcome.js";
 
 /** @typedef {{ panes: "both" | "list" | "chat", type?: string, archived?: boolean, shortcuts?: boolean }} Layout */
+
+const hasJoined = (/** @type {Conversation | null} */ it) => it?.isMember && !it.isInAudience;
 
 export class ChatView {
   #app;
@@ -44,18 +47,20 @@ export class ChatView {
     this.element = h(
       "div",
       {
-        class: `chat panes-${layout.panes} ${app.options.layout ?? ""}`,
+        class: `chat panes-${layout.panes} ${isLive(app.options) ? "flat live" : (app.options.layout ?? "")}`,
         testid: "chat",
         onclick: (event) => this.#click(event),
       },
       ...parts,
     );
+    this.element.classList.toggle("over-video", app.options.layout === "overlay");
     // A file that is dropped beside the conversation must not replace the page.
     this.element.ondragover = this.element.ondrop = (event) => {
       if (event.dataTransfer?.types.includes("Files")) event.preventDefault();
     };
     const endings = [
       client.on("message", (message, it) => this.#arrived(message, it)),
+      client.on("watched", (message, it) => it.room?.isCrowded || this.#arrived(message, it)),
       client.on("deleted", (it) => it === this.#open?.conversation && toast(t.web.chatDeleted)),
       () => this.#open?.close(),
       () => this.#endLookUp?.(),
@@ -109,7 +114,7 @@ export class ChatView {
     const { id, view, code } = this.#place;
     const conversation = id ? this.#app.client.conversation(id) : null;
     this.#isPending = false;
-    if (id && view === "join" && !conversation?.isMember) return this.#offerToJoin(id, code);
+    if (id && view === "join" && !hasJoined(conversation)) return this.#offerToJoin(id, code);
     this.#isPending = Boolean(id && !conversation);
     if (conversation !== (this.conversation ?? null)) {
       this.#open?.close();
@@ -129,7 +134,7 @@ export class ChatView {
     go(this.conversation ?? null, { replace: true });
     const join = async () => {
       const known = client.conversation(id);
-      go(known?.isMember ? known : await client.groups.join(id, code || undefined));
+      go(hasJoined(known) ? known : await client.groups.join(id, code || undefined));
     };
     confirmed({ title: t.web.joinTitle, text: t.web.joinHint, action: t.web.join }, () => attempt(join()));
   }

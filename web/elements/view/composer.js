@@ -11,6 +11,7 @@ import {
   composerView,
   isolated,
   messageActions,
+  roomNoticeOf,
   summaryOf,
   webHostOf,
 } from "../tertulia-client/views/index.js";
@@ -69,6 +70,7 @@ export class Composer {
     this.#view = composerView(app.client, conversation.id, {
       thread: options.thread,
       markup: contentRules.markup ?? true,
+      findPeople: async (text) => app.options.findPeople?.(text) ?? [],
     });
     this.#field = new DraftField(this.#view.actions, options.thread);
     const input = this.#field.element;
@@ -188,9 +190,11 @@ export class Composer {
     const { peerId, slowModeS, readOnly } = infoOf(client, this.#conversation);
     const [isBlocked, reason] = [readOnly === "blocked", this.#whyClosed()];
     const unblock = () => peerId && attempt(client.setBlocked(peerId, false));
-    redraw(this.#notice, reason, () => [
-      reason,
+    const signIn = reason === t.signInTitle && this.#app.options.onSignIn;
+    redraw(this.#notice, [reason, !signIn], () => [
+      signIn ? button({ class: "link", onclick: () => this.#app.options.onSignIn?.() }, reason) : reason,
       isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, t.unblock),
+      reason === t.accessEnded && button({ class: "link", onclick: () => this.#conversation.room?.retry() }, t.retry),
       reason === t.web.noKeys && this.#encryptionLink(t.web.setUp),
       reason === t.encryptionRefused && this.#continueButton(),
     ]);
@@ -220,7 +224,9 @@ export class Composer {
       setText(this.#error, error ? name + refusalText(error) : "");
     }
     this.#drawnError = error;
-    if (this.#app.client.needsEncryption(this.#conversation)) this.#showWithheld();
+    const isShutOut = this.#conversation.isInAudience && this.#form.hidden;
+    if (isShutOut || this.#app.client.needsEncryption(this.#conversation)) this.#showWithheld();
+    else redraw(this.#withheld, "", () => []);
   }
 
   /**
@@ -267,7 +273,7 @@ export class Composer {
     return button({ class: "link", onclick }, t.continuePlain);
   }
 
-  /** What was typed before the conversation was known to be encrypted can still be read and copied. */
+  /** What was typed before the conversation was known to be encrypted, or before a room stopped the user from writing, can still be read and copied. */
   #showWithheld() {
     const [{ text, editing, files }, { actions }] = [this.#view.getSnapshot(), this.#view];
     if (files.length > 0) return actions.removeFile(files[0]);
@@ -319,7 +325,10 @@ export class Composer {
   }
 
   #whyClosed() {
-    const { readOnly, needsEncryption, isEncryptionRefused, settings } = infoOf(this.#app.client, this.#conversation);
+    const chat = infoOf(this.#app.client, this.#conversation);
+    const { readOnly, needsEncryption, isEncryptionRefused, settings } = chat;
+    const notice = roomNoticeOf(this.#app.client, chat);
+    if (notice) return t[notice];
     if (readOnly) return (readOnly === "closed" && settings.closed_reason.trim()) || t.readOnly[readOnly];
     if (!needsEncryption) return isEncryptionRefused ? t.encryptionRefused : "";
     return offersEncryption(this.#app) ? t.web.noKeys : t.cannotEncrypt;

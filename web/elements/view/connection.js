@@ -40,7 +40,7 @@ export class ConnectionBanner {
     this.element.hidden = !isOutdated && Date.now() - this.#onlineAtMs < GRACE_MS;
     this.#retry.hidden = isOutdated;
     const waitS = Math.ceil((retryInMs ?? 0) / 1000);
-    setText(this.#text, isOutdated ? t.web.outdated : t.offlineBanner);
+    setText(this.#text, isOutdated ? t.web.outdated : this.#client.rooms?.isVisitor ? t.offline : t.offlineBanner);
     setText(
       this.#countdown,
       isOutdated ? "" : waitS > 0 ? format(t.web.retryIn, { count: waitS }) : t.web.connection.connecting,

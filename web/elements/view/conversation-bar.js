@@ -1,9 +1,10 @@
 // The line above a conversation: with whom it is, whether they are there or typing, and what can be done.
 
 import { infoOf } from "../model/rights.js";
-import { isolated, typingText } from "../tertulia-client/views/index.js";
+import { isolated, roomView, typingText } from "../tertulia-client/views/index.js";
+import { attempt } from "../ui/announce.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
-import { h, iconButton, setText, slot } from "../ui/dom.js";
+import { button, h, iconButton, setText, slot } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { fullTitleOf, titleOf } from "../words/names.js";
 import { format, t, words } from "../words/texts.js";
@@ -13,6 +14,9 @@ import { openPalette } from "./palette.js";
 export class ConversationBar {
   #client;
   #conversation;
+  #room;
+  #follow = button({ class: "secondary follow", part: "follow", onclick: () => attempt(this.#room.toggleFollowing()) });
+  #search;
   #avatar = avatar();
   #title = h("h2", { tabindex: -1, testid: "peer-name" });
   #status = h("p", { testid: "peer-status" });
@@ -30,6 +34,9 @@ export class ConversationBar {
       testid: "conversation-menu",
       onclick,
     });
+    more.hidden = app.client.rooms?.isVisitor === true;
+    this.#room = roomView(app.client, conversation.id);
+    this.#search = iconButton(t.searchChat, icons.search, { onclick: () => openPalette(app, { within: conversation }) });
     this.element = h(
       "div",
       { class: "bar", part: "chat-header" },
@@ -44,9 +51,8 @@ export class ConversationBar {
         slot("chat-header", this.#avatar, h("div", { class: "titles" }, this.#title, this.#status)),
       ),
       slot("chat-actions"),
-      iconButton(t.searchChat, icons.search, {
-        onclick: () => openPalette(app, { within: conversation }),
-      }),
+      this.#follow,
+      this.#search,
       more,
     );
   }
@@ -61,6 +67,11 @@ export class ConversationBar {
     setText(this.#title, fullTitleOf(this.#client, this.#conversation));
     setText(this.#status, typing || this.#statusText(presence));
     this.#status.classList.toggle("accent", typing !== "");
+    const { offersFollowing, follows = false } = this.#room.getSnapshot() ?? {};
+    setText(this.#follow, follows ? t.unfollow : t.follow);
+    this.#follow.hidden = !offersFollowing;
+    this.#follow.classList.toggle("is-on", follows);
+    this.#search.hidden = this.#conversation.isOnlyWatched;
   }
 
   focusTarget() {
@@ -68,12 +79,12 @@ export class ConversationBar {
   }
 
   #statusText(/** @type {import("../tertulia-client/index.js").PresenceState | null | undefined} */ presence) {
-    const { peerId, isMember, memberCount, settings } = this.#conversation;
-    if (!isMember) return t.web.notMember;
+    const { peerId, isMember, isRoom, memberCount, settings } = this.#conversation;
+    if (!isMember) return isRoom ? "" : t.web.notMember;
     if (settings.closed) return t.web.closed;
-    if (!peerId)
-      return [
-        memberCount === null ? t.group : format(t.members, { count: memberCount }),
+    const viewers = this.#room.getSnapshot()?.viewers;
+    const size = memberCount === null ? t.group : format(t.members, { count: memberCount });
+    if (!peerId) return [isRoom ? viewers && words.viewers(viewers) : size,
         isolated(settings.description),
       ]
         .filter(Boolean)

@@ -108,6 +108,7 @@ export class ConversationLog {
   get #lacksUnread() {
     const { log, hasOlder, readNo } = this.#conversation;
     const [first] = log.events;
+    if (this.#conversation.isOnlyWatched) return false;
     if (!first || !hasOlder || log.events.length >= REACH_EVENTS) return false;
     return first.message_no - Number(first.kind === "message" && !first.silent) > readNo;
   }
@@ -123,7 +124,7 @@ export class ConversationLog {
     if (this.#follows && hadUnread && this.#conversation.unread === 0) this.#follow();
     if (this.#follows) this.#view.trim();
     // A window of nothing but reactions or replies has nothing to scroll.
-    if (scroller.scrollHeight === scroller.clientHeight) this.#fetchMore();
+    if (scroller.scrollHeight === scroller.clientHeight && !this.#conversation.room?.isCrowded) this.#fetchMore();
   }
 
   /** Without being asked to. */
@@ -152,6 +153,8 @@ export class ConversationLog {
     if (this.#list.element.clientHeight === 0) return;
     this.#follows = this.#list.isAtEnd;
     this.#noteSeen();
+    // The viewers of a room all follow its end at once, which must not make them fetch.
+    if (this.#follows && this.#conversation.isOnlyWatched) return;
     if (this.#list.isNearStart) this.#client.loadOlder(this.#conversation);
   }
 
@@ -177,9 +180,11 @@ export class ConversationLog {
   #headText() {
     const { loadingOlder, isMember, hasOlder, joinedSeq, deletedSeq, goneSeq, isActive, log } = this.#conversation;
     const hasRows = this.#list.rows.length > 0;
-    if (!isMember && !hasRows) return t.readOnly.left;
+    const { isRoom, isOnlyWatched } = this.#conversation;
+    if (!isMember && !hasRows) return isRoom ? "" : t.readOnly.left;
     if (hasOlder) return loadingOlder ? t.loading : "";
     const isOnline = this.#client.state === "online";
+    if (isOnlyWatched || (isRoom && log.last)) return hasRows ? "" : t.noMessages;
     if (!log.last && log.knownSeq > goneSeq) return isOnline ? "" : t.offlineHint;
     if (goneSeq > deletedSeq && goneSeq >= joinedSeq) return t.web.cleared;
     if (log.firstSeq > joinedSeq) return t.web.expired;

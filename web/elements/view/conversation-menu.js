@@ -3,7 +3,6 @@
 import { infoOf } from "../model/rights.js";
 import {
   conversationActions,
-  isolated,
   leaveHintOf,
   mutedUntilMs,
   removeConversation,
@@ -12,9 +11,9 @@ import {
 import { attempt } from "../ui/announce.js";
 import { confirmed } from "../ui/dialog.js";
 import { menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
-import { nameOf, titleOf } from "../words/names.js";
-import { format, t } from "../words/texts.js";
-import { reportItem } from "./message-menu.js";
+import { titleOf } from "../words/names.js";
+import { t } from "../words/texts.js";
+import { blockItem, reportItem } from "./message-menu.js";
 
 /**
  * How the user keeps it. Only the user sees that.
@@ -22,6 +21,7 @@ import { reportItem } from "./message-menu.js";
  * @param {Conversation} conversation
  */
 function keepItems({ client, go }, conversation) {
+  if (conversation.isOnlyWatched) return [];
   const { pinned, archived, marked_unread: isMarked } = conversation.kept;
   const muted = infoOf(client, conversation).isMuted;
   const keep = (/** @type {import("../tertulia-client/index.js").KeptChange} */ change) => () =>
@@ -45,6 +45,7 @@ function keepItems({ client, go }, conversation) {
     ),
     allowed.markUnread && menuEntry(isMarked ? "markRead" : "markUnread", "eye", markUnread),
     menuEntry(archived ? "unarchive" : "archive", "archive", keep({ archived: !archived }), { testid: "menu-archive" }),
+    allowed.unfollow && menuEntry("unfollow", "signOut", () => client.rooms?.unfollow(conversation.id)),
     allowed.remove && menuEntry("deleteChat", "trash", remove, { isDanger: true }),
   ];
 }
@@ -69,7 +70,7 @@ export function openConversationMenu(app, conversation, anchor) {
   const { peerId } = conversation;
   const title = titleOf(client, conversation);
   const allowed = conversationActions(client, conversation);
-  const isInGroup = conversation.isGroup && conversation.isMember;
+  const isInGroup = conversation.isGroup && conversation.isMember && !conversation.isInAudience;
   const openTimer = async () => (await import("./timer-dialog.js")).openTimerDialog(app, conversation);
   const clear = () =>
     confirmed({ title: t.clearTitle, text: t.clearHint, action: t.clear }, () => attempt(client.clear(conversation)));
@@ -92,20 +93,8 @@ export function openConversationMenu(app, conversation, anchor) {
     ...keepItems(app, conversation),
     allowed.clear && menuEntry("clear", "trash", clear, { isDanger: true, testid: "menu-clear" }),
     allowed.leave && menuEntry("leave", "signOut", leave, { isDanger: true, testid: "menu-leave" }),
-    allowed.block && peerId && blockItem(client, peerId, isolated(nameOf(client, peerId))),
+    allowed.block && peerId && blockItem(client, peerId),
     allowed.report && reportItem(client, peerId ? { user_id: peerId } : { conversation_id: conversation.id }),
   ]);
   openMenu(anchor, title, ...entries.map(menuItem));
-}
-
-/**
- * @param {Client} client
- * @param {string} userId
- * @param {string} name
- */
-function blockItem(client, userId, name) {
-  if (client.blocks.has(userId)) return menuEntry("unblock", "block", () => client.setBlocked(userId, false));
-  const words = { title: format(t.blockTitle, { name }), text: t.blockHint, action: t.block };
-  const ask = () => confirmed(words, () => attempt(client.setBlocked(userId, true)));
-  return menuEntry("block", "block", ask, { isDanger: true, testid: "menu-block" });
 }

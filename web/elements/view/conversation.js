@@ -2,6 +2,7 @@
 
 import { placeOf } from "../model/place.js";
 import { ThreadCounts } from "../model/thread-counts.js";
+import { isLive } from "../options.js";
 import { showing } from "../tertulia-client/views/index.js";
 import { attempt } from "../ui/announce.js";
 import { h, isTouch, slot } from "../ui/dom.js";
@@ -9,6 +10,7 @@ import { fullTitleOf } from "../words/names.js";
 import { Composer } from "./composer.js";
 import { ConversationBar } from "./conversation-bar.js";
 import { ConversationLog } from "./conversation-log.js";
+import { heartsView } from "./hearts.js";
 import { keysNotice } from "./keys-notice.js";
 import { contextPanel, pinsPanel } from "./message-panels.js";
 import { pinnedBar } from "./pinned-bar.js";
@@ -26,6 +28,7 @@ export class ConversationView {
   /** @type {ConversationLog} */
   #log;
   #composer;
+  #hearts;
   #counts;
   #column;
   /** @type {import("./panel.js").Panel | null} */
@@ -52,13 +55,14 @@ export class ConversationView {
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });
+    this.#hearts = isLive(app.options) ? heartsView(app, conversation) : null;
     const parts = [
       this.#bar.element,
       this.#keys.element,
       slot("chat-card"),
       this.#pinned.element,
       this.#log.element,
-      this.#composer.element,
+      this.#hearts ? h("div", { class: "live-foot" }, this.#composer.element, this.#hearts.element) : this.#composer.element,
     ];
     this.#column = h("section", { class: "conversation", part: "chat" }, ...parts);
     this.#composer.takeDropsOn(this.#column);
@@ -97,7 +101,7 @@ export class ConversationView {
     this.#wantedSeq = (view === "at" && Number(seq)) || null;
     if (view === "thread" && messageId) this.#setPanel(new ThreadPanel(this.#app, this.conversation, messageId));
     else this.#setPanel(view === "pins" ? pinsPanel(this.#app, this.conversation) : null);
-    if (view === "details" && this.conversation.isGroup) attempt(this.#showDetails());
+    if (view === "details" && this.conversation.isGroup && !this.conversation.isInAudience) attempt(this.#showDetails());
   }
 
   async #showDetails() {
@@ -112,6 +116,7 @@ export class ConversationView {
     this.#keys.render();
     this.#pinned.render();
     this.#composer.render();
+    this.#hearts?.render();
     this.#log.render();
     this.#panel?.render();
     this.#counts.refresh();
@@ -129,6 +134,7 @@ export class ConversationView {
     this.#keys.close();
     this.#pinned.close();
     this.#composer.close();
+    this.#hearts?.close();
     this.#log.close();
     this.#panel?.close();
   }

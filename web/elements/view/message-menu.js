@@ -5,6 +5,7 @@ import {
   closePoll,
   deleteMessage,
   hasReacted,
+  isolated,
   mayForward,
   messageActions,
   namesOf,
@@ -17,7 +18,8 @@ import { confirmed } from "../ui/dialog.js";
 import { button, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { choosing, menuEntries, menuEntry, menuItem, openMenu } from "../ui/menu.js";
-import { contentRules, t, words } from "../words/texts.js";
+import { nameOf } from "../words/names.js";
+import { contentRules, format, t, words } from "../words/texts.js";
 import { openEmojiPicker } from "./emoji.js";
 import { openPalette } from "./palette.js";
 
@@ -69,6 +71,8 @@ export function openMessageMenu(surroundings, item, anchor) {
     edit,
     may.closePoll && menuEntry("closePoll", "lock", askToClose),
     remove,
+    may.ban && menuEntry("ban", "shield", () => askToBan(surroundings, item.sender), { isDanger: true }),
+    may.block && blockItem(client, item.sender),
     may.report &&
       reportItem(client, { conversation_id: conversation.id, message_id: event.id }, () =>
         app.encryption?.disclosure(event),
@@ -78,6 +82,7 @@ export function openMessageMenu(surroundings, item, anchor) {
   const entries = event
     ? menuEntries(app, { type: "message", conversation, message: item }, entriesOf(event))
     : [copy, edit, remove].flatMap((it) => it || []);
+  if (entries.length === 0 && !may.react) return;
   openMenu(
     anchor,
     t.message,
@@ -152,4 +157,25 @@ function askToDelete({ app, conversation }, message) {
   confirmed({ title: t.deleteTitle, text: t.deleteHint, action: t.delete }, () =>
     attempt(deleteMessage(app.client, conversation, message)),
   );
+}
+
+/**
+ * @param {Client} client
+ * @param {string} userId
+ */
+export function blockItem(client, userId) {
+const name = isolated(nameOf(client, userId));
+  if (client.blocks.has(userId)) return menuEntry("unblock", "block", () => client.setBlocked(userId, false));
+  const question = { title: format(t.blockTitle, { name }), text: t.blockHint, action: t.block };
+  const ask = () => confirmed(question, () => attempt(client.setBlocked(userId, true)));
+  return menuEntry("block", "block", ask, { isDanger: true, testid: "menu-block" });
+}
+
+/**
+ * @param {Surroundings} surroundings
+ * @param {string} userId
+ */
+function askToBan({ app: { client }, conversation }, userId) {
+  const question = { title: words.banTitle(isolated(nameOf(client, userId))), text: t.roomBanHint, action: t.ban };
+  confirmed(question, () => attempt(client.groups.ban(conversation, [userId])));
 }

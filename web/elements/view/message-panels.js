@@ -60,7 +60,9 @@ export function showExcerpt(list, view) {
   const hasFailed = error !== null;
   list.show(rows);
   const load = (text = "") => button({ class: "link", onclick: () => view.loadOlder?.() }, text);
-  redraw(list.head, [hasFailed, hasOlder, isLoading, rows.length === 0], () => {
+  redraw(list.head, [hasFailed, error?.code, hasOlder, isLoading, rows.length === 0], () => {
+    // The conversation's own notice says that the access has ended.
+    if (error?.code === "not_found") return [];
     if (hasFailed) return [`${t.error}. `, load(t.retry)];
     if (hasOlder) return [load(t.loadOlder)];
     return rows.length > 0 ? [] : [h("span", {}, isLoading ? t.loading : t.noMedia)];

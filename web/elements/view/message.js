@@ -2,10 +2,12 @@
 
 import { bodyOf } from "../model/content.js";
 import { infoOf } from "../model/rights.js";
+import { isLive } from "../options.js";
 import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
 import {
   hasRightToLeft,
   isolated,
+  mayReact,
   maySendAgain,
   mayVote,
   placeholderOf,
@@ -112,7 +114,7 @@ export class MessageView {
       this.#isUnfolded,
       item.delayed?.delayedUntilMs,
       conversation.isGroup,
-      conversation.isActive,
+      this.#mayReact,
       event?.replies && unreadReplies?.(event),
       pictureOf(app.client, item.sender),
       ...people.map((id) => id && app.client.nameOf(id)),
@@ -126,7 +128,7 @@ export class MessageView {
     if (state.every((part, index) => part === this.#drawn[index])) return;
     this.#drawn = state;
     if (item.isBlocked && !this.#isUnfolded) item = { ...item, ...NO_CONTENT };
-    this.#drawFrame(item);
+    this.#drawFrame(isLive(app.options) ? { ...item, startsGroup: true } : item);
     this.#drawOrigin(item);
     this.#drawContent(item);
     this.#drawMeta(item);
@@ -142,8 +144,13 @@ export class MessageView {
   }
 
   get #isFlat() {
-    return this.#in.app.options.layout === "flat";
-  }
+    return this.#in.app.options.layout === "flat" || isLive(this.#in.app.options);
+    }
+
+    get #mayReact() {
+      const { app, conversation } = this.#in;
+      return conversation.isInAudience ? mayReact(infoOf(app.client, conversation)) : conversation.isActive;
+    }
 
   #drawFrame(/** @type {MessageRow} */ item) {
     const { event, sender, mine, fromApp, state, atMs, startsGroup, endsGroup, mentionsMe } = item;
@@ -284,12 +291,11 @@ export class MessageView {
   #drawActions(/** @type {MessageRow} */ { event, isDeleted, isStreaming }) {
     const isOffered = event !== null && !isDeleted;
     const isUnsent = event === null && !isStreaming;
-    const { isActive } = this.#in.conversation;
+    const reacts = this.#mayReact;
     const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
       open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
-    redraw(this.#actions, [isOffered, isUnsent, isActive], () => [
-      isOffered &&
-        isActive &&
+    redraw(this.#actions, [isOffered, isUnsent, reacts], () => [
+      isOffered && reacts &&
         this.#in.app.options.reactions?.length !== 0 &&
         iconButton(t.web.react, icons.smile, { onclick: opening(openReactionMenu) }),
       isOffered && iconButton(t.options, icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
@@ -299,7 +305,7 @@ export class MessageView {
 
   #drawReactions(/** @type {MessageRow} */ { reactions }) {
     const had = this.#reactions.querySelector(":focus")?.firstChild?.textContent;
-    const disabled = !this.#in.conversation.isActive;
+    const disabled = !this.#mayReact;
     redraw(this.#reactions, [reactions, disabled], () =>
       reactions.map(({ emoji, count, mine }) => {
         const properties = { class: "reaction", "aria-pressed": String(mine), disabled, testid: "reaction" };

@@ -26,7 +26,7 @@ export function useConversation(id: string): ConversationInfo | null {
   return useView(useMemo(() => conversationView(client, id), [client, id]));
 }
 
-/** Fetches an unknown conversation. It is `gone` only if it was deleted, or the server does not find it. */
+/** Fetches an unknown conversation, or watches a room. It is `gone` only if it was deleted, or the server does not find it. */
 export function useLookUp(id: string): LookUpState {
   const client = useClient();
   return useView(useMemo(() => lookUpView(client, id), [client, id]));

@@ -7,6 +7,7 @@ export { useMessages, useMessagesAround, usePinnedBar, usePins, useThread } from
 export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";
 export { type OpenedClient, useOpenClient } from "./open.ts";
 export { type MemberRow, type Members, useMembers, usePresence, useProfile } from "./people.ts";
+export { type RoomControls, useRoom } from "./rooms.ts";
 export { type SearchResult, usePeopleSearch, useSearch } from "./search.ts";
 export { type Composer, useComposer, useComposerActions } from "./use-composer.ts";
 export { type Connection, useClientValue, useConnection } from "./values.ts";

@@ -47,7 +47,8 @@ export function useMembers(id: string): Members {
       count: group?.memberCount ?? items.length,
       hasMore: group?.hasMoreMembers ?? false,
       isLoading:
-        Boolean(group?.isGroup && group.exists && group.isMember && !group.members) && client.state === "online",
+        Boolean(group?.isGroup && group.exists && group.isMember && !group.follows && !group.members) &&
+        client.state === "online",
     };
   });
   useEffect(() => {

@@ -1,4 +1,5 @@
 import { useEffect, useMemo } from "react";
+import type { Profile } from "tertulia-client";
 import { type ComposerActions, type ComposerState, composerView } from "tertulia-client/views";
 
 import { useClient } from "./client.ts";
@@ -10,11 +11,16 @@ interface ComposerOptions {
   thread?: string;
   /** With `false`, marks such as backticks do not hide a mention. Default: `true`. */
   markup?: boolean;
+  /** The app's directory, for mentions in a room. Keep its identity between renders. */
+  findPeople?: (text: string) => Promise<Profile[]>;
 }
 
-function useComposerView(id: string, { thread, markup }: ComposerOptions) {
+function useComposerView(id: string, { thread, markup, findPeople }: ComposerOptions) {
   const client = useClient();
-  return useMemo(() => composerView(client, id, { thread, markup }), [client, id, thread, markup]);
+  return useMemo(
+    () => composerView(client, id, { thread, markup, findPeople }),
+    [client, id, thread, markup, findPeople],
+  );
 }
 
 /** The draft, reply, edit, mentions and files of a conversation or thread. It also sends typing indicators. */

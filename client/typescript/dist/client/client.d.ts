@@ -43,8 +43,8 @@ export class Client extends ClientBase {
     files: import("../files/files.js").ClientFiles | undefined;
     /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */
     push: Omit<import("../push/push.js").Push, "wipe"> | undefined;
-    /** @type {Pick<import("../rooms/rooms.js").Rooms, "watch"> | undefined} with the option `rooms` */
-    rooms: Pick<import("../rooms/rooms.js").Rooms, "watch"> | undefined;
+    /** @type {Pick<import("../rooms/client-rooms.js").ClientRooms, "watch" | "follow" | "unfollow" | "open" | "isVisitor"> | undefined} with the option `rooms` */
+    rooms: Pick<import("../rooms/client-rooms.js").ClientRooms, "watch" | "follow" | "unfollow" | "open" | "isVisitor"> | undefined;
     /**
      * Calls the REST API as this user, and renews the token if it is refused. Rejects with a `CommandError`.
      * @param {string} method

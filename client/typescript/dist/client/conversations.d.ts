@@ -19,7 +19,7 @@ export class Conversations {
     get badge(): number;
     get unread(): number;
     /** What is in the outbox tells of conversations too. */
-    restore({ conversationId, type, data }: import("./outbox.js").Outgoing): void;
+    restore({ conversationId, type, data, fromAudience }: import("./outbox.js").Outgoing): void;
     #private;
 }
 import { Conversation } from "../model/conversation.js";

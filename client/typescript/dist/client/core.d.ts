@@ -31,8 +31,8 @@ export class Core {
     files: import("../files/files.js").Files | undefined;
     /** @type {import("../push/push.js").Push | undefined} */
     push: import("../push/push.js").Push | undefined;
-    /** @type {import("../rooms/rooms.js").Rooms | undefined} */
-    rooms: import("../rooms/rooms.js").Rooms | undefined;
+    /** @type {import("../rooms/client-rooms.js").ClientRooms | undefined} */
+    rooms: import("../rooms/client-rooms.js").ClientRooms | undefined;
     /** The cluster's, as the last welcome said. */
     level: number;
     /** @type {Streams} */
@@ -73,6 +73,10 @@ export class Core {
     load(): Promise<void>;
     /** Sends what waits, also what another window has left. */
     flushOutbox(): void;
+    /** A conversation as apps see it. A room without a row is there only while it is watched, or has something unsent. */
+    find(id: string): import("../model/conversation.js").Conversation | null;
+    /** Removes a room from the list and from the storage. Its empty object stays, so that a late push or ack does not list it again. */
+    dropRow(conversation: Conversation): void;
     /** Its events or marks have changed. */
     touched(conversation: Conversation): void;
     keep(): Promise<void>;

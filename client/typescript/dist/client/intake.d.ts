@@ -1,24 +1,3 @@
-/** @typedef {import("../model/conversation.js").Conversation} Conversation */
-/** @typedef {import("../protocol.js").Event} Event */
-/**
- * @typedef {object} IntakeParts
- * @property {string} me the user's id
- * @property {import("./conversations.js").Conversations} conversations
- * @property {import("./outbox.js").Outbox} outbox
- * @property {import("./history.js").History} history
- * @property {import("./inbox.js").Inbox} inbox
- * @property {import("./marker.js").Marker} marker
- * @property {import("./members.js").Members} members
- * @property {import("./names.js").Names} names
- * @property {import("./presence.js").Presence} presence
- * @property {import("./typing.js").Typing} typing
- * @property {import("./sender.js").Sender} sender
- * @property {import("./settings.js").SettingsLoader} settings
- * @property {import("./streams.js").Streams} streams
- * @property {(id: string, deletion: { seq: number, isReopened: boolean }) => void} deleted
- * @property {() => Conversation | null} shown
- * @property {(conversation: Conversation) => void} touched
- */
 export class Intake {
     /** @param {IntakeParts} parts */
     constructor(parts: IntakeParts);
@@ -65,6 +44,11 @@ export type IntakeParts = {
         seq: number;
         isReopened: boolean;
     }) => void;
+    unfollowed: (conversation: Conversation) => void;
+    /**
+     * handles it as a push
+     */
+    took: (event: Event) => void;
     shown: () => Conversation | null;
     touched: (conversation: Conversation) => void;
 };

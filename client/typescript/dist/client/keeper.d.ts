@@ -22,6 +22,8 @@ export class Keeper {
     review(conversation: Conversation): void;
     /** Drops what this device has of it and the server does not. */
     forget(conversation: Conversation): void;
+    /** For a room whose row ends. Its drafts stay on this device. */
+    keepOnlyDrafts(conversation: Conversation): void;
     /** A change of a conversation that does not exist yet waits for it. */
     flush(): Promise<void>;
     #private;

@@ -3,13 +3,15 @@ export class Names {
      * @param {string} userKey
      * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
      *   conversations: import("./conversations.js").Conversations,
-     *   store: import("../storage/store.js").Store, changed: () => void }} parts
+     *   store: import("../storage/store.js").Store, changed: () => void,
+     *   inRooms?: (userId: string) => Profile | undefined }} parts `inRooms` has the writers of watched rooms, who are neither fetched nor stored
      */
-    constructor(userKey: string, { connection, conversations, store, changed }: {
+    constructor(userKey: string, { connection, conversations, store, changed, inRooms }: {
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
         conversations: import("./conversations.js").Conversations;
         store: import("../storage/store.js").Store;
         changed: () => void;
+        inRooms?: (userId: string) => Profile | undefined;
     });
     /** Whether the last attempt to connect has failed. */
     isUnreachable: boolean;

@@ -80,11 +80,22 @@ export class Conversation {
     viewers: number;
     /** @type {number | null} unread messages begin after this `message_no`; `null` where none were when it was shown */
     unreadFromNo: number | null;
+    /** Whether the user follows this room, and is not its member. */
+    follows: boolean;
+    /** Whether it is a room that the user has no row of. Its log is then the room's window, and nothing of it is stored. */
+    isOnlyWatched: boolean;
+    /** @type {import("../rooms/open-room.js").OpenRoom | null} while a view watches it */
+    room: import("../rooms/open-room.js").OpenRoom | null;
     get isGroup(): boolean;
+    /** Whether it is a group with an audience. */
+    get isRoom(): boolean;
+    /** Whether the user watches or follows it, and so has no role. */
+    get isInAudience(): boolean;
     /** A direct conversation with oneself. */
     get isNotes(): boolean;
     /** The user whom a message names in `to`. `null` also where one has a direct conversation from a merge: that would name another. */
     get to(): string | null;
+    /** Also true in a room's audience, while the access lasts. */
     get isMember(): boolean;
     /** The client has forgotten it. If the pair meets again, that is another object. */
     get isDeleted(): boolean;
@@ -134,6 +145,8 @@ export class Conversation {
     dropCleared(): boolean;
     /** The server knows nothing of our cursor: what is held is of another life. */
     reset(): void;
+    /** Drops its row and its events. The name and the settings stay, so that a screen does not flicker. */
+    setOnlyWatched(isOnlyWatched: boolean): void;
     applyRow(row: import("../protocol.js").Row): void;
     applyKept(kept: import("../protocol.js").Kept | undefined): void;
     applySettings(settings: import("../protocol.js").Settings | undefined): void;
@@ -174,10 +187,11 @@ export type ConversationSnapshot = {
         asOf: number;
         log: import("./log.js").LogSnapshot;
     };
-    fields: Pick<Conversation, Exclude<(typeof KEPT)[number], "checkedSeq">> & {
+    fields: Pick<Conversation, Exclude<(typeof KEPT)[number], "checkedSeq" | "follows">> & {
         checkedSeq?: number;
+        follows?: boolean;
     };
 };
 import { Log } from "./log.js";
-declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"];
+declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "follows", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"];
 export {};

@@ -36,7 +36,7 @@ export type Keeping = {
  */
 export type DraftDetails = {
     /**
-     * of a thread's draft
+     * of a thread's draft, or of one in a room that the user only watches
      */
     text?: string | undefined;
     /**
@@ -47,5 +47,9 @@ export type DraftDetails = {
      * the users that were picked from the suggestions
      */
     mentions?: string[] | undefined;
+    /**
+     * the draft does not mean that the user has a row
+     */
+    fromAudience?: boolean | undefined;
 };
 export { defaultKept, defaultSettings } from "../fields.generated.js";

@@ -15,6 +15,8 @@ export class Log {
     get last(): import("../protocol.js").Event | null;
     /** Whether events between the window and the newest known one are missing. */
     get hasGap(): boolean;
+    /** The events of the window after this one. */
+    after(seq: number): import("../protocol.js").Event[];
     /** The event of an id, where the window has it. */
     find(id: string): import("../protocol.js").Event | null;
     /**

@@ -1,3 +1,5 @@
+/** In a larger room, a request that all viewers make at once would overload the store. */
+export const SMALL_ROOM_VIEWERS_MAX: 100;
 export class RoomFeed {
     /**
      * @param {string} id
@@ -21,12 +23,16 @@ export class RoomFeed {
     streams: Map<string, StreamDelta & {
         expiresAtMs: number;
     }>;
+    /** @type {((update: RoomUpdate) => void) | undefined} gets each update, without the events that were known */
+    onUpdate: ((update: RoomUpdate) => void) | undefined;
     id: string;
     applyPage(page: RoomPage): void;
     applyUpdate(update: RoomUpdate): void;
     loadEarlier(): Promise<void>;
     /** The window stays until the next page. */
     interrupt(): void;
+    /** Notifies the listeners of a change outside the room. */
+    refresh(): void;
     end(code: string): void;
     #private;
 }
@@ -42,6 +48,6 @@ import { MessageWindow } from "./window.js";
 import type { Profile } from "../protocol.js";
 import type { RoomFile } from "../protocol.js";
 import type { StreamDelta } from "../protocol.js";
-import type { RoomPage } from "../protocol.js";
 import type { RoomUpdate } from "../protocol.js";
+import type { RoomPage } from "../protocol.js";
 import type { Signal } from "../protocol.js";

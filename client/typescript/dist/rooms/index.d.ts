@@ -6,8 +6,16 @@
  */
 export function visit(conversationId: string, options: Pick<ClientOptions, "url" | "token" | "platform" | "version" | "WebSocket" | "fetch">): Room;
 export function rooms(): {
-    attach(core: import("../client/core.js").Core): Rooms;
+    attach: (core: Core) => ClientRooms;
+};
+export function asVisitor(): {
+    userId: string;
+    cache: null;
+    rooms: {
+        attach: (core: Core) => ClientRooms;
+    };
 };
 export type Room = import("./room.js").Room;
 export type ClientOptions = import("../client/options.js").ClientOptions;
-import { Rooms } from "./rooms.js";
+import type { Core } from "../client/core.js";
+import { ClientRooms } from "./client-rooms.js";

@@ -1,3 +1,6 @@
+/** @import { Content, Event, StreamDelta } from "../protocol.js" */
+/** @import { RoomEvents, RoomFeed } from "./feed.js" */
+export const ROOMS_LEVEL: 18;
 export class Room {
     /**
      * @param {RoomFeed} feed
@@ -5,7 +8,7 @@ export class Room {
      */
     constructor(feed: RoomFeed, session: import("./rooms.js").RoomSession);
     /** `connecting`, `watching` or `ended`. An ended room has no messages. */
-    get state(): "connecting" | "ended" | "watching";
+    get state(): "connecting" | "watching" | "ended";
     /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
     get version(): number;
     get name(): string;
@@ -13,7 +16,7 @@ export class Room {
     get settings(): import("../schemas.generated.js").ConversationSettings | null;
     /** The number of sessions that watch. */
     get viewers(): number;
-    /** Up to 300 messages, the oldest first: as edited, with replies in threads, and without deleted ones. */
+    /** Up to 300 messages, the oldest first: as edited, with replies in threads, and without deleted ones or those of blocked users. */
     get messages(): Event[];
     /**
      * The messages that the back end is still writing, each with its `text` so far.
@@ -24,7 +27,7 @@ export class Room {
     get hasEarlier(): boolean | undefined;
     /** A sender's `name` and `avatar_url`. */
     profileOf(userId: string): import("../schemas.generated.js").Profile | undefined;
-    /** The `url` of an attachment's `key`, in a room with `visitors`. */
+    /** The `url` of an attachment's `key`, in a room with `visitors`. Elsewhere, use `client.files.link(message, index)`. */
     linkOf(key: string): import("../schemas.generated.js").RoomFile | undefined;
     /**
      * Listens for `change`, `hearts` (a number), `signal` or `ended` (an error's code, or `closed`). Returns a function that stops it.

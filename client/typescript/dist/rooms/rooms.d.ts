@@ -3,12 +3,16 @@
  * @property {import("../client/connection.js").Connection} connection
  * @property {string | null} userId `null` for a visitor
  * @property {typeof import("../environment.js").fillRandom} random
+ * @property {(userId: string) => boolean} [isBlocked]
  */
 export class Rooms {
     /** @param {RoomSession} session */
     constructor(session: RoomSession);
     /** Watches a room until its `close`, also after a reconnection. */
     watch(conversationId: string): Room;
+    /** Watches a room until the feed ends. */
+    feed(conversationId: string): RoomFeed;
+    blocksChanged(): void;
     connectionChanged(): void;
     end(code: string): void;
     apply(type: string, data: any): void;
@@ -21,5 +25,7 @@ export type RoomSession = {
      */
     userId: string | null;
     random: typeof import("../environment.js").fillRandom;
+    isBlocked?: ((userId: string) => boolean) | undefined;
 };
 import { Room } from "./room.js";
+import { RoomFeed } from "./feed.js";

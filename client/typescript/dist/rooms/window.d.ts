@@ -7,6 +7,11 @@ export class MessageWindow {
     firstSeq: number;
     hasEarlier: boolean | undefined;
     get messages(): Event[];
+    get lastSeq(): number;
+    /** The recent events that change messages, which a thread or a quote may show from outside the window. */
+    get changes(): Event[];
+    /** Takes over the messages from before this page if no event was missed, so that a reconnection does not move a reader. */
+    keepEarlier(before: MessageWindow): void;
     /** Applies a live event, and returns whether it is new. */
     add(event: Event): boolean;
     /**

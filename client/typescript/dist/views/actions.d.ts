@@ -10,6 +10,8 @@ export function messageActions(client: Client, chat: ConversationInfo, message: 
 }, options?: ContentRules & {
     canWrite?: boolean;
 }): {
+    block?: boolean;
+    ban?: boolean;
     reply: boolean;
     react: boolean;
     vote: boolean;
@@ -67,6 +69,7 @@ export function toggleReaction(client: Client, conversation: Conversation, messa
  * @param {Conversation} conversation
  */
 export function conversationActions(client: Client, conversation: Conversation): {
+    unfollow?: boolean;
     markUnread: boolean;
     clear: boolean;
     leave: boolean;
@@ -104,8 +107,8 @@ export function removeConversation(client: Client, conversation: Conversation): 
 /** The choices for muting a conversation. */
 export const MUTE_SECONDS: number[];
 export function maySendAgain(chat: Pick<ConversationInfo, "readOnly" | "isEncrypted" | "isEncryptionRefused">): boolean;
-export function mayReact({ readOnly }: Pick<ConversationInfo, "readOnly">): boolean;
-export function mayVote(chat: Pick<ConversationInfo, "readOnly">, { event, poll }: MessageItem & {
+export function mayReact({ readOnly, mayOnlyRead }: Pick<ConversationInfo, "readOnly" | "mayOnlyRead">): boolean;
+export function mayVote(chat: Pick<ConversationInfo, "readOnly" | "mayOnlyRead">, { event, poll }: MessageItem & {
     poll?: import("./polls/index.js").Poll;
 }): boolean;
 /** What an app can take out of the composer. */

@@ -99,6 +99,7 @@ declare function infoOf(client: Client, conversation: Conversation, expireAt: Ex
     needsEncryption?: boolean;
     mayEncrypt?: boolean;
     isEncryptionRefused?: boolean;
+    mayOnlyRead?: boolean;
     appData?: import("../protocol.js").Custom;
     isBlocked: boolean;
     readOnly: "left" | "blocked" | "merged" | "closed" | "role" | "not_opened" | null;

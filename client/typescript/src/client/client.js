@@ -105,7 +105,7 @@ export class Client extends ClientBase {
     this.files = core.files;
     /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */
     this.push = core.push;
-    /** @type {Pick<import("../rooms/rooms.js").Rooms, "watch"> | undefined} with the option `rooms` */
+    /** @type {Pick<import("../rooms/client-rooms.js").ClientRooms, "watch" | "follow" | "unfollow" | "open" | "isVisitor"> | undefined} with the option `rooms` */
     this.rooms = core.rooms;
   }
 
@@ -141,7 +141,7 @@ export class Client extends ClientBase {
 
   /** `null` where it is not known. */
   conversation(/** @type {string} */ id) {
-    return this.#core.conversations.get(id);
+    return this.#core.find(id);
   }
 
   /**

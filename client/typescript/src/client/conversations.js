@@ -63,8 +63,9 @@ export class Conversations {
   }
 
   /** What is in the outbox tells of conversations too. */
-  restore(/** @type {import("./outbox.js").Outgoing} */ { conversationId, type, data }) {
+  restore(/** @type {import("./outbox.js").Outgoing} */ { conversationId, type, data, fromAudience }) {
     const conversation = this.ensure(conversationId);
+    if (fromAudience && !conversation.exists && !conversation.isOnlyWatched) conversation.setOnlyWatched(true);
     if (data.to) conversation.setPeer(data.to);
     if (type === "conversation:create") Object.assign(conversation, { kind: "group", name: data.name });
     if (type === "conversation:join") conversation.kind ??= "group";

@@ -30,7 +30,7 @@ import { webSocketOf } from "./options.js";
 import { Outbox } from "./outbox.js";
 import { PlaintextGuard } from "./plaintext.js";
 import { Presence } from "./presence.js";
-import { applyPush, arrived } from "./pushes.js";
+import { applyPush, arrived, took } from "./pushes.js";
 import { Rest } from "./rest.js";
 import { Sender } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
@@ -71,7 +71,7 @@ export class Core {
   files;
   /** @type {import("../push/push.js").Push | undefined} */
   push;
-  /** @type {import("../rooms/rooms.js").Rooms | undefined} */
+  /** @type {import("../rooms/client-rooms.js").ClientRooms | undefined} */
   rooms;
   /** The cluster's, as the last welcome said. */
   level = 0;
@@ -164,7 +164,7 @@ export class Core {
     this.keeper = new Keeper(key, { connection, conversations, inbox: this.inbox, plaintext: this.plaintext, store, updated });
     this.settings = new SettingsLoader({ connection, conversations, updated });
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
-    this.names = new Names(key, { connection, conversations, store, changed });
+    this.names = new Names(key, { connection, conversations, store, changed, inRooms: (id) => this.rooms?.profileOf(id) });
     this.marker = new Marker({
       connection,
       told: (id, marks) => {
@@ -179,7 +179,15 @@ export class Core {
     /** Who is online: `presence.of(userId)`. */
     this.presence = new Presence({ connection, changed });
     /** Whom this user has blocked: `blocks.has(userId)`. */
-    this.blocks = new Blocks({ connection, changed, store, userKey: key });
+    this.blocks = new Blocks({
+      connection,
+      store,
+      userKey: key,
+      changed: () => {
+        this.rooms?.blocksChanged();
+        changed();
+      },
+    });
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
     this.typing = new Typing({ connection, changed });
     this.sender = new Sender({
@@ -203,7 +211,7 @@ export class Core {
       readSeq: (id) => conversations.get(id)?.readSeq,
       mayBeSlow: (id) => {
         const it = conversations.get(id);
-        return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0);
+        return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0 || it.follows);
       },
       acked: (event, item) => {
         this.intake.take(event);
@@ -235,6 +243,8 @@ export class Core {
       settings: this.settings,
       streams: this.streams,
       deleted: (id, deletion) => applyDeletion(this, id, deletion),
+      took: (event) => took(this, event),
+      unfollowed: (conversation) => this.dropRow(conversation),
       shown: () => this.shown,
       touched,
     });
@@ -289,8 +299,25 @@ export class Core {
     this.sender.flushAll();
   }
 
+  /** A conversation as apps see it. A room without a row is there only while it is watched, or has something unsent. */
+  find(/** @type {string} */ id) {
+    const conversation = this.conversations.get(id);
+    return conversation?.isOnlyWatched && !conversation.room && this.outbox.of(id).length === 0 ? null : conversation;
+  }
+
+  /** Removes a room from the list and from the storage. Its empty object stays, so that a late push or ack does not list it again. */
+  dropRow(/** @type {Conversation} */ conversation) {
+    if (conversation.isOnlyWatched) return;
+    const wasStored = conversation.exists;
+    this.keeper.keepOnlyDrafts(conversation);
+    conversation.setOnlyWatched(true);
+    if (wasStored) this.cache?.touch(conversation.id);
+    conversation.room?.mirror();
+  }
+
   /** Its events or marks have changed. */
   touched(/** @type {Conversation} */ conversation) {
+    if (conversation.isOnlyWatched) return;
     this.plaintext.observe(conversation);
     this.keeper.review(conversation);
     const isEmptied = conversation.dropCleared();
@@ -328,7 +355,7 @@ export class Core {
   /** All conversations, the latest first. */
   list() {
     /** @type {[number, Conversation][]} */
-    const timed = this.conversations.all.map((conversation) => [this.#activityMs(conversation), conversation]);
+    const timed = this.conversations.all.filter((it) => !it.isOnlyWatched).map((conversation) => [this.#activityMs(conversation), conversation]);
     timed.sort(([a, one], [b, other]) => b - a || (one.id < other.id ? -1 : 1));
     return timed.map(([, conversation]) => conversation);
   }
@@ -389,7 +416,7 @@ export class Core {
     if (message) this.plaintext.observe(conversation, message);
     this.plaintext.checkWrite(conversation, type, data);
     data = this.encryption?.writing(conversation, type, data, message) ?? data;
-    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads);
+    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads, { fromAudience: conversation.isInAudience });
     this.begin(conversation);
     await this.outbox.kept(item);
     return item;
@@ -409,6 +436,8 @@ export class Core {
 
   /** Returns why it is not for us, where it is not. */
   #welcome(/** @type {import("../protocol.js").Welcome} */ welcome) {
+    // A visitor has no account, and so nothing to sync.
+    if (this.rooms?.isVisitor) return null;
     if (welcome.user.user_id !== this.userId) return "wrong_user";
     this.learnUser(welcome.user);
     this.level = welcome.level ?? 0;
@@ -434,7 +463,7 @@ export class Core {
   #reset() {
     this.#wasReset = true;
     this.conversations.tombstones.clear();
-    for (const conversation of this.conversations.all) {
+    for (const conversation of this.list()) {
       conversation.reset();
       this.cache?.touch(conversation.id);
     }
@@ -453,7 +482,7 @@ export class Core {
   /** Conversations that this life of the server does not know, and that nobody is about to begin. */
   #forgetGhosts() {
     this.#wasReset = false;
-    for (const { exists, id, keeping, localDraft } of this.conversations.all) {
+    for (const { exists, id, keeping, localDraft } of this.list()) {
       if (exists || keeping || localDraft || id === this.shown?.id || this.outbox.of(id).length > 0) continue;
       this.conversations.forget(id);
       this.cache?.touch(id);

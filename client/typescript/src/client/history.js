@@ -88,7 +88,7 @@ export class History {
   /** Returns a promise if there is something to fetch. */
   #preview(/** @type {Conversation} */ conversation) {
     const { log } = conversation;
-    if (!conversation.isMember || log.knownSeq <= conversation.goneSeq) return;
+    if (!conversation.isMember || conversation.isOnlyWatched || log.knownSeq <= conversation.goneSeq) return;
     const isFarBehind = log.hasGap && log.knownSeq - log.lastSeq > IDLE_HOLE_MAX && !conversation.viewers;
     if (isFarBehind && this.#parts.connection.isOnline && !this.#parts.isShown(conversation)) conversation.forgetEvents();
     if (!conversation.log.last) return !isPreviewed(conversation) && this.#fetchLatest(conversation, PREVIEW_PAGE);
@@ -113,7 +113,7 @@ export class History {
     if (!conversation.log.last) await this.#fetchLatest(conversation, PAGE);
     const { log } = conversation;
     const farthest = log.firstSeq - REACH_MAX;
-    const find = () => (seq ? log.events[seq - log.firstSeq] : log.find(id)) ?? null;
+    const find = () => (seq ? log.events.find((it) => it.seq === seq) : log.find(id)) ?? null;
     if (seq && seq < farthest) return null;
     for (let before = Infinity; !find() && log.firstSeq < before && log.firstSeq > (seq ?? farthest); ) {
       before = log.firstSeq;
@@ -151,6 +151,7 @@ export class History {
     conversation.loadingOlder = true;
     changed();
     try {
+      if (conversation.isOnlyWatched) return await conversation.room?.loadEarlier();
       if (archive?.continues(conversation)) limit -= await this.#read(conversation, limit);
       if (limit === 0 || !conversation.hasOlder || !conversation.isMember) return;
       await patiently(() => this.#fetch(conversation, { before_seq: conversation.log.firstSeq, limit }));
@@ -198,6 +199,7 @@ export class History {
    */
   async #fetch(conversation, range) {
     const { log } = conversation;
+    if (conversation.isOnlyWatched) return;
     const page = await this.request(conversation, range);
     // It was begun anew meanwhile: this page is of the old window.
     if (conversation.log !== log) return;

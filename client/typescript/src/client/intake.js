@@ -26,12 +26,18 @@ import { directConversationId, isDirectId } from "../model/ids.js";
  * @property {import("./settings.js").SettingsLoader} settings
  * @property {import("./streams.js").Streams} streams
  * @property {(id: string, deletion: { seq: number, isReopened: boolean }) => void} deleted
+ * @property {(conversation: Conversation) => void} unfollowed
+ * @property {(event: Event) => void} took handles it as a push
  * @property {() => Conversation | null} shown
  * @property {(conversation: Conversation) => void} touched
  */
 
+const EARLY_EVENTS_MAX = 20;
+
 export class Intake {
   #parts;
+  /** @type {WeakMap<Conversation, Event[]>} the newest pushes of rooms without a row. A new follower's can overtake their row */
+  #early = new WeakMap();
 
   /** @param {IntakeParts} parts */
   constructor(parts) {
@@ -47,6 +53,11 @@ export class Intake {
     if (row.deleted_seq) deleted(row.conversation_id, { seq: row.deleted_seq, isReopened: row.last_seq > row.deleted_seq });
     if (row.last_seq <= conversations.deletedSeqOf(row.conversation_id)) return true;
     const conversation = conversations.ensure(row.conversation_id);
+    if (row.left_seq && (row.follows || conversation.isOnlyWatched)) {
+      this.#parts.unfollowed(conversation);
+      return true;
+    }
+    if (conversation.isOnlyWatched) conversation.setOnlyWatched(false);
     if (conversation.log.contradicts(row.last_seq, row.last_event_id)) return false;
     // A stranger's name may have been withheld.
     if (row.peer_id && !conversation.peerId) names.heardFrom(row.peer_id);
@@ -58,6 +69,9 @@ export class Intake {
     touched(conversation);
     // Nobody looks at others: their newest events are fetched for the list, the rest once they are shown.
     if (conversation === shown()) this.look(conversation);
+    const early = this.#early.get(conversation) ?? [];
+    this.#early.delete(conversation);
+    for (const event of early) if (event.seq > row.last_seq) this.#parts.took(event);
     return true;
   }
 
@@ -75,10 +89,17 @@ export class Intake {
       return [];
     }
     const conversation = conversations.ensure(event.conversation_id);
+    const isBack = event.kind === "joined" && event.members?.some((member) => member.user_id === me);
+    if (conversation.isOnlyWatched && !isBack) {
+      // The room's own pushes bring it.
+      this.#early.set(conversation, [...(this.#early.get(conversation) ?? []), event].slice(-EARLY_EVENTS_MAX));
+      outbox.dropSettled(id, conversation.room && conversation.isMember ? conversation.log.lastSeq : event.seq);
+      return [];
+    }
+    if (conversation.isOnlyWatched) conversation.setOnlyWatched(false);
     if (!conversation.exists) this.#meet(conversation, event);
     names.heardFrom(event.sender_id);
     if (event.merged) names.renew(event.merged.from);
-    const isBack = event.kind === "joined" && event.members?.some((member) => member.user_id === me);
     if (isBack && event.seq > conversation.log.lastSeq + 1) conversation.beginAt(event.first_seq ?? event.seq);
     if (isBack && event.first_seq) conversation.beginsAtSeq = 1;
     // Its row tells what has changed meanwhile.
@@ -132,6 +153,7 @@ export class Intake {
   /** Fetches whatever somebody who looks at a conversation needs. */
   look(/** @type {Conversation} */ conversation) {
     const { history, members, settings } = this.#parts;
+    if (conversation.isOnlyWatched) return;
     settings.want(conversation);
     if (conversation.log.hasGap) history.repair(conversation);
     history.fill(conversation);

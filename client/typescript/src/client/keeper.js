@@ -8,7 +8,7 @@
 
 import { utf8Bytes } from "../environment.js";
 import { asError, failure, lost } from "../errors.js";
-import { combined, keptAfter } from "../model/fields.js";
+import { combined, joinDrafts, keptAfter } from "../model/fields.js";
 import { patiently, report, sleep } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -63,7 +63,11 @@ export class Keeper {
       if (peerId) conversation.setPeer(peerId);
     });
     await this.#read(this.#draftPrefix, (conversation, text) => (conversation.localDraft = text));
-    await this.#read(this.#detailsPrefix, (conversation, text) => (conversation.draftDetails = { ...JSON.parse(text) }));
+    await this.#read(this.#detailsPrefix, (conversation, text) => {
+      conversation.draftDetails = { ...JSON.parse(text) };
+      const isOfViewer = Object.values(conversation.draftDetails).some((it) => it?.fromAudience);
+      if (isOfViewer && !conversation.exists) conversation.setOnlyWatched(true);
+    });
     for (const conversation of this.#parts.conversations.all) this.review(conversation);
   }
 
@@ -91,7 +95,7 @@ export class Keeper {
    * @param {Partial<Keeping>} keeping
    */
   async add(conversation, keeping) {
-    if (conversation.isDeleted) return;
+    if (conversation.isDeleted || conversation.isOnlyWatched) return;
     checkSizes(keeping.change ?? {});
     const { exists, keptByServer } = conversation;
     const next = combined(conversation.keeping, keeping);
@@ -111,6 +115,7 @@ export class Keeper {
    */
   async setDetails(conversation, thread, details) {
     checkSizes({ draft: details?.text });
+    if (details && conversation.isOnlyWatched) details = { ...details, fromAudience: true };
     const text = JSON.stringify({ ...conversation.draftDetails, [thread]: details });
     if (text === JSON.stringify(conversation.draftDetails) || conversation.isDeleted) return;
     conversation.draftDetails = JSON.parse(text);
@@ -140,6 +145,17 @@ export class Keeper {
     this.#setLocalDraft(conversation, "");
     for (const thread of Object.keys(conversation.draftDetails)) void this.setDetails(conversation, thread, undefined);
     this.#dropWaiting(conversation);
+  }
+
+  /** For a room whose row ends. Its drafts stay on this device. */
+  keepOnlyDrafts(/** @type {Conversation} */ conversation) {
+    const { kept, draftDetails } = conversation;
+    const main = { ...draftDetails[""], text: joinDrafts(kept.draft, draftDetails[""]?.text ?? "") };
+    this.#setLocalDraft(conversation, "");
+    this.#dropWaiting(conversation);
+    for (const [thread, it] of Object.entries({ ...draftDetails, "": main })) {
+      void this.setDetails(conversation, thread, it?.text ? { ...it, fromAudience: true } : undefined);
+    }
   }
 
   #dropWaiting(/** @type {Conversation} */ conversation) {

@@ -9,18 +9,22 @@ import { patiently } from "./patience.js";
  */
 export async function lookUp(core, id) {
   const { connection, conversations, inbox } = core;
-  const known = conversations.get(id);
+  const known = core.find(id);
   if (known) return known;
-  if (!connection.isOnline && conversations.deletedSeqOf(id)) return null;
+  if (connection.isOnline ? core.rooms?.isVisitor : conversations.deletedSeqOf(id)) return null;
+  let found;
   try {
-    id = (await patiently(() => connection.request("conversation:get", { conversation_id: id }))).conversation_id;
+    found = await patiently(() => connection.request("conversation:get", { conversation_id: id }));
   } catch (error) {
     if (!["not_found", "bad_request"].includes(asError(error).code ?? "")) throw error;
     // A former member cannot fetch the conversation, but gets its row from the sync.
     await inbox.settled();
     if (!connection.isOnline) throw lost();
-    return conversations.get(id);
+    return core.find(id);
   }
-  await inbox.syncUntil(() => conversations.get(id) !== null);
-  return conversations.get(id) ?? Promise.reject(lost());
+  id = found.conversation_id;
+  // A room's audience can fetch it too, and has no row to wait for.
+  const isRoom = (found.settings?.audience ?? "nobody") !== "nobody";
+  await inbox.syncUntil(() => isRoom || core.find(id) !== null);
+  return core.find(id) ?? (isRoom ? null : Promise.reject(lost()));
 }

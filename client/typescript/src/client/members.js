@@ -26,7 +26,7 @@ export class Members {
 
   async load(/** @type {Conversation} */ conversation) {
     const isWanted = conversation.isGroup && conversation.exists && conversation.isMember && !conversation.members;
-    if (!isWanted || this.#asking.has(conversation.id) || !this.#connection.isOnline) return;
+    if (!isWanted || conversation.follows || this.#asking.has(conversation.id) || !this.#connection.isOnline) return;
     this.#asking.add(conversation.id);
     try {
       // Events after this are applied again: it does no harm.

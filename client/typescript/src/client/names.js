@@ -19,6 +19,7 @@ export class Names {
   #conversations;
   #changed;
   #store;
+  #inRooms;
   #key;
   /** @type {Map<string, Profile>} the oldest first */
   #known = new Map();
@@ -38,9 +39,11 @@ export class Names {
    * @param {string} userKey
    * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
    *   conversations: import("./conversations.js").Conversations,
-   *   store: import("../storage/store.js").Store, changed: () => void }} parts
+   *   store: import("../storage/store.js").Store, changed: () => void,
+   *   inRooms?: (userId: string) => Profile | undefined }} parts `inRooms` has the writers of watched rooms, who are neither fetched nor stored
    */
-  constructor(userKey, { connection, conversations, store, changed }) {
+  constructor(userKey, { connection, conversations, store, changed, inRooms }) {
+    this.#inRooms = inRooms;
     this.#conversations = conversations;
     this.#connection = connection;
     this.#store = store;
@@ -62,8 +65,9 @@ export class Names {
 
   /** `undefined` while it is not known: then it is asked for. */
   of(/** @type {string} */ userId) {
-    this.#want(userId);
-    return this.#known.get(userId);
+    const [known, writer] = [this.#known.get(userId), this.#inRooms?.(userId)];
+    if (!writer) this.#want(userId);
+    return writer?.name && writer.name !== known?.name ? writer : known;
   }
 
   #isUnknown(/** @type {string} */ userId) {
@@ -76,6 +80,7 @@ export class Names {
   }
 
   isLoading(/** @type {string} */ userId) {
+    if (this.#inRooms?.(userId)) return false;
     this.prefetch(userId);
     return this.#isUnknown(userId) && !this.isUnreachable;
   }

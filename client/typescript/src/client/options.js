@@ -85,6 +85,8 @@ import { globalWebSocket } from "../environment.js";
  *   signal: [signal: import("../protocol.js").Signal],
  *   stopped: [code: string, ban?: import("../protocol.js").Moderation],
  *   storage: [error: import("../errors.js").StorageError],
+ *   hearts: [count: number, conversationId: string],
+ *   watched: [message: import("../protocol.js").Event, conversation: import("../model/conversation.js").Conversation],
  * }} ClientEvents
  *
  * - `change`: anything that is shown may have changed; once for all changes of one turn.
@@ -93,6 +95,8 @@ import { globalWebSocket } from "../environment.js";
  * - `acked`, `failed`: what became of something in the outbox.
  * - `deleted`: the app has deleted a conversation, and the client has dropped what it had of it.
  * - `signal`: a member or the app has sent one.
+ * - `hearts`: new hearts in an open room.
+ * - `watched`: as `message`, in an open room that the user does not follow. It is no reason to notify.
  * - `stopped`: the client does not try again by itself: `signed_out` (there is no token), `unauthorized` or
  *   `token_expired` (several fresh tokens were refused), `forbidden` (the user is disabled), `client_outdated`,
  *   `wrong_user` (the token is another user's). A user whom a sanction bars from signing in gets `forbidden`, and `ban`.

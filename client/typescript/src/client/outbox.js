@@ -32,6 +32,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {number} [delayedUntilMs] while slow mode holds it back
  * @property {import("../files/types.js").Upload[]} [uploads] files that become attachments before it is sent
  * @property {string[]} [replaces] the `temp_id`s of the unsent message that it edits or withdraws
+ * @property {boolean} [fromAudience] it is for a room, where its ack does not mean that the user has a row
  * @property {string} key in the storage
  */
 
@@ -126,8 +127,9 @@ export class Outbox {
    * @param {string} [tempId] where it must be known before, for what was encrypted with it
    * @param {number} [afterSeq]
    * @param {Outgoing["uploads"]} [uploads]
+   * @param {Pick<Outgoing, "fromAudience">} [origin]
    */
-  add(conversationId, type, fields, tempId, afterSeq, uploads) {
+  add(conversationId, type, fields, tempId, afterSeq, uploads, origin) {
     if (this.isFull) throw new OutboxFull();
     const createdAtMs = Date.now();
     // Ids of one millisecond have no order, and a clock may go back: the key must have one.
@@ -138,6 +140,7 @@ export class Outbox {
     const item = { conversationId, createdAtMs, type, data: { ...fields, temp_id: id }, state: "pending", key };
     if (afterSeq) item.afterSeq = afterSeq;
     if (uploads) item.uploads = uploads;
+    if (origin?.fromAudience) item.fromAudience = true;
     this.items.push(item);
     this.#save(item);
     return item;
@@ -182,7 +185,7 @@ export class Outbox {
       const gone = this.#isGone(item);
       // Completing an upload again renews its receipt.
       const uploads = item.uploads?.map((it) => ({ ...it, attachment: undefined }));
-      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq, uploads);
+      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq, uploads, item);
       // It is not sent before it is known that no other window was first.
       const kept = Promise.all([gone, this.#kept.get(again)]).then(([isGone, isKept]) => {
         if (isGone) this.remove(tempId);
@@ -211,6 +214,7 @@ export class Outbox {
     const next = { conversationId, createdAtMs, afterSeq, type, data: { ...fields, temp_id: id }, state: "pending", replaces, key };
     // Completing an upload again renews its receipt.
     if (uploads) next.uploads = uploads.map((it) => ({ ...it, attachment: undefined }));
+    if (item.fromAudience) next.fromAudience = true;
     this.items.splice(this.items.indexOf(item), 1, next);
     this.#save(next);
     void this.#store.remove(item.key);

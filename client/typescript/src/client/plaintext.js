@@ -130,6 +130,7 @@ export class PlaintextGuard {
   async check(conversation, afterSeq = 0) {
     const { encryption } = this.#core;
     if (!encryption && this.#isAllowed(conversation)) return;
+    if (conversation.isOnlyWatched && !this.isEncrypted(conversation.id)) return;
     // With the option `encryption` the user can turn encryption off, so only new, unseen events count.
     const ignoredSeq = encryption ? Math.max(afterSeq, conversation.log.lastSeq) : 0;
     if (!this.isEncrypted(conversation.id) && (await this.#lookBack(conversation, ignoredSeq))) {

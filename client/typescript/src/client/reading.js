@@ -13,7 +13,7 @@ const RETRIES = 2;
  * @param {Event} last
  */
 export function markRead(core, conversation, last, retries = RETRIES) {
-  if (core.shown !== conversation || last.message_no <= conversation.readNo) return;
+  if (core.shown !== conversation || conversation.isOnlyWatched || last.message_no <= conversation.readNo) return;
   const { upTo, unknown } = readable(core.encryption, conversation, last);
   if (unknown.length > 0 && retries > 0)
     void Promise.allSettled(unknown).then(() => markRead(core, conversation, last, retries - 1));

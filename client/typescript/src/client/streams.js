@@ -92,7 +92,7 @@ export class Streams {
   /** Fetches the texts so far, if the conversation is shown. */
   async load(/** @type {Conversation | null} */ conversation) {
     const { connection, features, shown } = this.#core;
-    if (!conversation?.exists || !conversation.isMember || conversation !== shown) return;
+    if (!conversation?.exists || !conversation.isMember || conversation.follows || conversation !== shown) return;
     if (!features.hasAppRules || this.#loading.has(conversation)) return;
     this.#loading.add(conversation);
     const onReply = (/** @type {{ streams?: StreamDelta[] }} */ { streams }) =>

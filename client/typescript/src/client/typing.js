@@ -64,7 +64,7 @@ export class Typing {
    */
   tell(conversation, isTyping) {
     if (!conversation.exists || !conversation.isActive || conversation.isNotes) return;
-    if (conversation.kind === "large_group") return;
+    if (conversation.kind === "large_group" || conversation.follows) return;
     const nowMs = monotonicMs();
     const saidMs = this.#said.get(conversation.id);
     if (isTyping && nowMs - this.#lastSaidMs < PAUSE_MS) return;

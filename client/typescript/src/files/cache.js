@@ -128,6 +128,7 @@ export class FileCache {
    * @param {import("./types.js").Upload} upload
    */
   adopt(message, file, { id: name, uri }) {
+    if (this.#core.conversations.get(message.conversation_id)?.isOnlyWatched) return;
     if (this.isWiped || this.get(message, file.key) || file.size_bytes > this.#options.maxBytes) return;
     this.completed(this.add(message, file, { name, uri }));
   }
@@ -184,7 +185,7 @@ export class FileCache {
       const id = message.conversation_id;
       const conversation = conversations.get(id);
       if (conversation && !changes.has(id)) changes.set(id, changesOf(conversation, this.#checkedSeqs.get(id)));
-      if (!conversation || changes.get(id)?.affect(entry) || this.isGone(message, key)) {
+      if (!conversation || conversation.isOnlyWatched || changes.get(id)?.affect(entry) || this.isGone(message, key)) {
         this.drop(entry);
       } else if (message.timer) {
         const { readNo, readSeq } = conversation;

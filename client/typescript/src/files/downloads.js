@@ -56,7 +56,9 @@ export class Downloads {
   }
 
   async #signedUrl(/** @type {Event} */ message, /** @type {number} */ index) {
-    const { file, current } = this.#find(message, index);
+    const { file, conversation, current } = this.#find(message, index);
+    const pushed = conversation?.room?.linkOf(file.key);
+    if (pushed) return pushed;
     const id = idOf(message, file.key);
     const known = this.#links.get(id);
     if (known && Math.abs(Date.now() - known.atMs) < LINK_MS) return known.url;
@@ -82,7 +84,8 @@ export class Downloads {
     const cache = this.#cache;
     let entry = cache.get(message, file.key);
     if (entry && !entry.download) return (await this.#cached(entry)) ?? this.uri(message, index, signal);
-    if (!conversation || file.size_bytes > this.#options.maxBytes) return this.link(message, index);
+    if (!conversation || conversation.isOnlyWatched || file.size_bytes > this.#options.maxBytes)
+      return this.link(message, index);
     if (!entry && !sealed && file.content_type === SEALED.content_type) {
       const cipher = cipherOf(this.#core, this.#options.store);
       if (!cipher) throw noLink();

@@ -19,14 +19,14 @@ import { applyPreview, isCounted, unreadCounts } from "./summary.js";
  * @typedef {object} ConversationSnapshot
  * @property {string} id
  * @property {{ asOf: number, log: import("./log.js").LogSnapshot }} parts
- * @property {Pick<Conversation, Exclude<typeof KEPT[number], "checkedSeq">> & { checkedSeq?: number }} fields
+ * @property {Pick<Conversation, Exclude<typeof KEPT[number], "checkedSeq" | "follows">> & { checkedSeq?: number, follows?: boolean }} fields
  */
 
 const GROUP_KINDS = ["created", "renamed", "joined", "left", "role_changed"];
 const ROLES = { member: 0, admin: 1, owner: 2 };
 const KEPT = /** @type {const} */ ([
   ...["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists"],
-  ...["readNo", "newestNo", "readSeq", "others", "told", "role"],
+  ...["readNo", "newestNo", "readSeq", "others", "told", "role", "follows"],
   ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"],
 ]);
 
@@ -52,6 +52,8 @@ export class Conversation {
   #knownAsOf = 0;
   /** The `seq` as of which `members` is known. */
   #membersAsOf = 0;
+  /** A follower's row from before this event is outdated. */
+  #becameMemberSeq = 0;
   /** How many messages are not unread: those up to `readSeq`, and the user's own later ones. */
   #readCount = 0;
 
@@ -124,10 +126,26 @@ export class Conversation {
     this.viewers = 0;
     /** @type {number | null} unread messages begin after this `message_no`; `null` where none were when it was shown */
     this.unreadFromNo = null;
+    /** Whether the user follows this room, and is not its member. */
+    this.follows = false;
+    /** Whether it is a room that the user has no row of. Its log is then the room's window, and nothing of it is stored. */
+    this.isOnlyWatched = false;
+    /** @type {import("../rooms/open-room.js").OpenRoom | null} while a view watches it */
+    this.room = null;
   }
 
   get isGroup() {
     return this.kind === "group" || this.kind === "large_group";
+  }
+
+  /** Whether it is a group with an audience. */
+  get isRoom() {
+    return this.isInAudience || (this.settings.audience ?? "nobody") !== "nobody";
+  }
+
+  /** Whether the user watches or follows it, and so has no role. */
+  get isInAudience() {
+    return this.follows || this.isOnlyWatched;
   }
 
   /** A direct conversation with oneself. */
@@ -140,6 +158,7 @@ export class Conversation {
     return this.peerId && directConversationId(this.#me, this.peerId) === this.id ? this.peerId : null;
   }
 
+  /** Also true in a room's audience, while the access lasts. */
   get isMember() {
     return this.leftSeq === null;
   }
@@ -166,6 +185,7 @@ export class Conversation {
   get encryptionPolicy() {
     const { encrypted, encryption = "unset" } = this.settings;
     if (encrypted) return "required";
+    if (this.isRoom) return "never";
     return encryption === "unset" ? (this.#cluster?.encryption ?? "unset") : encryption;
   }
 
@@ -233,12 +253,13 @@ export class Conversation {
 
   /** Whether there are events before the window that this user may read. */
   get hasOlder() {
+    if (this.isOnlyWatched) return this.room?.hasEarlier ?? false;
     return this.log.firstSeq > Math.max(this.beginsAtSeq, this.joinedSeq, this.goneSeq + 1);
   }
 
   /** Whether one's role in the group is this one, or above it. No role counts in a closed group. */
   mayAs(/** @type {Role} */ role) {
-    return this.isActive && this.isGroup && ROLES[this.role ?? "member"] >= ROLES[role];
+    return this.isActive && this.isGroup && !this.isInAudience && ROLES[this.role ?? "member"] >= ROLES[role];
   }
 
   /** How far one's own message of this `seq` has come. */
@@ -288,10 +309,10 @@ export class Conversation {
   /** The server knows nothing of our cursor: what is held is of another life. */
   reset() {
     this.log = new Log(this.#me);
-    this.exists = false;
+    this.exists = this.follows = this.isOnlyWatched = false;
     this.joinedSeq = this.beginsAtSeq = 1;
     this.leftSeq = null;
-    this.#knownAsOf = this.#membersAsOf = 0;
+    this.#knownAsOf = this.#membersAsOf = this.#becameMemberSeq = 0;
     this.deletedSeq = this.sinceSeq = this.checkedSeq = 0;
     this.summary = null;
     delete this.keeping?.change.cleared_seq;
@@ -304,10 +325,18 @@ export class Conversation {
     this.members = null;
   }
 
+  /** Drops its row and its events. The name and the settings stay, so that a screen does not flicker. */
+  setOnlyWatched(/** @type {boolean} */ isOnlyWatched) {
+    const { settings } = this;
+    this.reset();
+    Object.assign(this, { isOnlyWatched, settings, kind: "group", role: null, memberCount: null, notified: [] });
+  }
+
   applyRow(/** @type {import("../protocol.js").Row} */ row) {
     this.exists = true;
     this.sinceSeq ||= row.last_seq;
     this.kind = row.kind;
+    this.follows = row.follows === true && row.last_seq >= this.#becameMemberSeq;
     this.peerId = row.peer_id ?? null;
     if (row.last_seq >= this.#knownAsOf) {
       this.#knownAsOf = row.last_seq;
@@ -377,7 +406,7 @@ export class Conversation {
     // The server counts events of any kind as reading.
     if (event.sender_id === this.#me && isReading(event)) this.readUpTo(event);
     this.applySettings(event.settings);
-    if (!isGroupEvent(event) && event.name === undefined) return;
+    if (!isGroupEvent(event) && event.name === undefined && !event.became_large) return;
     this.kind ??= isDirectId(this.id) ? "direct" : "group";
     if (event.became_large) this.kind = "large_group";
     if (event.seq > this.#knownAsOf) this.#applyToGroup(event);
@@ -463,6 +492,7 @@ export class Conversation {
     const mine = event.members?.find((member) => member.user_id === this.#me);
     if (!mine) return;
     if (event.kind === "created" || event.kind === "joined") this.leftSeq = null;
+    if (event.kind === "joined") [this.follows, this.#becameMemberSeq] = [false, event.seq];
     if (event.first_seq) this.readsFrom(event.first_seq);
     if (event.first_seq || reopens(event)) this.readUpTo(event);
     if (event.kind === "left" && mine.role !== "owner") this.leftSeq = event.seq;

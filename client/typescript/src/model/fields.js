@@ -16,9 +16,10 @@ export { defaultKept, defaultSettings } from "../fields.generated.js";
 /**
  * What only this device has of a draft.
  * @typedef {object} DraftDetails
- * @property {string} [text] of a thread's draft
+ * @property {string} [text] of a thread's draft, or of one in a room that the user only watches
  * @property {string} [replyTo] the id of the message that it answers
  * @property {string[]} [mentions] the users that were picked from the suggestions
+ * @property {boolean} [fromAudience] the draft does not mean that the user has a row
  */
 
 const THREADS_MAX = 50;

@@ -53,6 +53,11 @@ export class Log {
     return this.#events.length > 0 && this.knownSeq > this.lastSeq;
   }
 
+  /** The events of the window after this one. */
+  after(/** @type {number} */ seq) {
+    return this.#events.slice(Math.max(0, seq + 1 - this.firstSeq));
+  }
+
   /** The event of an id, where the window has it. */
   find(/** @type {string} */ id) {
     const seq = this.#seqOfId.get(id);

@@ -98,8 +98,12 @@ export function excerpt(events, conversation, outgoing, { me, formerIds, dayOf, 
   return withSeparators(entriesOf(events.filter(isShown), conversation, belonging, me, formerIds), null, dayOf);
 }
 
-function shownEvents(/** @type {Conversation} */ { log, notified }) {
-  return notified.length > 0 ? [...log.events, ...notified.filter(({ seq }) => seq > log.lastSeq)] : log.events;
+/** A room has no lines, and no trace of a deleted message unless that has a thread. */
+function shownEvents(/** @type {Conversation} */ { log, notified, isRoom, room, follows, goneSeq }) {
+  // A new follower's first page is on its way.
+  if (follows && room?.isWatching && !log.last) return room.messages.filter(({ seq }) => seq > goneSeq);
+  const events = notified.length > 0 ? [...log.events, ...notified.filter(({ seq }) => seq > log.lastSeq)] : log.events;
+  return isRoom ? events.filter((it) => it.kind === "message" && (it.deleted_at_ms === undefined || it.replies)) : events;
 }
 
 function changesMessage(/** @type {Outgoing} */ { type }) {

@@ -92,7 +92,9 @@ export class Carried {
 
   #meet(/** @type {string} */ id, /** @type {Event | undefined} */ event) {
     const { conversations, userId } = this.#core;
-    if (conversations.get(id)) return;
+    if (this.#core.find(id)) return;
+    // The user may have begun to follow a room that they watched earlier.
+    conversations.forget(id);
     const [oldest] = this.#unconfirmed.add(id);
     if (this.#unconfirmed.size > CARRIED_MAX) this.#forget(oldest);
     const conversation = conversations.ensure(id);

@@ -10,8 +10,8 @@ import { MessageWindow } from "./window.js";
 /** @typedef {{ change: [], hearts: [count: number], signal: [signal: Signal], ended: [code: string] }} RoomEvents */
 
 const PAGE_EVENTS = 50;
-/** In a larger room, the requests of all viewers after a reset would overload the store. */
-const OWN_REACTIONS_VIEWERS_MAX = 100;
+/** In a larger room, a request that all viewers make at once would overload the store. */
+export const SMALL_ROOM_VIEWERS_MAX = 100;
 const OWN_REACTIONS_EVENTS = 200;
 const TIMER_MAX_MS = 3_600_000;
 
@@ -31,6 +31,8 @@ export class RoomFeed {
   files = new Map();
   /** @type {Map<string, StreamDelta & { expiresAtMs: number }>} each with its whole text */
   streams = new Map();
+  /** @type {((update: RoomUpdate) => void) | undefined} gets each update, without the events that were known */
+  onUpdate;
   #session;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
@@ -49,11 +51,13 @@ export class RoomFeed {
     this.state = "watching";
     this.name = page.name;
     this.settings = page.settings;
+    const before = this.window;
     this.window = new MessageWindow(this.#session.userId ?? "", page);
+    this.window.keepEarlier(before);
     this.#take(page);
     if (
       this.#session.userId &&
-      page.viewers <= OWN_REACTIONS_VIEWERS_MAX &&
+      page.viewers <= SMALL_ROOM_VIEWERS_MAX &&
       page.events.some((event) => event.reactions?.length)
     ) {
       this.#loadOwnReactions(page.last_seq).catch((error) => report("history", error));
@@ -63,12 +67,14 @@ export class RoomFeed {
   applyUpdate(/** @type {RoomUpdate} */ update) {
     if (this.state !== "watching") return;
     for (const delta of update.deltas ?? []) this.#applyDelta(delta);
-    for (const event of (update.events ?? []).filter((it) => this.window.add(it))) {
+    const events = (update.events ?? []).filter((it) => this.window.add(it));
+    for (const event of events) {
       this.streams.delete(streamKey(event));
       this.name = event.name ?? this.name;
       this.settings = event.settings ?? this.settings;
     }
     this.#take(update);
+    this.onUpdate?.({ ...update, events });
     for (const signal of update.signals ?? []) this.emitter.emit("signal", signal);
     if (update.hearts > 0) this.emitter.emit("hearts", update.hearts);
   }
@@ -88,6 +94,11 @@ export class RoomFeed {
   /** The window stays until the next page. */
   interrupt() {
     this.state = "connecting";
+    this.#changed();
+  }
+
+  /** Notifies the listeners of a change outside the room. */
+  refresh() {
     this.#changed();
   }
 

@@ -3,19 +3,24 @@
 import { Connection } from "../client/connection.js";
 import { webSocketOf } from "../client/options.js";
 import { endpointOf, fillRandom } from "../environment.js";
+import { ClientRooms } from "./client-rooms.js";
 import { Rooms } from "./rooms.js";
 
 /** @typedef {import("./room.js").Room} Room */
 /** @typedef {import("../client/options.js").ClientOptions} ClientOptions */
+/** @import { Core } from "../client/core.js" */
+
+/** A client needs a user id. The server never sees this one. */
+const VISITOR_ID = "0000000000000000000V1S1T0R";
 
 /** The value of the client's option `rooms`. */
-export const rooms = () => ({
-  attach(/** @type {import("../client/core.js").Core} */ core) {
-    const all = new Rooms({ connection: core.connection, userId: core.userId, random: core.random });
-    core.emitter.on("connection", () => all.connectionChanged());
-    core.emitter.on("stopped", (code) => all.end(code));
-    return all;
-  },
+export const rooms = () => ({ attach: (/** @type {Core} */ core) => new ClientRooms(core, core.userId) });
+
+/** Options for `Client.open` with a visitor's `token`. Such a client serves the views and kits, and can only watch its room. */
+export const asVisitor = () => ({
+  userId: VISITOR_ID,
+  cache: null,
+  rooms: { attach: (/** @type {Core} */ core) => new ClientRooms(core, null) },
 });
 
 /**

@@ -10,7 +10,7 @@ import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
 /** @import { Content, Event, StreamDelta } from "../protocol.js" */
 /** @import { RoomEvents, RoomFeed } from "./feed.js" */
 
-const ROOMS_LEVEL = 18;
+export const ROOMS_LEVEL = 18;
 const WRITE_TIMEOUT_MS = 20_000;
 const RETRY_MS = 500;
 
@@ -53,9 +53,9 @@ export class Room {
     return this.#feed.viewers;
   }
 
-  /** Up to 300 messages, the oldest first: as edited, with replies in threads, and without deleted ones. */
+  /** Up to 300 messages, the oldest first: as edited, with replies in threads, and without deleted ones or those of blocked users. */
   get messages() {
-    return this.#feed.window.messages;
+    return this.#feed.window.messages.filter((it) => !this.#session.isBlocked?.(it.sender_id));
   }
 
   /**
@@ -76,7 +76,7 @@ export class Room {
     return this.#feed.users.get(userId);
   }
 
-  /** The `url` of an attachment's `key`, in a room with `visitors`. */
+  /** The `url` of an attachment's `key`, in a room with `visitors`. Elsewhere, use `client.files.link(message, index)`. */
   linkOf(/** @type {string} */ key) {
     return this.#feed.files.get(key);
   }

@@ -10,6 +10,7 @@ import { Room } from "./room.js";
  * @property {import("../client/connection.js").Connection} connection
  * @property {string | null} userId `null` for a visitor
  * @property {typeof import("../environment.js").fillRandom} random
+ * @property {(userId: string) => boolean} [isBlocked]
  */
 
 export class Rooms {
@@ -24,6 +25,11 @@ export class Rooms {
 
   /** Watches a room until its `close`, also after a reconnection. */
   watch(/** @type {string} */ conversationId) {
+    return new Room(this.feed(conversationId), this.#session);
+  }
+
+  /** Watches a room until the feed ends. */
+  feed(/** @type {string} */ conversationId) {
     const feed = new RoomFeed(conversationId.toUpperCase(), this.#session);
     this.#feeds.add(feed);
     feed.emitter.on("ended", () => {
@@ -33,7 +39,11 @@ export class Rooms {
       this.#session.connection.request("room:unwatch", { conversation_id: feed.id }).catch(() => {});
     });
     void this.#request(feed.id);
-    return new Room(feed, this.#session);
+    return feed;
+  }
+
+  blocksChanged() {
+    for (const feed of this.#feeds) feed.refresh();
   }
 
   connectionChanged() {

@@ -7,6 +7,9 @@ import { revise, targetOf } from "../model/revise.js";
 /** Earlier pages add to it. */
 const MESSAGES_MAX = 300;
 
+/** Of deletions, and of edits and reactions. */
+const [DELETIONS_MAX, REVISIONS_MAX] = [1_000, 200];
+
 const isShown = (/** @type {Event} */ event) => event.kind === "message" && event.deleted_at_ms === undefined;
 
 export class MessageWindow {
@@ -15,6 +18,10 @@ export class MessageWindow {
   #capacity = MESSAGES_MAX;
   /** @type {Event[] | null} the events that arrive while an earlier page loads */
   #meanwhile = null;
+  /** @type {Event[]} */
+  #deletions = [];
+  /** @type {Event[]} */
+  #revisions = [];
   #lastSeq;
   #me;
 
@@ -34,12 +41,31 @@ export class MessageWindow {
     return this.#entries.map((entry) => entry.message);
   }
 
+  get lastSeq() {
+    return this.#lastSeq;
+  }
+
+  /** The recent events that change messages, which a thread or a quote may show from outside the window. */
+  get changes() {
+    return [...this.#deletions, ...this.#revisions].filter(({ seq }) => seq >= this.firstSeq);
+  }
+
+  /** Takes over the messages from before this page if no event was missed, so that a reconnection does not move a reader. */
+  keepEarlier(/** @type {MessageWindow} */ before) {
+    const isContinued = before.#lastSeq === this.#lastSeq && this.hasEarlier && before.firstSeq < this.firstSeq;
+    if (!isContinued) return;
+    this.#entries.unshift(...before.#entries.filter((it) => it.message.seq < this.firstSeq));
+    [this.#capacity, this.firstSeq, this.hasEarlier] = [before.#capacity, before.firstSeq, before.hasEarlier];
+  }
+
   /** Applies a live event, and returns whether it is new. */
   add(/** @type {Event} */ event) {
     if (event.seq <= this.#lastSeq) return false;
     this.#lastSeq = event.seq;
     this.#meanwhile?.push(event);
     this.#revise(event);
+    if (event.kind === "delete") this.#deletions = [...this.#deletions, event].slice(-DELETIONS_MAX);
+    else if (event.message_id) this.#revisions = [...this.#revisions, event].slice(-REVISIONS_MAX);
     if (isShown(event)) this.#entries.push({ message: event, asOf: event.seq });
     if (!this.#meanwhile && this.#entries.length > this.#capacity) {
       this.#entries = this.#entries.slice(-this.#capacity);

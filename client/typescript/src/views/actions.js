@@ -5,6 +5,7 @@ import { typeOf } from "./content.js";
 import { isEncryptionRefused } from "./encryption.js";
 import { placeOf } from "./places.js";
 import { pollFormOf } from "./polls/format.js";
+import { audienceRightOf } from "./rooms.js";
 import { whereIs } from "./unsent.js";
 
 /** @import { Client, Conversation, MessageItem } from "../index.js" */
@@ -38,6 +39,13 @@ export function messageActions(client, chat, message, options = {}) {
   const isEditable = isPlain && isReadable && (!isEncrypted || conversation.acceptsCiphertext);
   const isChangeable = isUnsent || (isSent && !event.locked);
   const vote = mayVote(chat, message);
+  const hasAccount = !client.rooms?.isVisitor;
+  const isOthers = isSent && hasAccount && !mine && !message.fromApp;
+  const senderRole = conversation.members?.get(message.sender)?.role ?? "member";
+  /** @type {{ block?: boolean, ban?: boolean }} A room's writers are in no list of members, so their messages offer these. */
+  const aboutSender = conversation.isRoom
+    ? { block: isOthers, ban: isOthers && may.moderate && senderRole === "member" }
+    : {};
   return {
     reply: isSent && canWrite,
     react: isSent && mayReact(chat),
@@ -45,12 +53,13 @@ export function messageActions(client, chat, message, options = {}) {
     closePoll: vote && mine,
     copy: isPlain && Boolean(message.text),
     // A copy of a poll would have none of its votes.
-    forward: isSent && isPlain && isReadable && !pollFormOf(message),
+    forward: isSent && hasAccount && isPlain && isReadable && !pollFormOf(message),
     whoReacted: isSent && isMember && client.features.hasAppRules && message.reactions.length > 0,
     pin: isSent && (may.pin ?? may.change),
     edit: isChangeable && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
     delete: isUnsent || (isChangeable && (mine ? conversation.isActive : may.moderate)),
-    report: isSent && !mine && !message.fromApp,
+    report: isOthers,
+    ...aboutSender,
   };
 }
 
@@ -71,12 +80,12 @@ export const maySendAgain = (
   /** @type {Pick<ConversationInfo, "readOnly" | "isEncrypted" | "isEncryptionRefused">} */ chat,
 ) => !chat.readOnly && chat.isEncrypted === true && !chat.isEncryptionRefused;
 
-/** Those who may not write in a group can still react. */
-export const mayReact = (/** @type {Pick<ConversationInfo, "readOnly">} */ { readOnly }) =>
-  !readOnly || readOnly === "role";
+/** Those who may not write in a group can still react, unless they are an audience that may only read. */
+export const mayReact = (/** @type {Pick<ConversationInfo, "readOnly" | "mayOnlyRead">} */ { readOnly, mayOnlyRead }) =>
+  !readOnly || (readOnly === "role" && !mayOnlyRead);
 
 /**
- * @param {Pick<ConversationInfo, "readOnly">} chat
+ * @param {Pick<ConversationInfo, "readOnly" | "mayOnlyRead">} chat
  * @param {MessageItem & { poll?: import("./polls/index.js").Poll }} message
  */
 export const mayVote = (chat, { event, poll }) => event !== null && poll?.isClosed === false && mayReact(chat);
@@ -114,7 +123,8 @@ export function composerOffers(client, { isGroup }, without = []) {
  */
 export function mayForward(client, message, to) {
   const fits = message.attachments.length === 0 || client.isEncrypted(to) === message.isEncrypted;
-  return fits && to.isActive && !client.needsEncryption(to) && !isEncryptionRefused(client, to);
+  const mayWrite = to.isActive && audienceRightOf(client, to) === "write";
+  return fits && mayWrite && !client.needsEncryption(to) && !isEncryptionRefused(client, to);
 }
 
 /**
@@ -151,14 +161,18 @@ export async function toggleReaction(client, conversation, message, emoji) {
  * @param {Conversation} conversation
  */
 export function conversationActions(client, conversation) {
-  const { exists, isGroup, isActive, isMember, isNotes, peerId, log } = conversation;
+  const { exists, isGroup, isActive, isMember, isNotes, peerId, log, isInAudience, isOnlyWatched, follows } =
+    conversation;
+  /** @type {{ unfollow?: boolean }} */
+  const ofRoom = follows && client.rooms ? { unfollow: true } : {};
   return {
     markUnread: conversation.unreadVisible === 0,
     clear: exists && client.features.hasAppRules && log.knownSeq > conversation.goneSeq,
-    leave: isGroup && isActive,
-    remove: isGroup && !isMember,
+    leave: isGroup && isActive && !isInAudience,
+    remove: isGroup && !isMember && !isOnlyWatched,
     block: peerId !== null && !isNotes,
-    report: !isNotes,
+    report: !isNotes && !client.rooms?.isVisitor,
+    ...ofRoom,
   };
 }
 

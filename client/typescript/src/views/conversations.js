@@ -1,6 +1,7 @@
 // The list of conversations, the header of one, and the badge.
 
 import { isEncryptionRefused, mayEncrypt } from "./encryption.js";
+import { audienceRightOf } from "./rooms.js";
 import { withBlock, withUsualTypes } from "./rows.js";
 import { select } from "./view.js";
 
@@ -166,13 +167,14 @@ function infoOf(client, conversation, expireAt) {
   // optional for apps that build this type themselves.
   /**
    * @type {{ isEncrypted?: boolean, needsEncryption?: boolean, mayEncrypt?: boolean, isEncryptionRefused?: boolean,
-   *   appData?: import("../protocol.js").Custom }}
+   *   mayOnlyRead?: boolean, appData?: import("../protocol.js").Custom }}
    */
   const optional = {
     isEncrypted: client.isEncrypted(conversation),
     needsEncryption: client.needsEncryption(conversation),
     mayEncrypt: readOnly !== "blocked" && readOnly !== "merged" && mayEncrypt(client, conversation),
     isEncryptionRefused: isEncryptionRefused(client, conversation),
+    mayOnlyRead: audienceRightOf(client, conversation) === "read",
     appData: settings.app_data,
   };
   const mayEdit = conversation.isGroup ? conversation.mayAs(settings.who_changes) : conversation.isActive;
@@ -208,5 +210,6 @@ function whyReadOnly(client, conversation) {
   if (settings.continued_in) return "merged";
   if (peerId && client.blocks.has(peerId)) return "blocked";
   if (peerId && !exists && !client.features.opensDirect) return "not_opened";
+  if (conversation.isInAudience) return audienceRightOf(client, conversation) === "write" ? null : "role";
   return isGroup && role !== null && !conversation.mayAs(settings.who_writes) ? "role" : null;
 }

@@ -22,6 +22,7 @@ export { closePoll, vote } from "./polls/index.js";
 export { mayEditProfile, saveProfile } from "./profile.js";
 export { messageOf } from "./quotes.js";
 export { encryptionErrorOf, isSecretSupplied, recoveryPage, signOutAdvice } from "./recovery.js";
+export { HEART_FLIGHT_MS, SLOW_MODE_SECONDS, heartsToDraw, roomNoticeOf, roomView } from "./rooms.js";
 export { localDayOf } from "./rows.js";
 export { searchInType } from "./search.js";
 export { share } from "./share.js";
@@ -63,6 +64,7 @@ export * from "./words/values.js";
 /** @typedef {import("./recovery.js").RecoveryChoice} RecoveryChoice */
 /** @typedef {import("./recovery.js").RecoveryState} RecoveryState */
 /** @typedef {import("./recovery.js").RecoveryStep} RecoveryStep */
+/** @typedef {import("./rooms.js").RoomInfo} RoomInfo */
 /** @typedef {import("./rows.js").MessageRow} MessageRow */
 /** @typedef {import("./rows.js").Quoted} Quoted */
 /** @typedef {import("./rows.js").RepliesRow} RepliesRow */

@@ -1,12 +1,13 @@
 // Whether a conversation exists for the user. An unknown one counts as gone only once the server confirms that.
 
 import { asError } from "../errors.js";
+import { keepingOpen } from "./rooms.js";
 import { select } from "./view.js";
 
 /** @typedef {"known" | "loading" | "gone"} LookUpState */
 
 /**
- * Fetches the conversation if it is unknown, and again on each connection.
+ * Fetches the conversation if it is unknown, and again on each connection. With the option `rooms`, it watches a room while it has subscribers.
  * @param {import("../client/client.js").Client} client
  * @param {string} id
  * @returns {import("./view.js").View<LookUpState>}
@@ -32,12 +33,14 @@ export function lookUpView(client, id) {
   /** @returns {LookUpState} */
   const compute = () => (client.conversation(id) ? "known" : isGone || last?.isDeleted ? "gone" : "loading");
 
+  const keepOpen = keepingOpen(client, id);
   const view = select(client, compute, (isWatched) => {
+    const mayBeRoom = keepOpen(isWatched);
     const conversation = client.conversation(id);
     const isOnline = client.state === "online";
     if (conversation) [last, isGone, asked] = [conversation, false, null];
     else if (!isOnline && asked) asked = "offline";
-    else if (isWatched && !isAsking && asked !== "online") void ask();
+    else if (isWatched && !mayBeRoom && !isAsking && asked !== "online") void ask();
   });
   return view;
 }

@@ -59,7 +59,7 @@ export function messagesView(
     const all = rowsOf(items, client, conversation, expireAt);
     const rows = lines === "folded" ? foldLines(all, client.userId) : all;
     const shown = threads === "folded" ? foldThreads(rows) : rows;
-    const isMissing = isMember && !log.last && log.knownSeq > conversation.goneSeq;
+    const isMissing = isMember && !conversation.isOnlyWatched && !log.last && log.knownSeq > conversation.goneSeq;
     const isLoading = isMissing && (loadingOlder || client.state !== "offline");
     const hasFailed = failedAtSeq === log.firstSeq && conversation.hasOlder && !loadingOlder;
     return {

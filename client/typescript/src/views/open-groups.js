@@ -136,7 +136,7 @@ function lastJoin(/** @type {Client} */ client, /** @type {string} */ id) {
 function actionOf(/** @type {Client} */ client, /** @type {string} */ id) {
   if (lastJoin(client, id)?.state === "pending") return "joining";
   const group = client.conversation(id);
-  return group?.exists && group.isMember ? "openGroup" : "joinGroup";
+  return group?.exists && group.isMember && !group.follows ? "openGroup" : "joinGroup";
 }
 
 /** @returns {Promise<void>} */

@@ -51,7 +51,7 @@ class Quotes {
     const held = this.#log.find(id);
     const entry = held ? undefined : this.#entry(id);
     if (!entry?.event || entry.event.seq <= Math.max(goneSeq, joinedSeq - 1)) return held;
-    for (const event of this.#log.events.slice(Math.max(0, entry.asOf + 1 - this.#log.firstSeq))) {
+    for (const event of this.#log.after(entry.asOf)) {
       if (event.message_id === id) entry.event = revise(entry.event, event, this.#client.userId);
     }
     entry.asOf = Math.max(entry.asOf, this.#log.lastSeq);

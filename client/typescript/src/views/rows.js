@@ -79,11 +79,13 @@ export function rowsOf(items, client, conversation, expireAt) {
  * @param {() => void} loaded
  */
 export function loadMissing(client, conversation, rows, loaded) {
+  if (conversation.isOnlyWatched && conversation.room?.isCrowded) return;
   const messages = rows.filter((row) => row.type === "message");
   quotesOf(client, conversation).want(
     messages.flatMap((it) => it.quote?.id ?? []),
     loaded,
   );
+  if (conversation.isOnlyWatched) return;
   votesOf(client, conversation).want(
     messages.flatMap((it) => (it.poll?.isProvisional && it.seq) || []),
     loaded,

@@ -9,4 +9,5 @@ pub mod mobile;
 pub mod other_browsers;
 pub mod page;
 pub mod reference;
+pub mod rooms;
 pub mod screens;

@@ -36,3 +36,4 @@ export type {
 export { TertuliaProvider } from "./provider";
 export type { ProviderTexts } from "./texts";
 export { handleBackgroundPush } from "./tray";
+export { VisitorProvider, type VisitorProviderProps } from "./visitor";

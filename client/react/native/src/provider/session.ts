@@ -4,6 +4,7 @@ import { Platform } from "react-native";
 import { Client, type ClientOptions } from "tertulia-client";
 import { files } from "tertulia-client/files";
 import { push } from "tertulia-client/push";
+import { rooms } from "tertulia-client/rooms";
 
 import { Alerts } from "./alerts";
 import { Background } from "./background";
@@ -50,11 +51,12 @@ async function openClient(props: Props, modules: NativeModules, encryption?: Ope
   const open = (storage?: ClientOptions["storage"]) =>
     Client.open({
       platform: Platform.OS,
-      version: /\d+(\.\d+){0,2}/.exec(modules.appVersion ?? "")?.[0] ?? "1.0.0",
+      version: versionOf(modules),
       previews: true,
       random: modules.random,
       files: modules.fileStore && files({ store: modules.fileStore, maxBytes: storageOptions.maxFileBytes }),
       push: push(),
+      rooms: rooms(),
       ...options,
       ...(encryption && { encryption }),
       storage,
@@ -73,6 +75,8 @@ async function openClient(props: Props, modules: NativeModules, encryption?: Ope
     report("Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase");
   return open(options?.storage);
 }
+
+export const versionOf = ({ appVersion }: NativeModules) => /\d+(\.\d+){0,2}/.exec(appVersion ?? "")?.[0] ?? "1.0.0";
 
 /** The functions that `useNative` has once there is a client. */
 function nativeOf(client: Client, modules: NativeModules, { keepConnected }: Background): Omit<Native, "locale"> {

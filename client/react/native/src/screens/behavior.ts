@@ -32,7 +32,7 @@ export interface LinkPreview {
 export interface Behavior {
   /** Adds, removes or reorders the entries of a menu. */
   menu?: (entries: MenuEntry[], subject: MenuSubject) => MenuEntry[];
-  /** The app's own directory, in place of the cluster's search. `text` is empty at first. */
+  /** The app's own directory, in place of the cluster's search. `text` is empty at first. In a room, it suggests whom to mention. */
   findPeople?: (text: string) => Promise<Profile[]>;
   /** Opens a link, instead of `Linking.openURL`. */
   openLink?: (url: string) => unknown;

@@ -17,7 +17,9 @@ export interface PartProps {
   EmptyState: import("./ui/states").EmptyStateProps;
   EncryptedNotice: import("./chat/ReadOnlyNotice").EncryptedNoticeProps;
   Field: import("./ui/Field").FieldProps;
+  FollowButton: import("./room/FollowButton").FollowButtonProps;
   Header: import("./ui/Screen").HeaderProps;
+  Hearts: import("./room/Hearts").HeartsProps;
   Icon: import("./ui/Icon").IconProps;
   IconButton: import("./ui/buttons").IconButtonProps;
   Line: import("./message/Line").LineProps;

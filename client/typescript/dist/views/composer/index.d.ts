@@ -3,12 +3,14 @@
  * shortly after a change, and at once by `save`.
  * @param {Client} client
  * @param {string} id
- * @param {{ thread?: string, markup?: boolean }} [options] `markup` as for `parse`
+ * @param {{ thread?: string, markup?: boolean, findPeople?: import("./app-people.js").FindPeople }} [options] `markup` as for
+ *   `parse`. `findPeople` is the app's directory, for mentions in a room
  * @returns {ComposerView}
  */
-export function composerView(client: Client, id: string, { thread, markup }?: {
+export function composerView(client: Client, id: string, { thread, markup, findPeople }?: {
     thread?: string;
     markup?: boolean;
+    findPeople?: import("./app-people.js").FindPeople;
 }): ComposerView;
 /** Whether a composer has files, which a restart would lose. */
 export function hasDraftFiles(client: Client): boolean;

@@ -40,6 +40,8 @@ export function mentionsOf(client: Client, group: Conversation, text: string, op
  * @returns {Mentions}
  */
 export function mentionsAfterEdit(client: Client, group: Conversation, { text: before, event }: MessageItem, text: string, options: MentionOptions): Mentions;
+/** More words after an `@` are not looked for in a large group, or in the app's directory. */
+export const NAME_WORDS_MAX: 3;
 export type MentionOptions = {
     picked: string[];
     markup: boolean;

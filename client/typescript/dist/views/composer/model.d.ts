@@ -11,6 +11,7 @@ export class ComposerModel {
     isWatched: boolean;
     /** Whether marks such as backticks have a meaning, which decides what is a mention or a link. */
     markup: boolean;
+    appSearch: AppSearch;
     /** @type {ComposerActions} */
     actions: ComposerActions;
     /** Discards the draft of a deleted conversation. */
@@ -22,5 +23,6 @@ export class ComposerModel {
     #private;
 }
 import type { ComposerState } from "./types.js";
+import { AppSearch } from "./app-people.js";
 import type { ComposerActions } from "./types.js";
 import type { Client } from "../../index.js";

@@ -19,6 +19,7 @@ export namespace TEXT_VALUES {
     };
     export { people as typingInGroup };
     export { count as members };
+    export { count as viewers };
     export { count as replies };
     export { count as inThread };
     export { count as unreadable };
@@ -72,6 +73,9 @@ export namespace TEXT_VALUES {
     export { actor as encryptionOn };
     export { actor as merged };
     export function blockTitle(name: string): {
+        name: string;
+    };
+    export function banTitle(name: string): {
         name: string;
     };
     export function until(time: string): {

@@ -1,6 +1,8 @@
 // Syncs a draft between the text field and the storage. The field is saved shortly after a key press, and another
 // device may change the stored text meanwhile.
 
+import { joinDrafts } from "../../model/fields.js";
+
 /** @import { Client, Conversation, MessageItem } from "../../index.js" */
 
 /**
@@ -66,23 +68,24 @@ export class Draft {
    */
   save(conversation, waiting) {
     this.load(conversation);
+    const isLocal = this.#thread !== "" || conversation.isOnlyWatched;
     const input = waiting.reduceRight((later, it) => joined(it, later), this.input);
     const [{ text, picked }, replyTo] = [input, targetIdOf(input)];
     const details = {
-      ...(this.#thread && { text }),
+      ...(isLocal && { text }),
       ...(replyTo && { replyTo }),
       ...(picked.length > 0 && { mentions: picked }),
     };
     const hasDetails = text !== "" && Object.keys(details).length > 0;
     // The option `encryption` refuses to store the text of an encrypted conversation: it stays in memory.
     const ignore = () => {};
-    if (!this.#thread && text !== this.#stored) this.#client.keep(conversation, { draft: text }).catch(ignore);
+    if (!isLocal && text !== conversation.kept.draft) this.#client.keep(conversation, { draft: text }).catch(ignore);
     this.#client.keepDraftDetails(conversation, this.#thread, hasDetails ? details : undefined).catch(ignore);
     this.#stored = this.#storedText(conversation);
   }
 
   #storedText(/** @type {Conversation} */ { kept, draftDetails }) {
-    return this.#thread ? (draftDetails[this.#thread]?.text ?? "") : kept.draft;
+    return joinDrafts(this.#thread ? "" : kept.draft, draftDetails[this.#thread]?.text ?? "");
   }
 }
 

@@ -19,10 +19,11 @@ const registries = new WeakMap();
  * shortly after a change, and at once by `save`.
  * @param {Client} client
  * @param {string} id
- * @param {{ thread?: string, markup?: boolean }} [options] `markup` as for `parse`
+ * @param {{ thread?: string, markup?: boolean, findPeople?: import("./app-people.js").FindPeople }} [options] `markup` as for
+ *   `parse`. `findPeople` is the app's directory, for mentions in a room
  * @returns {ComposerView}
  */
-export function composerView(client, id, { thread, markup } = {}) {
+export function composerView(client, id, { thread, markup, findPeople } = {}) {
   /** @type {Map<string, ComposerModel>} */
   const models = registries.get(client) ?? new Map();
   if (!registries.has(client)) {
@@ -32,6 +33,7 @@ export function composerView(client, id, { thread, markup } = {}) {
   const key = `${id} ${thread ?? ""}`;
   const model = models.get(key) ?? new ComposerModel(client, id, thread);
   model.markup = markup ?? model.markup;
+  if (findPeople) model.appSearch.findPeople = findPeople;
   models.delete(key);
   for (const [other, it] of models)
     if (models.size >= COMPOSERS_MAX && !it.isWatched && !it.hasFiles) models.delete(other);

@@ -4,6 +4,7 @@ import { sleep } from "../../client/patience.js";
 import { APP_ID } from "../../model/ids.js";
 import { findMentions, fold, suggestMentions } from "../../text/index.js";
 import { SUGGESTIONS_MAX } from "../../text/mentions.js";
+import { foundIn } from "./app-people.js";
 import { directoryOf } from "./directory.js";
 
 /** @import { Client, Content, Conversation, MessageItem } from "../../index.js" */
@@ -13,8 +14,8 @@ import { directoryOf } from "./directory.js";
 /** A sign with the word after it, which may be the start of a longer name. */
 const TYPED = /[@＠][\p{L}\p{M}\p{N}]+/gu;
 
-/** More words after an `@` are not looked for in a large group. */
-const NAME_WORDS_MAX = 3;
+/** More words after an `@` are not looked for in a large group, or in the app's directory. */
+export const NAME_WORDS_MAX = 3;
 /** A message waits so long for a name in a large group. */
 const SEARCH_MS = 3_000;
 
@@ -26,7 +27,7 @@ const SEARCH_MS = 3_000;
  * @returns {import("./types.js").Suggestion[]}
  */
 function mentionable(client, group, found = [], picked = []) {
-  const listed = new Map(found.map((it) => [it.userId, it]));
+  const listed = new Map([...found, ...foundIn(group)].map((it) => [it.userId, it]));
   const people = [...new Set([...picked, ...membersOf(group), ...listed.keys()])].map((userId) => {
     const profile = client.profileOf(userId);
     if (profile?.name) return { userId, name: profile.name, avatarUrl: profile.avatar_url };
@@ -36,10 +37,11 @@ function mentionable(client, group, found = [], picked = []) {
   return mayMentionAll ? [...people, { userId: null, name: "all", avatarUrl: undefined }] : people;
 }
 
-/** Recent senders stand in for members that are not loaded: after an offline start, and in a large group. */
-function membersOf(/** @type {Conversation} */ { isGroup, members, hasMoreMembers, log }) {
+/** Recent senders stand in for members that are not loaded: after an offline start, and in a large group. In a room they add to them. */
+function membersOf(/** @type {Conversation} */ { isGroup, isRoom, members, hasMoreMembers, log }) {
   if (!isGroup) return [];
-  const senders = members && !hasMoreMembers ? [] : log.events.map((event) => event.sender_id);
+  const events = isRoom ? log.events.filter((event) => event.kind === "message") : log.events;
+  const senders = members && !hasMoreMembers && !isRoom ? [] : events.map((event) => event.sender_id);
   return [...(members?.keys() ?? []), ...senders.filter((id) => id !== APP_ID)];
 }
 

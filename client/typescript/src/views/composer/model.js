@@ -6,8 +6,16 @@ import { isDeleted } from "../deleted.js";
 import { messageOf } from "../quotes.js";
 import { whereIs } from "../unsent.js";
 import { select } from "../view.js";
+import { AppSearch } from "./app-people.js";
 import { Draft, emptyInput, joined, targetIdOf } from "./draft.js";
-import { mentionsAfterEdit, mentionsOf, searchFurther, searchNames, suggestionsFor } from "./mentions.js";
+import {
+  NAME_WORDS_MAX,
+  mentionsAfterEdit,
+  mentionsOf,
+  searchFurther,
+  searchNames,
+  suggestionsFor,
+} from "./mentions.js";
 
 /** @import { Client, Content, Conversation, MessageItem, NewFile, NewMessage } from "../../index.js" */
 /** @import { Input } from "./draft.js" */
@@ -27,6 +35,7 @@ export class ComposerModel {
   isWatched = false;
   /** Whether marks such as backticks have a meaning, which decides what is a mention or a link. */
   markup = true;
+  appSearch = new AppSearch();
   #client;
   #id;
   #thread;
@@ -66,7 +75,7 @@ export class ComposerModel {
       (isWatched) => {
         this.isWatched = isWatched;
         if (this.#awaitsConversation || (this.#timer && (!isWatched || client.isInBackground))) this.save();
-        if (isWatched) void this.#searchNames();
+        if (isWatched) void Promise.all([this.#searchNames(), this.#askApp()]);
         else this.#sendTyping(false);
       },
     );
@@ -124,6 +133,8 @@ export class ComposerModel {
       if (typed === undefined) return;
       const start = `${text.slice(0, Math.min(this.#cursor, text.length) - typed.length)}${name} `;
       if (userId) this.#input.picked = [...picked, userId];
+      // The server may withhold the name of somebody whom the app has suggested.
+      if (userId && this.#conversation?.isRoom) this.#client.met({ user_id: userId, name });
       this.actions.setText(start + text.slice(this.#cursor).replace(/^ /, ""));
       this.actions.setCursor(start.length);
     },
@@ -220,6 +231,14 @@ export class ComposerModel {
     this.#isSearching = false;
   }
 
+  async #askApp() {
+    const room = this.#conversation;
+    if (!room?.isRoom) return;
+    const typed = typedMention(this.#input.text, this.#cursor);
+    const isName = typed !== undefined && typed.split(/\s+/).length <= NAME_WORDS_MAX;
+    if (await this.appSearch.update(room, isName ? typed : undefined)) this.view.refresh();
+  }
+
   #sendTyping(/** @type {boolean} */ isTyping) {
     clearTimeout(this.#typingTimer);
     if (isTyping && this.isWatched) this.#typingTimer = setTimeout(() => this.#sendTyping(false), TYPING_PAUSE_MS);
@@ -236,7 +255,7 @@ export class ComposerModel {
     if (found && found.event !== draft.target?.event) Object.assign(draft, { target: found, storedTarget: undefined });
     if (this.#goesAtMs(draft.target) <= Date.now()) draft.target = null;
     const isUnsent = this.#followEdited();
-    if (!isUnsent && this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#edit = null;
+    if (!isUnsent && this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#abandonEdit();
 
     const { text, target, files } = this.#input;
     if (!isUnsent) expireAt(this.#goesAtMs(target));
@@ -253,6 +272,15 @@ export class ComposerModel {
       ),
       error: this.#error,
     };
+  }
+
+  /** The edited message is gone. What the user has changed becomes a draft, unless it was meant to disappear. */
+  #abandonEdit() {
+    const { text, target, picked } = this.#edit ?? emptyInput();
+    this.#edit = null;
+    if (!target?.event || text === target.text || target.event.timer || !this.#conversation) return;
+    this.#draft.input = joined({ ...emptyInput(), text, picked }, this.#draft.input);
+    this.#timer ??= setTimeout(() => this.save(), SAVE_MS);
   }
 
   /** An edit goes on when its message is sent meanwhile. Returns whether that is still in the outbox. */

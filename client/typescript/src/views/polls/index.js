@@ -19,7 +19,8 @@ export function pollFields(client, conversation, message) {
   if (!form) return undefined;
   const { event, sender: author, reactions } = message;
   const me = client.userId;
-  const stored = event ? votesOf(client, conversation).since(event) : [];
+  // A room's window has the sums of reactions, and not each vote.
+  const stored = event ? !conversation.isOnlyWatched && votesOf(client, conversation).since(event) : [];
   const unsent = client
     .outgoing(conversation)
     .filter(({ type, state, data }) => type === "dm:react" && state !== "failed" && data.message_id === event?.id)

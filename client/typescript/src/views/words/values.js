@@ -29,6 +29,7 @@ export const TEXT_VALUES = {
   lastSeenOn: (/** @type {string} */ date) => ({ date }),
   typingInGroup: people,
   members: count,
+  viewers: count,
   replies: count,
   inThread: count,
   unreadable: count,
@@ -63,6 +64,7 @@ export const TEXT_VALUES = {
   encryptionOn: actor,
   merged: actor,
   blockTitle: (/** @type {string} */ name) => ({ name }),
+  banTitle: (/** @type {string} */ name) => ({ name }),
   until: (/** @type {string} */ time) => ({ time }),
 };
 

@@ -1,31 +1,25 @@
 import { useEffect, useRef, useState } from "react";
+import { View } from "react-native";
 import { eventOfRow } from "tertulia-client/views";
-import {
-  useConversation,
-  useMessages,
-  useMessagesAround,
-  useUnread,
-  type ConversationInfo,
-  type Row,
-} from "tertulia-react";
+import { useMessages, useMessagesAround, useUnread, type ConversationInfo, type Row } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
 import { useEncryption } from "../encryption";
 import { part } from "../parts";
+import { LayoutProvider, type ChatLayout } from "../room/layout";
 import { Button } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { Screen } from "../ui/Screen";
 import { useStable } from "../ui/stable";
 import { Loading, Optional } from "../ui/states";
-import { FocusContext } from "../voice/recording";
 import { useTexts } from "../words/context";
 import { ChatHeader } from "./ChatHeader";
-import { Composer } from "./Composer";
+import { ChatFooter } from "./ChatFooter";
 import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
-import { Missing } from "./Missing";
+import { Missing, useChat } from "./Missing";
 import { PinnedBar } from "./PinnedBar";
-import { isRefused, ReadOnlyNotice, RefusedNotice } from "./ReadOnlyNotice";
+import { isRefused } from "./ReadOnlyNotice";
 import { isEmpty, startsUnread, useAnnouncements } from "./rows";
 
 /** With more unread messages than this, a chat opens at its end. */
@@ -46,6 +40,8 @@ export interface ChatProps {
   at?: MessagePlace;
   /** Pass `false` while another screen covers it: nothing is marked as read then. */
   focused?: boolean;
+  /** `live` is dense, and has hearts in a room. `overlay` is `live` over a video. Default: `bubbles`. */
+  layout?: ChatLayout;
   onBack?: () => void;
   onDetails?: () => void;
   /** Without it, replies in threads are ordinary rows. */
@@ -60,8 +56,12 @@ export interface ChatCardProps {
 const ChatCard = part("ChatCard", () => null);
 
 export function Chat(props: ChatProps) {
-  const chat = useConversation(props.conversationId);
-  return chat ? <OpenChat key={chat.id} chat={chat} {...props} /> : <Missing {...props} />;
+  const chat = useChat(props.conversationId);
+  return (
+    <LayoutProvider layout={props.layout ?? "bubbles"}>
+      {chat ? <OpenChat key={chat.id} chat={chat} {...props} /> : <Missing {...props} />}
+    </LayoutProvider>
+  );
 }
 
 /** Where the list opens. Each `turn` remounts the list, because scrolling over unmeasured rows is inexact. */
@@ -136,6 +136,8 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
       <PinnedBar chat={chat} onReveal={reveal} />
       {isSeeking || (at && start.turn === 0) ? (
         <Loading />
+      ) : !chat.isMember && chat.conversation.isInAudience && items.length === 0 ? (
+        <View style={{ flex: 1 }} />
       ) : start.seq ? (
         <Excerpt {...shared} key={start.turn} seq={start.seq} onLeave={toEnd} />
       ) : (
@@ -151,15 +153,7 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
           />
         </MessageActionsProvider>
       )}
-      {chat.readOnly ? (
-        <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
-      ) : isRefused(chat) ? (
-        <RefusedNotice chat={chat} />
-      ) : (
-        <FocusContext value={focused}>
-          <Composer chat={chat} onSend={toEnd} />
-        </FocusContext>
-      )}
+      <ChatFooter chat={chat} focused={focused} onSend={toEnd} />
     </Screen>
   );
 }

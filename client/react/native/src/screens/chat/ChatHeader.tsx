@@ -1,9 +1,10 @@
 import type { ReactNode } from "react";
 import { View } from "react-native";
 import { subtitleOf, titleOf, typingText } from "tertulia-client/views";
-import { useClientValue, usePresence, useTyping, type ConversationInfo } from "tertulia-react";
+import { useClientValue, usePresence, useRoom, useTyping, type ConversationInfo } from "tertulia-react";
 
 import { part } from "../parts";
+import { FollowButton } from "../room/FollowButton";
 import { layout } from "../style/theme";
 import { ChatAvatar } from "../ui/Avatar";
 import { Touch } from "../ui/buttons";
@@ -21,9 +22,11 @@ export interface ChatHeaderProps {
   onDetails?: () => void;
 }
 
-/** A group's size, or when the other person was online. */
-export function useStatus({ isGroup, isMember, isNotes, memberCount, peerId }: ConversationInfo) {
+/** A group's size, a room's viewers, or when the other person was online. */
+export function useStatus({ id, conversation, isGroup, isMember, isNotes, memberCount, peerId }: ConversationInfo) {
   const [t, today, presence] = [useTexts(), useToday(), usePresence(isNotes ? null : peerId)];
+  const viewers = useRoom(id)?.viewers;
+  if (conversation.isRoom) return viewers ? t.viewers(viewers) : "";
   if (isGroup) return isMember && memberCount ? t.members(memberCount) : t.group;
   return presence?.online ? t.online : presence?.last_seen_ms ? t.format.lastSeen(presence.last_seen_ms, today) : "";
 }
@@ -33,8 +36,16 @@ export const ChatHeader = part("ChatHeader", function ChatHeader({ chat, onDetai
   const status = joined([subtitleOf(chat), useStatus(chat)], " · ");
   const typing = useClientValue((client) => typingText(client, t, chat, typists));
   const title = titleOf(t, chat);
+  const actions = chat.conversation.isRoom ? (
+    <>
+      <FollowButton chat={chat} />
+      {props.actions}
+    </>
+  ) : (
+    props.actions
+  );
   return (
-    <Header title={title} {...props}>
+    <Header title={title} {...props} actions={actions}>
       <Touch
         role={onDetails ? "button" : "heading"}
         aria-label={joined([title, typing || status, onDetails && t.details])}

@@ -15,14 +15,16 @@ import { installed } from "../../provider/expo/installed";
 import { useBehavior } from "../behavior";
 import { Quote } from "../message/Quote";
 import { part } from "../parts";
+import { useVeil } from "../room/layout";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
-import { UserAvatar } from "../ui/Avatar";
+import { Avatar } from "../ui/Avatar";
 import { IconButton } from "../ui/buttons";
 import { useDialogs } from "../ui/dialogs";
 import { useInputProps } from "../ui/Field";
 import { PlaceIcon, PollIcon } from "../ui/Icon";
 import { IconDisc, ListItem } from "../ui/ListItem";
+import { useStable } from "../ui/stable";
 import { Loading, Optional } from "../ui/states";
 import { Text } from "../ui/Text";
 import { Recorder } from "../voice/Recorder";
@@ -54,7 +56,8 @@ const ComposerButtons = part("ComposerButtons", () => null);
 
 function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   const [t, styles, client] = [useTexts(), useStyles(), useClient()];
-  const [native, offers] = [useNative(), composerOffers(client, chat, useBehavior().without)];
+  const [behavior, veil] = [useBehavior(), useVeil()];
+  const [native, offers] = [useNative(), composerOffers(client, chat, behavior.without)];
   const {
     pickPhotos,
     pickMedia = pickPhotos,
@@ -63,7 +66,8 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
     pickFiles,
   }: Partial<typeof native> = offers.files ? native : {};
   const { entry, offered, choose, open } = useDialogs();
-  const draft = useComposer(chat.id, { thread, markup: t.content.markup });
+  const findPeople = useStable(async (text: string) => behavior.findPeople?.(text) ?? []);
+  const draft = useComposer(chat.id, { thread, markup: t.content.markup, findPeople });
   const [input, inputProps] = [useRef<ComponentRef<typeof TextInput>>(null), useInputProps(t.message)];
   const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text);
   const subject = draft.editing ?? draft.replyTo;
@@ -122,12 +126,12 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
     <View style={styles.composer}>
       {draft.suggestions.length > 0 && <Suggestions draft={draft} onChosen={() => input.current?.focus()} />}
       {draft.error && (
-        <Text role="alert" size="small" tone="bad" style={layout.centerText}>
+        <Text role="alert" size="small" tone="bad" style={[layout.centerText, veil]}>
           {joined([draft.error.fileName && isolated(draft.error.fileName), errorText(t, draft.error)], ": ")}
         </Text>
       )}
       {chat.slowModeS > 0 && (
-        <Text size="tiny" tone="quiet" style={layout.centerText}>
+        <Text size="tiny" tone="quiet" style={[layout.centerText, veil]}>
           {t.slowMode(t.format.duration(chat.slowModeS))}
         </Text>
       )}
@@ -213,7 +217,13 @@ function Suggestions({ draft, onChosen }: { draft: Draft; onChosen: () => void }
         <ListItem
           key={it.userId ?? ""}
           label={it.userId ? it.name : t.everybody}
-          picture={it.userId ? <UserAvatar id={it.userId} size={32} /> : <IconDisc name="people" size={32} />}
+          picture={
+            it.userId ? (
+              <Avatar id={it.userId} name={it.name} url={it.avatarUrl} size={32} />
+            ) : (
+              <IconDisc name="people" size={32} />
+            )
+          }
           onPress={() => {
             draft.mention(it);
             onChosen();

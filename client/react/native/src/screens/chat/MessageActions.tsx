@@ -76,7 +76,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
       items.map((it) => it.message.key),
     );
   });
-  const { conversation, isGroup, readOnly } = chat;
+  const { conversation, isGroup, readOnly, mayOnlyRead } = chat;
   // The app's own composer may be able to encrypt.
   const hasOwnComposer = !!useContext(PartsContext)?.Composer;
   const canWrite = !readOnly && !isRefused(chat) && (!chat.needsEncryption || hasOwnComposer);
@@ -95,9 +95,9 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
       openPhoto,
       openThread: hasThreads ? openThread : undefined,
       reply: canWrite ? composer.reply : undefined,
-      toggleReaction: mayReact({ readOnly }) ? toggle : undefined,
+      toggleReaction: mayReact({ readOnly, mayOnlyRead }) ? toggle : undefined,
       sendAgain: resender && (({ event }) => overlay.attempt(() => event && resender.sendAgain?.(event))),
-      mayVote: (message) => mayVote({ readOnly }, message),
+      mayVote: (message) => mayVote({ readOnly, mayOnlyRead }, message),
       vote: (message, index) => void overlay.attempt(() => vote(client, conversation, message, index)),
     };
     return actions;
@@ -108,6 +108,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
     conversation,
     isGroup,
     readOnly,
+    mayOnlyRead,
     canWrite,
     resender,
     hasThreads,

@@ -5,8 +5,10 @@ import { eventOfRow } from "tertulia-client/views";
 import type { PagedMessages, Row } from "tertulia-react";
 
 import { useEncryption } from "../encryption";
+import { useMessageActions } from "../message/context";
 import { Line } from "../message/Line";
 import { Message } from "../message/Message";
+import { useLayout, useVeil } from "../room/layout";
 import { layout, themed } from "../style/theme";
 import { Button, IconButton } from "../ui/buttons";
 import { Waiting, useIsOffline } from "../ui/connection";
@@ -49,10 +51,16 @@ const SETTLE_MS = 150;
 const RowView = memo(
   function RowView({ row, isMarked }: { row: Row; isMarked: boolean }) {
     const [styles, Unreadable] = [useStyles(), useEncryption().screens?.Unreadable];
+    const [isLive, veil] = [useLayout() !== "bubbles", useVeil()];
+    if (isLive && row.type === "day") return <View style={{ height: 1 }} />;
     if (row.type === "message" && row.unreadable && Unreadable) return <Unreadable run={row.unreadable} />;
     return row.type === "message" ? (
       <View style={isMarked && styles.marked}>
         <Message message={row} />
+      </View>
+    ) : veil ? (
+      <View style={[veil, { margin: 8 }]}>
+        <Line row={row} />
       </View>
     ) : (
       <Line row={row} />
@@ -68,7 +76,9 @@ export function MessageList(props: MessageListProps) {
   useEffect(() => {
     if (needsMore) void loadOlder();
   }, [needsMore, loadOlder]);
+  const isOverVideo = useLayout() === "overlay";
   if (items.length > 0) return <Rows {...props} />;
+  if (isOverVideo) return <View style={layout.fill} />;
   if (error && !isOffline) return <ErrorState error={error} onRetry={loadOlder} />;
   return isLoading || hasOlder || error ? <Waiting /> : <EmptyState icon="bubble" title={t.noMessages} />;
 }
@@ -101,13 +111,16 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
   const found = rows.findIndex(({ key }) => key === startKey);
   // Start one row earlier if that row is short, to give some context.
   const startIndex = found < 0 ? undefined : Math.max(0, found - Number(isShort(rows[found - 1])));
-  const { listProps, isAtEnd, toEnd } = useFollowing(startIndex);
+  const { conversation } = useMessageActions();
+  const { listProps, isAtEnd, toEnd } = useFollowing(startIndex, conversation?.isOnlyWatched ? rows[0].key : undefined);
   useImperativeHandle(ref, () => ({ toEnd }));
   useEffect(() => onAtEnd?.(isAtEnd), [onAtEnd, isAtEnd]);
 
   // The list reports reaching its start only once. The start may still be visible after a short page, so check again.
   const [startsReached, setStartsReached] = useState(0);
-  const mayLoad = !useBriefly(VIEWABLE.minimumViewTime) && hasOlder && !isLoadingOlder && !error;
+  // A crowd's screens must not all fetch a page that nobody has scrolled to.
+  const isWanted = !conversation?.room?.isCrowded || isAtEnd === false;
+  const mayLoad = !useBriefly(VIEWABLE.minimumViewTime) && isWanted && hasOlder && !isLoadingOlder && !error;
   const list = listProps.ref;
   useEffect(() => {
     if (!mayLoad) return;

@@ -4,6 +4,7 @@ import type { Event } from "tertulia-client";
 import {
   closePoll,
   deleteMessage,
+  isolated,
   mayForward,
   messageActions,
   namesOf,
@@ -80,6 +81,8 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
   const remove =
     may.delete &&
     danger("delete", "trash", t.deleteTitle, t.deleteHint, () => deleteMessage(client, conversation, message));
+  const sender = useSender(message.sender);
+  const ban = () => client.groups.ban(conversation, [message.sender]);
   const entriesOf = (event: Event) => [
     may.reply && entry("reply", "reply", () => reply?.(message)),
     may.reply && openThread && entry("replyInThread", "bubble", () => openThread(event.thread ?? event.id)),
@@ -91,6 +94,8 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     may.closePoll &&
       danger("closePoll", "lock", t.closePollTitle, t.closePollHint, () => closePoll(client, conversation, message)),
     remove,
+    may.ban && danger("ban", "shield", t.banTitle(isolated(sender)), t.roomBanHint, ban),
+    may.block && safety.block(message.sender),
     may.report && safety.report({ conversation_id: conversation.id, message_id: event.id }, message),
   ];
   const entries = offered({ type: "message", conversation, message }, event ? entriesOf(event) : [copy, edit, remove]);
@@ -101,7 +106,7 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
   return (
     <Sheet>
       <View style={layout.form}>
-        <Quote title={useSender(message.sender)} text={summaryOf(t, message)} />
+        <Quote title={sender} text={summaryOf(t, message)} />
       </View>
       {may.react && (
         <>

@@ -1,4 +1,5 @@
-import { useLookUp } from "tertulia-react";
+import { useEffect } from "react";
+import { useClient, useConversation, useLookUp } from "tertulia-react";
 
 import { Waiting } from "../ui/connection";
 import { Header, Screen } from "../ui/Screen";
@@ -13,4 +14,11 @@ export function Missing({ conversationId, onBack }: { conversationId: string; on
       {state === "gone" ? <EmptyState icon="bubble" title={t.gone} hint={t.goneHint} /> : <Waiting />}
     </Screen>
   );
+}
+
+/** The conversation of a screen. If it is a room, it is watched for as long as the screen is mounted. */
+export function useChat(conversationId: string) {
+  const client = useClient();
+  useEffect(() => client.rooms?.open(conversationId).close, [client, conversationId]);
+  return useConversation(conversationId);
 }

@@ -1,7 +1,9 @@
 import type { ReactNode } from "react";
 import { View } from "react-native";
+import { roomNoticeOf } from "tertulia-client/views";
 import { useClient, type ConversationInfo } from "tertulia-react";
 
+import { useBehavior } from "../behavior";
 import { useEncryption } from "../encryption";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
@@ -18,13 +20,23 @@ export interface ReadOnlyNoticeProps {
 }
 
 /** Replaces the composer if the user cannot write. */
-export const ReadOnlyNotice = part("ReadOnlyNotice", function ReadOnlyNotice({ chat: { peerId, settings }, reason }) {
+export const ReadOnlyNotice = part("ReadOnlyNotice", function ReadOnlyNotice({ chat, reason }) {
   const [t, client, { attempt }] = [useTexts(), useClient(), useOverlay()];
-  const text = (reason === "closed" && settings.closed_reason) || t.readOnly[reason];
+  const [{ peerId, settings }, { onSignIn }, notice] = [chat, useBehavior(), roomNoticeOf(client, chat)];
+  if (notice === "signInTitle" && onSignIn)
+    return (
+      <View style={{ margin: 8 }}>
+        <Button label={t.signInTitle} onPress={onSignIn} />
+      </View>
+    );
+  const text = notice ? t[notice] : (reason === "closed" && settings.closed_reason) || t.readOnly[reason];
   return (
     <Notice icon={reason === "blocked" ? "block" : "lock"} text={text}>
       {reason === "blocked" && peerId !== null && (
         <Button kind="link" label={t.unblock} onPress={() => attempt(() => client.setBlocked(peerId, false))} />
+      )}
+      {notice === "accessEnded" && (
+        <Button kind="link" label={t.retry} onPress={() => chat.conversation.room?.retry()} />
       )}
     </Notice>
   );

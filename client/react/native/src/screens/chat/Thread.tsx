@@ -1,18 +1,16 @@
 import { useMemo, useRef, useState } from "react";
 import { eventOfRow, titleOf } from "tertulia-client/views";
-import { useConversation, useThread } from "tertulia-react";
+import { useThread } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
 import { useOverlay } from "../ui/overlay";
 import { Header, Screen } from "../ui/Screen";
 import { EmptyState } from "../ui/states";
-import { FocusContext } from "../voice/recording";
 import { useTexts } from "../words/context";
-import { Composer } from "./Composer";
+import { ChatFooter } from "./ChatFooter";
 import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
-import { Missing } from "./Missing";
-import { isRefused, ReadOnlyNotice, RefusedNotice } from "./ReadOnlyNotice";
+import { Missing, useChat } from "./Missing";
 import { isEmpty, useAnnouncements } from "./rows";
 
 export interface ThreadProps {
@@ -24,7 +22,7 @@ export interface ThreadProps {
 }
 
 export function Thread({ conversationId, messageId, focused = true, onBack }: ThreadProps) {
-  const [t, overlay, chat] = [useTexts(), useOverlay(), useConversation(conversationId)];
+  const [t, overlay, chat] = [useTexts(), useOverlay(), useChat(conversationId)];
   const thread = useThread(conversationId, messageId, { active: focused });
   // The first message waits for the oldest page: pages must arrive above all rows for the list to stay in place.
   const messages = useMemo(
@@ -54,15 +52,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
       <MessageActionsProvider chat={chat} rows={messages.items} thread={messageId} onReveal={reveal}>
         <MessageList key={start.turn} ref={list} messages={messages} startKey={start.key} />
       </MessageActionsProvider>
-      {chat.readOnly ? (
-        <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
-      ) : isRefused(chat) ? (
-        <RefusedNotice chat={chat} />
-      ) : (
-        <FocusContext value={focused}>
-          <Composer chat={chat} thread={messageId} onSend={() => list.current?.toEnd()} />
-        </FocusContext>
-      )}
+      <ChatFooter chat={chat} focused={focused} thread={messageId} onSend={() => list.current?.toEnd()} />
     </Screen>
   );
 }

@@ -1,5 +1,6 @@
 import { useMemo, useState } from "react";
 import { AccessibilityInfo } from "react-native";
+import type { Event } from "tertulia-client";
 import { nameOf, summaryOfEvent } from "tertulia-client/views";
 import { useClient, useClientEvent, type PagedMessages, type Row } from "tertulia-react";
 
@@ -50,14 +51,16 @@ export function looksTheSame(one: Row, other: Row) {
 /** Announces incoming messages to screen readers. */
 export function useAnnouncements(conversationId: string | null, thread?: string) {
   const [t, client, afterDecrypting] = [useTexts(), useClient(), useAfterDecrypting()];
-  useClientEvent("message", (event) => {
+  const announce = (event: Event) => {
     const { conversation_id: id, sender_id: sender } = event;
     if (id !== conversationId || event.thread !== thread || event.silent || sender === client.userId) return;
     if (client.blocks.has(sender)) return;
     afterDecrypting(event, () =>
       AccessibilityInfo.announceForAccessibility(`${nameOf(client, t, sender)}: ${summaryOfEvent(client, t, event)}`),
     );
-  });
+  };
+  useClientEvent("message", announce);
+  useClientEvent("watched", (event, { room }) => room?.isCrowded || announce(event));
 }
 
 /** Whether there is no message, and none to wait for. */

@@ -1,5 +1,5 @@
 import type { FlashListRef } from "@shopify/flash-list";
-import { useEffect, useRef, useState, type ComponentRef } from "react";
+import { useEffect, useLayoutEffect, useRef, useState, type ComponentRef } from "react";
 import type { NativeScrollEvent, NativeSyntheticEvent, ScrollView } from "react-native";
 import type { Row } from "tertulia-react";
 
@@ -9,11 +9,16 @@ const ROUNDING = 1;
 /**
  * Keeps a list at its end while rows arrive or grow and the keyboard opens, until the user scrolls up.
  * Only a movement upwards ends it, so a burst of messages cannot.
+ * In a room's window, `firstKey` changes as rows leave at the top. The list then moves up by itself, which must not end it either.
  */
-export function useFollowing(startIndex: number | undefined) {
+export function useFollowing(startIndex: number | undefined, firstKey?: string) {
   const ref = useRef<FlashListRef<Row>>(null);
   const [isAtEnd, setAtEnd] = useState<boolean | null>(null);
   const last = useRef({ follows: startIndex === undefined, offset: 0, height: 0, window: 0 });
+  const cause = useRef({ hasLostRows: false, isDragged: false });
+  useLayoutEffect(() => {
+    cause.current.hasLostRows = firstKey !== undefined;
+  }, [firstKey]);
   const set = (follows: boolean) => setAtEnd((last.current.follows = follows));
   const follow = () => {
     // FlashList declares the component as the type of its instance, which React Native 0.88 tells apart.
@@ -24,6 +29,8 @@ export function useFollowing(startIndex: number | undefined) {
     ref,
     onContentSizeChange: follow,
     onLayout: follow,
+    onScrollBeginDrag: () => void (cause.current.isDragged = true),
+    onScrollEndDrag: () => void (cause.current.isDragged = false),
     onLoad() {
       const list = ref.current;
       const top = startIndex === undefined ? Infinity : (list?.getLayout(startIndex)?.y ?? 0);
@@ -36,7 +43,10 @@ export function useFollowing(startIndex: number | undefined) {
       // The offset also falls when rows get smaller, or the keyboard or the composer makes room.
       const shrunk = Math.max(0, last.current.height - height) + Math.max(0, window - last.current.window);
       const risen = last.current.offset - shrunk - offset;
-      if (height - offset - window <= NEAR_END) set(true);
+      if (risen > ROUNDING && last.current.follows && cause.current.hasLostRows && !cause.current.isDragged) {
+        cause.current.hasLostRows = false;
+        follow();
+      } else if (height - offset - window <= NEAR_END) set(true);
       else if (risen > ROUNDING) set(false);
       // A slow finger moves less than a point in each frame, so small steps add up.
       Object.assign(last.current, { offset: risen > 0 && risen <= ROUNDING ? offset + risen : offset, height, window });

@@ -1,11 +1,11 @@
 import { useState } from "react";
 import { View } from "react-native";
-import { conversationActions, failureText, subtitleOf, titleOf } from "tertulia-client/views";
-import { useClient, useClientEvent, useConversation, useMembers, type ConversationInfo } from "tertulia-react";
+import { SLOW_MODE_SECONDS, conversationActions, failureText, subtitleOf, titleOf } from "tertulia-client/views";
+import { useClient, useClientEvent, useMembers, type ConversationInfo } from "tertulia-react";
 
 import type { MenuEntry } from "../behavior";
 import { useStatus } from "../chat/ChatHeader";
-import { Missing } from "../chat/Missing";
+import { Missing, useChat } from "../chat/Missing";
 import { PeoplePicker } from "../list/people";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
@@ -48,7 +48,7 @@ export interface GroupDetailsProps {
 
 /** The details of a group, or of a chat with one person. */
 export function GroupDetails(props: GroupDetailsProps) {
-  const chat = useConversation(props.conversationId);
+  const chat = useChat(props.conversationId);
   return chat ? <Details chat={chat} {...props} /> : <Missing {...props} />;
 }
 
@@ -65,6 +65,11 @@ function useEntries(chat: ConversationInfo, { onSearch, onMedia }: GroupDetailsP
     run: () =>
       seconds === settings.disappear_after_s ||
       client.update(conversation, { settings: { disappear_after_s: seconds } }),
+  }));
+  const paces = SLOW_MODE_SECONDS.map((seconds) => ({
+    id: String(seconds),
+    label: timerText(seconds),
+    run: () => client.update(conversation, { settings: { slow_mode_s: seconds } }),
   }));
   const rename = () =>
     ask({
@@ -92,6 +97,13 @@ function useEntries(chat: ConversationInfo, { onSearch, onMedia }: GroupDetailsP
         ...entry("timer", "timer", () => choose(t.timer, timers, t.timerHint)),
         detail: timerText(settings.disappear_after_s),
       },
+    conversation.isRoom &&
+      may.moderate &&
+      may.change && {
+        ...entry("slowModeTitle", "timer", () => choose(t.slowModeTitle, paces)),
+        detail: timerText(settings.slow_mode_s),
+      },
+    keeping.unfollow,
     bans,
     allowed.clear && danger("clear", "trash", t.clearTitle, t.clearHint, () => client.clear(conversation)),
     keeping.leave,
@@ -123,7 +135,7 @@ function Details({ chat, ...props }: GroupDetailsProps & { chat: ConversationInf
   const [entries, members, status] = [useEntries(chat, props), useMembers(chat.id), useStatus(chat)];
   const [limit, setLimit] = useState(MEMBERS_AT_FIRST);
   useClientEvent("failed", (item) => item.conversationId === chat.id && overlay.toast(failureText(client, t, item)));
-  const hasMembers = chat.isGroup && chat.isMember;
+  const hasMembers = chat.isGroup && chat.isMember && !chat.conversation.isInAudience;
   const shown = hasMembers ? members.items.slice(0, limit) : [];
   const unlisted = shown.length > 0 ? (members.count ?? 0) - shown.length : 0;
   const add = (userIds: string[]) => {
@@ -150,7 +162,7 @@ function Details({ chat, ...props }: GroupDetailsProps & { chat: ConversationInf
       />
       <Shortcuts entries={entries.filter(({ id }) => SHORTCUT.test(id))} />
       <Entries entries={entries.filter(({ id, isDanger }) => !isDanger && !SHORTCUT.test(id))} />
-      {hasMembers && <SectionTitle>{status}</SectionTitle>}
+      {hasMembers && <SectionTitle>{chat.conversation.isRoom ? t.members(members.count) : status}</SectionTitle>}
       {chat.may.add && <ListItem label={t.addPeople} tone="accent" picture={<IconDisc name="plus" />} onPress={pick} />}
     </>
   );

@@ -1,10 +1,10 @@
 import { useEffect, useMemo, useState } from "react";
 import { StyleSheet, View } from "react-native";
 import { filesOf, titleOf } from "tertulia-client/views";
-import { useConversation, useMessages, type ConversationInfo } from "tertulia-react";
+import { useMessages, type ConversationInfo } from "tertulia-react";
 
 import { MessageActionsProvider } from "../chat/MessageActions";
-import { Missing } from "../chat/Missing";
+import { Missing, useChat } from "../chat/Missing";
 import { Attachment } from "../message/Attachment";
 import { isVisual } from "../message/files";
 import { Visual } from "../message/Photo";
@@ -29,7 +29,7 @@ export interface MediaProps {
 
 /** A chat's photos, videos and files, the newest first. */
 export function Media(props: MediaProps) {
-  const chat = useConversation(props.conversationId);
+  const chat = useChat(props.conversationId);
   return chat ? <ChatMedia key={chat.id} chat={chat} {...props} /> : <Missing {...props} />;
 }
 

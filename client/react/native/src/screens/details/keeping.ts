@@ -31,6 +31,9 @@ export function useKeeping() {
       remove:
         conversationActions(client, conversation).remove &&
         danger("deleteChat", "trash", t.deleteChatTitle, t.clearHint, () => removeConversation(client, conversation)),
+      unfollow:
+        conversationActions(client, conversation).unfollow &&
+        entry("unfollow", "signOut", () => client.rooms?.unfollow(conversation.id)),
       leave:
         conversationActions(client, conversation).leave &&
         danger("leave", "signOut", t.leaveTitle, t[leaveHintOf(client, conversation)], () =>

@@ -54,14 +54,22 @@ export function ConversationList({
   const browses = useClientValue(({ features }) => features.browsesGroups);
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
   const openMenu = useStable((chat: ConversationRow) => {
-    const [{ conversation, isMarkedUnread }, { pin, mute, archive, leave, remove }] = [chat, keeping(chat)];
+    const [{ conversation, isMarkedUnread }, { pin, mute, archive, unfollow, leave, remove }] = [chat, keeping(chat)];
     const { markUnread } = conversationActions(client, conversation);
     const mark = entry(isMarkedUnread ? "markRead" : "markUnread", "eye", () =>
       client.keep(conversation, { marked_unread: !isMarkedUnread }),
     );
     choose(
       titleOf(t, chat),
-      offered({ type: "conversation", conversation }, [pin, mute, markUnread && mark, archive, leave, remove]),
+      offered({ type: "conversation", conversation }, [
+        pin,
+        mute,
+        markUnread && mark,
+        archive,
+        unfollow,
+        leave,
+        remove,
+      ]),
     );
   });
   const renderItem = useCallback(

@@ -4,6 +4,7 @@ import { filesOf, placeholderOf, senderOf, summaryOf, typeOf, typedPreview } fro
 import { useClientValue } from "tertulia-react";
 
 import { part } from "../parts";
+import { useLayout } from "../room/layout";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
 import { LONG_PRESS_MS, Touch } from "../ui/buttons";
@@ -81,20 +82,29 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
   const link = isDeleted ? undefined : message.link;
   const placeholder = placeholderOf(t, message);
   const isForwarded = !isDeleted && !!event?.forwarded_from;
+  const isLive = useLayout() !== "bubbles";
   const isEmoji =
-    !placeholder && !quote && !isForwarded && !typed && !place && !link && files.length === 0 && isLoneEmoji(text);
-  const isOnPhoto = !text && !typed && !link && photos.length > 0 && photos.length === files.length;
-  const progress = isDeleted ? null : message.progress;
+    !isLive &&
+    !placeholder &&
+    !quote &&
+    !isForwarded &&
+    !typed &&
+    !place &&
+    !link &&
+    files.length === 0 &&
+    isLoneEmoji(text);
+  const isOnPhoto = !isLive && !text && !typed && !link && photos.length > 0 && photos.length === files.length;
+  const progress = isDeleted || (isLive && message.state === "sent") ? null : message.progress;
   const time = joined(
     [
       message.lacksEncryption && t.notEncrypted,
       message.isEdited && !isDeleted && !typed && t.edited,
-      message.isStreaming ? t.writing : t.format.clock(message.atMs),
+      message.isStreaming ? t.writing : !isLive && t.format.clock(message.atMs),
     ],
     " ",
   );
   const iconCount = [event?.timer, isPinned, progress].filter(Boolean).length;
-  const meta = (
+  const meta = (time !== "" || iconCount > 0) && (
     <View style={styles.meta}>
       {event?.timer && <Icon name="timer" size={14} />}
       {isPinned && <Icon name="pin" size={14} />}
@@ -121,7 +131,11 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
       tabIndex={-1}
       delayLongPress={LONG_PRESS_MS}
       onLongPress={() => actions.openMenu(message)}
-      style={[styles.bubble, !isEmoji && surface, (photos.length > 0 || link || poll || place) && { width }]}
+      style={[
+        styles.bubble,
+        isLive ? styles.live : !isEmoji && surface,
+        (photos.length > 0 || link || poll || place) && { width },
+      ]}
     >
       {isForwarded && (
         <View style={[layout.row, styles.forwarded]}>
@@ -150,7 +164,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
           {place && <Place message={message} place={place} />}
         </View>
       )}
-      <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && styles.text}>
+      <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && !isLive && styles.text}>
         {typed || poll || place ? (
           meta
         ) : placeholder || isEmoji ? (
@@ -167,7 +181,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
             {meta}
           </View>
         ) : (
-          <MessageText message={message} meta={meta} metaSpace={`  ${time}${"000".repeat(iconCount)}`} />
+          <MessageText message={message} meta={meta} metaSpace={meta ? `  ${time}${"000".repeat(iconCount)}` : ""} />
         )}
       </View>
     </Pressable>
@@ -177,6 +191,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
 const useStyles = themed(({ colors, bubbleRadius }) => ({
   bubble: { maxWidth: "100%", padding: PHOTO_GAP, gap: PHOTO_GAP },
   surface: { borderRadius: bubbleRadius, backgroundColor: colors.raised, boxShadow: "0 1px 1.5px #3c281418" },
+  live: { paddingVertical: 0, paddingHorizontal: 4 },
   mine: { backgroundColor: colors.mine },
   mention: { backgroundColor: colors.marked },
   firstMine: { borderTopEndRadius: Math.min(bubbleRadius, MEASURES.radiusSmall) },

@@ -2,6 +2,7 @@ import { useState } from "react";
 import { StyleSheet, View } from "react-native";
 
 import { part } from "../parts";
+import { useLayout, useVeil } from "../room/layout";
 import { MEASURES } from "../style/design";
 import { layout, personColors, useTheme } from "../style/theme";
 import { UserAvatar } from "../ui/Avatar";
@@ -22,7 +23,7 @@ const AVATAR = 32;
 function Sender({ message: { sender, fromApp } }: MessageProps) {
   const { colors } = useTheme();
   return (
-    <View aria-hidden style={[layout.row, styles.sender]}>
+    <View aria-hidden style={[layout.row, styles.sender, useLayout() !== "bubbles" && styles.liveSender]}>
       {fromApp && <Icon name="shield" size={14} />}
       <Text
         size="small"
@@ -39,7 +40,7 @@ function Sender({ message: { sender, fromApp } }: MessageProps) {
 function Folded({ onPress }: { onPress: () => void }) {
   const t = useTexts();
   return (
-    <Touch onPress={onPress} style={[layout.row, styles.folded]}>
+    <Touch onPress={onPress} style={[layout.row, styles.folded, useVeil()]}>
       <Text size="small" tone="quiet" style={layout.shrink}>
         {t.blockedMessage}
       </Text>
@@ -53,27 +54,40 @@ function Folded({ onPress }: { onPress: () => void }) {
 export const Message = part("Message", function Message({ message }) {
   const [t, { isGroup, reply, openThread }] = [useTexts(), useMessageActions()];
   const { event, mine, fromApp, startsGroup, replyCount } = message;
-  const isNamed = isGroup && !mine && !fromApp;
+  const [isLive, veil, { colors }] = [useLayout() !== "bubbles", useVeil(), useTheme()];
+  const isNamed = !isLive && isGroup && !mine && !fromApp;
   const [unfoldedKey, setUnfoldedKey] = useState<string>();
   if (message.isBlocked && unfoldedKey !== message.key) return <Folded onPress={() => setUnfoldedKey(message.key)} />;
-  const side = fromApp ? "center" : mine ? "flex-end" : "flex-start";
+  const side = isLive ? "flex-start" : fromApp ? "center" : mine ? "flex-end" : "flex-start";
+  const marked = message.mentionsMe && { backgroundColor: colors.marked };
   return (
     <Swipe from="inside" enabled={!!reply && !!event && !message.isDeleted} onSwipe={() => reply?.(message)}>
       <View
         testID="message"
-        style={[
-          styles.row,
-          { justifyContent: side },
-          startsGroup && styles.first,
-          !fromApp && (mine ? styles.mine : styles.theirs),
-        ]}
+        style={
+          isLive
+            ? styles.liveRow
+            : [
+                styles.row,
+                { justifyContent: side },
+                startsGroup && styles.first,
+                !fromApp && (mine ? styles.mine : styles.theirs),
+              ]
+        }
       >
         {isNamed && (
           <View style={styles.gutter}>{startsGroup && <UserAvatar id={message.sender} size={AVATAR} />}</View>
         )}
-        <View style={[styles.stack, { alignItems: side }]}>
-          {(isNamed || fromApp) && startsGroup && <Sender message={message} />}
-          <Bubble message={message} />
+        <View style={[isLive ? [styles.liveStack, veil, marked] : styles.stack, { alignItems: side }]}>
+          {!isLive && (isNamed || fromApp) && startsGroup && <Sender message={message} />}
+          {isLive ? (
+            <View style={styles.liveLine}>
+              <Sender message={message} />
+              <Bubble message={message} />
+            </View>
+          ) : (
+            <Bubble message={message} />
+          )}
           {message.reactions.length > 0 && <Reactions message={message} />}
           {openThread && event && replyCount > 0 && (
             <Touch hitSlop={6} onPress={() => openThread(event.id)} style={[layout.row, styles.replies]}>
@@ -99,6 +113,10 @@ const styles = StyleSheet.create({
   first: { paddingTop: 8 },
   mine: { paddingStart: 56 },
   theirs: { paddingEnd: 32 },
+  liveRow: { flexDirection: "row", paddingHorizontal: 8, paddingVertical: 2 },
+  liveStack: { flexShrink: 1, paddingHorizontal: 6, paddingVertical: 3, borderRadius: 16 },
+  liveSender: { paddingTop: 3, paddingBottom: 0 },
+  liveLine: { flexDirection: "row", flexWrap: "wrap", alignItems: "flex-start", maxWidth: "100%" },
   gutter: { width: AVATAR + 8 },
   stack: { flex: 1, maxWidth: MEASURES.bubble },
   sender: { gap: 4, maxWidth: "100%", paddingHorizontal: 4, paddingBottom: 2 },

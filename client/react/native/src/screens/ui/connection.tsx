@@ -31,6 +31,7 @@ export function OfflineProvider({ children }: { children: ReactNode }) {
 export const ConnectionBanner = part("ConnectionBanner", function ConnectionBanner() {
   const t = useTexts();
   const { stoppedBy, reconnect } = useConnection();
+  const offline = useClientValue((client) => client.rooms?.isVisitor) ? t.offline : t.offlineBanner;
   const reason = stoppedBy === "client_outdated" ? t.outdated : stoppedBy === "forbidden" ? t.barred : t.signedOut;
   return (
     <Touch
@@ -41,7 +42,7 @@ export const ConnectionBanner = part("ConnectionBanner", function ConnectionBann
     >
       <Icon name={stoppedBy ? "warning" : "offline"} size={16} tone="text" />
       <Text size="small" maxFontSizeMultiplier={1.5} style={layout.shrink}>
-        {stoppedBy ? reason : t.offlineBanner}
+        {stoppedBy ? reason : offline}
       </Text>
     </Touch>
   );

@@ -37,6 +37,7 @@ type Later =
   | ("browseGroups" | "filterGroups" | "noOpenGroups" | "moreGroups" | "joinGroup")
   | ("joining" | "openGroup" | "joinForbidden" | "joinGone" | "leaveOpenHint")
   | ("banLocked" | "searchFurther" | "nameRefused" | "pictureRefused" | "profileSanctioned")
+  | ("viewers" | "follow" | "unfollow" | "sendHeart" | "accessEnded" | "banTitle" | "roomBanHint" | "slowModeTitle")
   | ("lateVote" | "pollReset" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">

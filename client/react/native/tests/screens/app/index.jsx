@@ -1,19 +1,39 @@
 // The app that tests/browser/screens drives. The test sets `account`, may set `linkPreview` and `encrypts`, and calls `setOptions`.
+// With `chat` it shows only that screen, to a user or with a `visitorToken`. `people` is the app's directory there.
 
 import { registerRootComponent } from "expo";
 import { useState } from "react";
-import { TertuliaProvider } from "tertulia-react-native";
+import { View } from "react-native";
+import { TertuliaProvider, VisitorProvider } from "tertulia-react-native";
 import { encryption } from "tertulia-react-native-encryption";
-import { Failure, Messenger, Starting } from "tertulia-react-native/screens";
+import { Chat, Failure, Messenger, ScreensProvider, Starting } from "tertulia-react-native/screens";
 
 const onSignIn = () => (document.title = "Sign in");
 const linkPreview = async (url) => globalThis.linkPreview?.(url);
 const locate = async () => ({ latitude: 46.55, longitude: 8.56 });
 
+const findPeople = async () => globalThis.people ?? [];
+
+function OverVideo(options) {
+  return (
+    <ScreensProvider {...options} findPeople={findPeople} onSignIn={onSignIn}>
+      <View style={{ flex: 1, backgroundColor: "#5bb060" }}>
+        <Chat {...globalThis.chat} />
+      </View>
+    </ScreensProvider>
+  );
+}
+
 function App() {
   const [{ error, ...options }, setOptions] = useState(globalThis.options);
   globalThis.setOptions = setOptions;
   if (error) return <Failure {...options} error={error} onRetry={() => setOptions(options)} />;
+  if (globalThis.visitorToken)
+    return (
+      <VisitorProvider url={location.origin} token={() => globalThis.visitorToken}>
+        <OverVideo {...options} />
+      </VisitorProvider>
+    );
   return (
     <TertuliaProvider
       url={location.origin}
@@ -21,7 +41,11 @@ function App() {
       encryption={globalThis.encrypts && encryption()}
       fallback={<Starting />}
     >
-      <Messenger banners={false} {...options} linkPreview={linkPreview} locate={locate} onSignIn={onSignIn} />
+      {globalThis.chat ? (
+        <OverVideo {...options} />
+      ) : (
+        <Messenger banners={false} {...options} linkPreview={linkPreview} locate={locate} onSignIn={onSignIn} />
+      )}
     </TertuliaProvider>
   );
 }

@@ -1,0 +1,41 @@
+import { View } from "react-native";
+
+import { Hearts } from "../room/Hearts";
+import { useLayout } from "../room/layout";
+import { layout } from "../style/theme";
+import { FocusContext } from "../voice/recording";
+import { KeptDraft } from "./CannotEncrypt";
+import { Composer, type ComposerProps } from "./Composer";
+import { isRefused, ReadOnlyNotice, RefusedNotice } from "./ReadOnlyNotice";
+
+type Props = ComposerProps & { focused: boolean };
+
+/** What is below the messages: the composer or the reason why there is none, and a live room's hearts. */
+export function ChatFooter(props: Props) {
+  if (useLayout() === "bubbles") return <ComposerOrNotice {...props} />;
+  return (
+    <View style={{ flexDirection: "row" }}>
+      <View style={layout.fill}>
+        <ComposerOrNotice {...props} />
+      </View>
+      <Hearts chat={props.chat} />
+    </View>
+  );
+}
+
+function ComposerOrNotice({ focused, ...props }: Props) {
+  const { chat, thread } = props;
+  if (chat.readOnly)
+    return (
+      <>
+        {chat.conversation.isInAudience && <KeptDraft chat={chat} thread={thread} />}
+        <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
+      </>
+    );
+  if (isRefused(chat)) return <RefusedNotice chat={chat} />;
+  return (
+    <FocusContext value={focused}>
+      <Composer {...props} />
+    </FocusContext>
+  );
+}
