@@ -58,12 +58,19 @@ impl Grants {
         self.0.iter().find(|(id, _)| *id == room).map(|(_, until_ms)| *until_ms)
     }
 
-    /// Replaces the grant for this room, and drops all that have expired.
+    /// Replaces the grant for this room, and drops all that have expired. In a full list, it displaces the one that expires first,
+    /// so that short grants for page views do not end a subscription.
     pub fn set(&mut self, room: ConversationId, until_ms: i64, now_ms: i64) {
-        self.0.retain(|(id, _)| *id != room);
+        self.0.retain(|(id, until_ms)| *id != room && *until_ms > now_ms);
+        if until_ms <= now_ms {
+            return;
+        }
+        if self.0.len() >= GRANTS_MAX
+            && let Some(first) = (0..self.0.len()).min_by_key(|index| self.0[*index].1)
+        {
+            self.0.remove(first);
+        }
         self.0.push((room, until_ms));
-        self.0.retain(|(_, until_ms)| *until_ms > now_ms);
-        self.0.drain(..self.0.len().saturating_sub(GRANTS_MAX));
     }
 }
 
@@ -96,10 +103,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_list_drops_expired_grants_and_then_the_one_that_was_issued_first() {
+    fn a_full_list_drops_expired_grants_and_then_the_one_that_expires_first() {
         let (mut grants, room) = (Grants::default(), |id| ConversationId::from_u128(id as u128));
         (0..GRANTS_MAX).for_each(|id| grants.set(room(id), if id == 5 { 10 } else { 90 }, 0));
         [0, 1000, 1001].into_iter().for_each(|id| grants.set(room(id), 50, 10));
-        assert_eq!([0, 1, 2, 5, 1001].map(|id| grants.until_ms(room(id))), [Some(50), None, Some(90), None, Some(50)]);
+        let left = [0, 1, 5, 1000, 1001].map(|id| grants.until_ms(room(id)));
+        assert_eq!(left, [None, Some(90), None, Some(50), Some(50)]);
     }
 }

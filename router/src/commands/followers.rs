@@ -2,7 +2,11 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::cluster::{FollowAction, FollowChange, Person, ROOMS, Refusal};
+use tertulia_wire::{
+    client::RoomAudience,
+    cluster::{FollowAction, FollowChange, Person, ROOMS, Refusal, call::rooms},
+    limits::GROUP_CHANGE_USERS_MAX,
+};
 
 use super::{Failure, Steps};
 
@@ -34,14 +38,38 @@ impl Steps<'_> {
         action: FollowAction,
         user: UserId,
     ) -> Result<(), Failure> {
-        self.routes.wait_for_map(self.deadline).await;
-        if room.is_direct() || self.routes.map().is_some_and(|map| map.level() < ROOMS) {
+        if !self.may_be_room(room).await {
             return Ok(());
         }
         match self.change_followers(room, action, &[user]).await {
             Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => Ok(()),
             Err(failure) => Err(failure),
         }
+    }
+
+    /// The followers who have a grant, if the conversation is a room that admits others too.
+    pub async fn followers_with_unneeded_grant(&self, room: ConversationId) -> Result<Vec<UserId>, Failure> {
+        let (key, mut after, mut found) = (Key::Conversation(room), None, Vec::new());
+        if !self.may_be_room(room).await {
+            return Ok(found);
+        }
+        match self.ask(key, rooms::Rules { room }).await {
+            Ok(rules) if rules.settings.value().audience > RoomAudience::Granted => {}
+            Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => return Ok(found),
+            Err(failure) => return Err(failure),
+        }
+        loop {
+            let page = self.ask(key, rooms::Followers { room, after, limit: GROUP_CHANGE_USERS_MAX as u32 }).await?;
+            let Some(last) = page.last() else { return Ok(found) };
+            after = Some(*last);
+            let people = self.people(&page, room).await?.into_iter();
+            found.extend(people.filter(|it| it.granted_until_ms.is_some() && !it.is_disabled).map(|it| it.named));
+        }
+    }
+
+    async fn may_be_room(&self, room: ConversationId) -> bool {
+        self.routes.wait_for_map(self.deadline).await;
+        !room.is_direct() && self.routes.map().is_none_or(|map| map.level() >= ROOMS)
     }
 
     /// Also the users who have never signed in.

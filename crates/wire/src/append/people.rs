@@ -53,8 +53,13 @@ impl Person {
             RoomAudience::Team if is_same_team(&settings.team, self.team.as_deref().unwrap_or_default()) => {
                 Some(WITHOUT_GRANT)
             }
-            RoomAudience::Team | RoomAudience::Granted => self.granted_until_ms.map(|ms| ms.min(WITHOUT_GRANT - 1)),
+            RoomAudience::Team | RoomAudience::Granted => self.by_grant_until_ms(),
         }
+    }
+
+    /// As [`in_audience_until_ms`](Self::in_audience_until_ms), if only a grant counts.
+    pub fn by_grant_until_ms(&self) -> Option<i64> {
+        self.granted_until_ms.map(|ms| ms.min(crate::audience::WITHOUT_GRANT - 1))
     }
 }
 

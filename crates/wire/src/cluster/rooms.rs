@@ -95,6 +95,8 @@ pub enum FollowAction {
     Recheck,
     /// They take the place of this merged account, if it follows.
     Replace(UserId),
+    /// The audience is about to become `granted`, so they follow by their grants from now on.
+    RelyOnGrant,
 }
 
 /// Where a user has started or stopped following a room.

@@ -96,6 +96,11 @@ pub(super) fn decide(context: &mut CommandContext<'_, '_>, change: &FollowChange
         FollowAction::Stop => access.values_mut().for_each(|until_ms| *until_ms = None),
         FollowAction::Replace(merged) if !is_new(&merged) => stop(context, merged),
         FollowAction::Recheck | FollowAction::Replace(_) => access.retain(|user, _| !is_new(user)),
+        FollowAction::RelyOnGrant => {
+            let followers = change.people.iter().filter(|it| !is_new(&it.id));
+            let grants = followers.map(|it| (it.id, it.by_grant_until_ms()));
+            access = grants.filter(|(_, until_ms)| *until_ms > Some(context.moment.now_ms)).collect();
+        }
     }
     let added =
         access.iter().filter(|(user, until_ms)| until_ms.is_some() && context.conversation.follower(**user).is_none());

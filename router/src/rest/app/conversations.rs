@@ -6,6 +6,7 @@ use tertulia_wire::client::{
     Ack, Command, ConversationInfo, ConversationQuery, CreateConversation, MemberPage, MembersChange, MembersQuery,
 };
 
+use super::followers::Grantees;
 use crate::rest::{
     Json, Problem,
     bodies::{ConversationUpdate, MemberIds, NewConversation, NewName, NewRole},
@@ -88,7 +89,11 @@ pub async fn update_conversation_as_app(
     Query(acting): Query<ActingParams>,
     Body(body): Body<ConversationUpdate>,
 ) -> Result<Json<Ack>, Problem> {
-    app.command(acting.as_user, body.of(path.conversation_id)).await.map(Json)
+    let command = body.of(path.conversation_id);
+    let grantees = Grantees::keep_through(&app, &command).await?;
+    let ack = app.command(acting.as_user, command).await;
+    grantees.recheck(&app).await?;
+    ack.map(Json)
 }
 
 /// List members

@@ -3,9 +3,9 @@
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::UserId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
-    client::{ErrorCode, MembersQuery},
+    client::{Command, ErrorCode, MembersQuery, RoomAudience},
     cluster::{FollowAction, call},
     limits::GROUP_CHANGE_USERS_MAX,
 };
@@ -84,4 +84,35 @@ pub async fn list_followers_as_app(
     let has_more = user_ids.len() > limit as usize;
     user_ids.truncate(limit as usize);
     Ok(Json(FollowerPage { user_ids, has_more }))
+}
+
+/// The followers whom a room must keep when its audience becomes `granted`. Its owner does not know of grants that they do not need.
+pub(super) struct Grantees(Option<(ConversationId, Vec<UserId>)>);
+
+impl Grantees {
+    /// Call it before a command that may narrow the audience.
+    pub async fn keep_through(app: &AsApp, command: &Command) -> Result<Self, Problem> {
+        let Command::Update(update) = command else { return Ok(Self(None)) };
+        if update.change.settings.as_ref().is_none_or(|it| it.audience != Some(RoomAudience::Granted)) {
+            return Ok(Self(None));
+        }
+        app.allow_command(command)?;
+        let room = update.conversation_id;
+        let this = Self(Some((room, app.ask().steps().followers_with_unneeded_grant(room).await?)));
+        this.change(app, FollowAction::RelyOnGrant).await?;
+        Ok(this)
+    }
+
+    /// Call it afterwards, because the command may have been refused, or the retry of an old one.
+    pub async fn recheck(self, app: &AsApp) -> Result<(), Problem> {
+        self.change(app, FollowAction::Recheck).await
+    }
+
+    async fn change(&self, app: &AsApp, action: FollowAction) -> Result<(), Problem> {
+        let Some((room, users)) = &self.0 else { return Ok(()) };
+        for users in users.chunks(GROUP_CHANGE_USERS_MAX) {
+            app.ask().steps().change_followers(*room, action, users).await?;
+        }
+        Ok(())
+    }
 }

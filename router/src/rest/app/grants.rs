@@ -29,7 +29,7 @@ pub struct NewGrant {
 
 /// Let a user watch a room
 ///
-/// It replaces the user's earlier grant for the room. A user keeps their 100 newest grants.
+/// It replaces the user's earlier grant for the room. A user has at most 100: a further one displaces the one that expires first.
 #[utoipa::path(put, path = "/v1/app/conversations/{conversation_id}/grants/{user_id}", tag = "App: conversations",
     params(MemberPath), request_body = NewGrant, responses((status = 204, description = "The user is in the audience")))]
 pub async fn grant_room_as_app(

@@ -108,6 +108,28 @@ async fn following_lasts_as_long_as_the_newest_grant_even_in_a_silent_room() {
 }
 
 #[tokio::test]
+async fn a_room_that_comes_to_need_grants_keeps_the_followers_who_have_one_until_it_expires() {
+    let cluster = &small().with_clock().start().await;
+    let (narrowed, open) =
+        (Room::public(cluster).await, Room::create(cluster, "b", json!({ "audience": "users" })).await);
+    let ana = Caller::user(cluster, "ana").await;
+    for room in [&narrowed, &open] {
+        room.grant("ana", cluster.now_ms() + 600_000).await;
+        room.add_followers(&["ana", "bea"]).await;
+        room.write("unread").await;
+    }
+    assert_eq!(narrowed.set(json!({ "audience": "granted" })).await, "ok");
+    assert_eq!(open.set(json!({ "audience": "granted", "history": "joined" })).await, "forbidden");
+    assert_eq!(narrowed.followers().await, ["ana"]);
+    let mut anas = narrowed.connect(1, &ana.token).await;
+    anas.follows_with(Some(1)).await;
+    cluster.advance_clock(Duration::from_secs(601)).await;
+    anas.follows_with(None).await;
+    open.add_followers(&["eve"]).await;
+    assert_eq!(open.followers().await, ["ana", "bea", "eve"]);
+}
+
+#[tokio::test]
 async fn the_log_alone_gives_followers_their_rows_and_an_export_makes_nobody_a_member() {
     let (cluster, second) = &tokio::join!(small().set("node.fanout_limit", 3).start(), small().start());
     let (ana, mut rooms) = (Caller::user(cluster, "ana").await, Vec::new());
