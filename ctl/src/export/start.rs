@@ -142,7 +142,9 @@ impl Start {
                 .filter(|user| self.pair.contains(user) && !is_merged_later(*user))
                 .collect();
         } else if self.members.is_empty() {
-            self.gone.extend(now.iter().chain(&former).map(|it| it.user).min());
+            // All former members may have become followers, whom the log must not name.
+            let stand_in = (!self.settings_now.app_owned).then(|| UserId::from_u128(self.id.to_u128()));
+            self.gone.extend(now.iter().chain(&former).map(|it| it.user).min().or(stand_in));
         }
         Ok(())
     }

@@ -26,7 +26,10 @@ use super::{
 use crate::{
     cluster::slots::Serving,
     jobs::notify::{Item, NotificationNeed},
-    store::{StoredAttempts, StoredDevice, entry::mentions},
+    store::{
+        StoredAttempts, StoredDevice,
+        entry::{is_announcement, mentions},
+    },
 };
 
 /// An explanation covers this many of the user's newest conversations, and this many events of each.
@@ -156,13 +159,22 @@ impl UserCall {
                 continue;
             }
             let mentioned = mentions(event.kind, &event.body);
+            let is_announced = row.is_of_follower()
+                && is_announcement(
+                    &event,
+                    shared.peers.marks(conversation, event.sender).await.ok()?.map(|it| it.role),
+                );
             let outcome = if !shared.notify.is_on() {
                 "push_off"
             } else if stored.has_device_since_ms.is_none_or(|since_ms| since_ms > at_ms) {
                 "no_device"
             } else if event.is_silent() {
                 "silent"
-            } else if row.size == GroupSize::Large && !mentioned.all && !mentioned.users.contains(&user) {
+            } else if row.size == GroupSize::Large
+                && !is_announced
+                && !mentioned.all
+                && !mentioned.users.contains(&user)
+            {
                 "large_group"
             } else if marks.delivered_seq.max(marks.read_seq) >= seq {
                 "seen"

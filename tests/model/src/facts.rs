@@ -2,13 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::steps::{Chat, No, Penalty, Role, Team, Timer, User};
+use crate::steps::{Chat, No, Penalty, Role, Room, Team, Timer, User};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Query {
     History(Chat),
     Details(Chat),
     Members(Chat),
+    Followers(Chat),
+    /// What the reader's session has of a room: its page, with all updates since.
+    Screen(Chat),
+    /// The page that a new session gets. It replaces that session, so it is asked second.
+    Page(Chat),
     Threads(Chat),
     Thread(No),
     Message(No),
@@ -99,6 +104,7 @@ pub enum Fact {
         is_large: bool,
     },
     Unread(Chat, u64),
+    Follows(Chat),
     Preview {
         chat: Chat,
         r#type: Option<No>,
@@ -121,7 +127,7 @@ pub enum Fact {
     InGroup(Chat, User),
     Erased(User),
     Merged(User),
-    /// The feed has this `seq` out of turn.
+    /// The feed or a room's update has this `seq` out of turn.
     Gap(Chat, u64),
     Deleted(Chat),
     Left(Chat),
@@ -198,6 +204,9 @@ pub struct Settings {
     pub is_app_owned: bool,
     pub is_hidden_until_message: bool,
     pub team: Option<Team>,
+    pub room: Room,
+    /// An audience sets `encryption: never`, which outlasts it.
+    pub refuses_ciphertext: bool,
 }
 
 impl Default for Settings {
@@ -218,6 +227,8 @@ impl Default for Settings {
             is_app_owned: false,
             is_hidden_until_message: false,
             team: None,
+            room: Room::default(),
+            refuses_ciphertext: false,
         }
     }
 }

@@ -9,6 +9,7 @@
 //! the `generator`. The model states what the manual says, and never what the code happens to do.
 
 mod canary;
+mod census;
 mod clock;
 mod disturbances;
 mod driver;
@@ -34,6 +35,7 @@ use std::{
 
 use futures_util::{StreamExt, stream};
 
+pub use self::census::count_in_rooms;
 use self::{
     failure::Failure,
     stage::{Depth, Stage},
@@ -45,7 +47,7 @@ const SEEDS_PER_STAGE: usize = 26;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
 /// Played beside the seeds, for what seldom succeeds in them.
-const WRITTEN_PLANS: [(&str, &str); 3] = [
+const WRITTEN_PLANS: [(&str, &str); 4] = [
     // A user's removal of exactly one member over REST, the lifting of a ban, scheduled messages that slow mode holds back, the
     // erasure of an edit that a change of `app_data` has repeated, and writes that start the timer of one message and not of the next.
     ("rare", include_str!("../plans/rare.jsonl")),
@@ -53,6 +55,8 @@ const WRITTEN_PLANS: [(&str, &str); 3] = [
     ("ownership", include_str!("../plans/ownership.jsonl")),
     // Each way across a team's edge, and a bot that serves both teams.
     ("teams", include_str!("../plans/teams.jsonl")),
+    // Viewers, followers and a visitor, as they gain and lose access. The everyday seeds have no rooms.
+    ("rooms", include_str!("../plans/rooms.jsonl")),
 ];
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.

@@ -81,6 +81,17 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("blocks", &[Backend], "GET /users/{user_id}/blocks"),
     ("feed", &[Backend], "GET /feed"),
 
+    ("room:watch", &[Socket], ""),
+    ("room:unwatch", &[Socket], ""),
+    ("room:heart", &[Socket], ""),
+    ("room:follow", USER, "POST /room/follow"),
+    ("room:unfollow", USER, "POST /room/unfollow"),
+    ("grant", &[Backend], "PUT /conversations/{conversation_id}/grants/{user_id}"),
+    ("revoke", &[Backend], "DELETE /conversations/{conversation_id}/grants/{user_id}"),
+    ("followers", &[Backend], "GET /conversations/{conversation_id}/followers"),
+    ("add followers", &[Backend], "POST /conversations/{conversation_id}/followers"),
+    ("remove follower", &[Backend], "DELETE /conversations/{conversation_id}/followers/{user_id}"),
+
     ("group:browse", USER, "POST /group/browse"),
     ("change team", &[Backend], "PUT /teams/{team}"),
     ("all conversations", &[Backend], "GET /directory/conversations"),
@@ -142,16 +153,6 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
     (
         "they change only which notifications are sent, which the model leaves open",
         &["DELETE /v1/devices/{device_id}", "PUT /v1/notifications/quiet-hours", "PUT /v1/notifications/previews"],
-    ),
-    (
-        "the model has no rooms; `app::direct::rooms::random` has its own",
-        &[
-            "room:watch",
-            "room:unwatch",
-            "room:heart",
-            "PUT /v1/app/conversations/{conversation_id}/grants/{user_id}",
-            "DELETE /v1/app/conversations/{conversation_id}/grants/{user_id}",
-        ],
     ),
     (
         "keys are opaque to the server and belong to no conversation; `safety::personal::canary` erases them",

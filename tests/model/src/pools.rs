@@ -69,7 +69,10 @@ impl Pools<'_> {
     fn chat_where(&mut self, fits: impl Fn(&Chat) -> bool) -> Option<Chat> {
         let busy = self.model.messages.values().map(|it| it.chat).filter(|it| self.model.exists(*it));
         let chat = self.any(self.model.chats.keys().copied().chain(busy).filter(fits))?;
-        self.usually_by(self.model.chats[&chat].members.keys().copied().chain(chat.pair().into_iter().flatten()));
+        let it = &self.model.chats[&chat];
+        let viewers =
+            PEOPLE.into_iter().filter(|user| self.model.is_viewer(chat, *user) || it.ever_followed.contains(user));
+        self.usually_by(it.members.keys().copied().chain(chat.pair().into_iter().flatten()).chain(viewers));
         Some(chat)
     }
 

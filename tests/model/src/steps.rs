@@ -33,6 +33,9 @@ pub const PEOPLE: [User; 5] = [User::Ana, User::Bea, User::Cai, User::Dan, User:
 /// Where there are teams, this user has none and serves both.
 pub const BOT: User = User::Eva;
 
+/// The app has no sessions, so among those who watch a room its name stands for a visitor.
+pub const VISITOR: User = User::App;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Team {
     /// Ana and Bea.
@@ -174,6 +177,13 @@ pub enum Action {
     Leave(Chat),
     Update(Chat, Change),
 
+    Grant(Chat, User, Term),
+    Revoke(Chat, User),
+    Follow(Chat),
+    Unfollow(Chat),
+    AddFollowers(Chat, Vec<User>),
+    RemoveFollower(Chat, User),
+
     /// With a new token, which has a name.
     SignIn(Lines),
     SetProfile(WhoAddsMe),
@@ -300,6 +310,48 @@ pub enum Change {
     Unpin(No),
     Invite(Time),
     Withdraw(No),
+    /// With `history: all`.
+    Room(Room),
+    Audience(Audience),
+}
+
+/// A room's settings, under their names in the protocol.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Room {
+    pub audience: Audience,
+    pub audience_may: Right,
+    pub visitors: bool,
+    pub writers_follow: bool,
+    pub mentioned_follow: bool,
+}
+
+/// From the narrowest to the widest.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Audience {
+    #[default]
+    Nobody,
+    Granted,
+    Team,
+    Users,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Right {
+    #[default]
+    Read,
+    React,
+    Write,
+}
+
+/// How long a grant lasts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Term {
+    Over,
+    HalfAnHour,
+    Day,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

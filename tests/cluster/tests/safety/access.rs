@@ -5,7 +5,7 @@
 //! `docs/reference/access.md`.
 //!
 //! `teams` adds the column of another team. `fields` and `field_claims` check the page's table of what others see, and `write_only`
-//! the responses to the back end's writes.
+//! the responses to the back end's writes. `rooms` has the table and the rules for a room's audience.
 
 mod attempt;
 mod callers;
@@ -15,6 +15,7 @@ mod fixtures;
 mod limits;
 mod operations;
 mod page;
+mod rooms;
 mod rows;
 mod rules;
 mod scene;
@@ -55,7 +56,10 @@ async fn every_caller_gets_what_the_access_page_says_and_no_more() {
         faults.extend(lines.iter_mut().zip(column).flat_map(|(line, it)| it.add_to(line)));
         faults.extend(lines.iter().flat_map(|it| rules::broken(table.surface, it)));
     }
-    faults.extend(page::differences(&matrix));
+    let in_rooms = join_all(tables.iter().map(|table| rooms::perform(&stage, table))).await;
+    let in_rooms = Vec::from_iter(in_rooms.into_iter().flatten());
+    faults.extend(in_rooms.iter().flat_map(rooms::broken));
+    faults.extend(page::differences(&matrix, &rooms::section(&in_rooms)));
     assert_none(&faults);
     stage.cluster.assert_no_errors();
     with_teams.cluster.assert_no_errors();

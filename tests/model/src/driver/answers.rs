@@ -22,6 +22,14 @@ impl Driver<'_> {
                 let name = written(&answer["name"]).map(|no| Some(Fact::Name(no)));
                 pins.chain(name).chain([settings(&self.names, &answer["settings"]).map(Fact::Settings)]).collect()
             }
+            Query::Screen(chat) => self.screen(chat, list(answer)),
+            Query::Page(_) => {
+                let head = [
+                    Fact::Name(written(&answer["name"])?),
+                    Fact::Settings(settings(&self.names, &answer["settings"])?),
+                ];
+                Some(self.history(list(&answer["events"]))?.into_iter().chain(head).collect())
+            }
             Query::Members(_) => {
                 each("members").map(|it| Some(Fact::Member(self.user(&it["user_id"])?, read(&it["role"])?))).collect()
             }
@@ -74,7 +82,7 @@ impl Driver<'_> {
                     Some(Fact::OpenGroup { chat: self.chat(it)?, name, description, members: it["members"].as_u64()? })
                 })
                 .collect(),
-            Query::Blocks(_) | Query::Online(..) => {
+            Query::Blocks(_) | Query::Followers(_) | Query::Online(..) => {
                 each("user_ids").map(|it| self.user(it).map(Fact::Person)).collect()
             }
             Query::Profile(_) => {
@@ -162,6 +170,7 @@ impl Driver<'_> {
             _ if row["left_seq"] == row["deleted_seq"] => vec![Fact::Deleted(chat)],
             _ => vec![Fact::Left(chat)],
         };
+        facts.extend((row["follows"] == true && row["left_seq"].is_null()).then_some(Fact::Follows(chat)));
         facts.extend(written(&row["kept"]["draft"]).map(|draft| Fact::Draft(chat, draft)));
         Some(facts)
     }
@@ -246,6 +255,8 @@ fn settings(names: &Names, settings: &Value) -> Option<Settings> {
         is_app_owned: settings["app_owned"] == true,
         is_hidden_until_message: settings["hidden_until_message"] == true,
         team: names.team_of(&settings["team"]),
+        room: read(settings)?,
+        refuses_ciphertext: settings["encryption"] == "never",
     })
 }
 

@@ -39,7 +39,7 @@ impl Driver<'_> {
         };
         let expected = self.model.answer(reader, query);
         let [missing, extra] = [&expected - &seen, &seen - &expected]
-            .map(|facts| Vec::from_iter(facts.into_iter().filter(|it| !self.model.leaves_open(query, it))));
+            .map(|facts| Vec::from_iter(facts.into_iter().filter(|it| !self.model.leaves_open(reader, query, it))));
         let kind = match (missing.first(), extra.first()) {
             (_, Some(Fact::Refused(code))) => format!("{name} is refused with {code}"),
             (Some(_), Some(fact)) => format!("{name} has a wrong {}", variant(fact)),
@@ -49,7 +49,7 @@ impl Driver<'_> {
                 let mut allowed = match query {
                     Query::Report(_) | Query::Evidence(_) => self.model.storable(&Place::Table("report".into())),
                     // It has read texts before they went. Its copy has none of them.
-                    Query::Feed(Consumer::Steady) => return Vec::new(),
+                    Query::Feed(Consumer::Steady) | Query::Screen(_) => return Vec::new(),
                     Query::Archive(user) => self.model.accounts[&user].exported.clone(),
                     _ => self.model.readable(reader),
                 };
@@ -157,6 +157,7 @@ impl Driver<'_> {
         }
         let queries = self.model.import();
         self.agree(queries).await;
+        self.watches.clear();
         self.check_edge();
     }
 

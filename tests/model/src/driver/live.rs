@@ -17,6 +17,8 @@ impl Driver<'_> {
     pub(super) async fn before_live(&mut self, step: &Step) {
         match step.action {
             Action::Signal(chat, _) | Action::Stream(chat) => {
+                // A router that has not subscribed again after a take-over would miss it.
+                self.ask_watchers(chat, Query::Page(chat)).await;
                 for user in self.listeners(chat) {
                     self.require(user, Via::Socket, Request("ping", json!({}))).await;
                 }
@@ -30,6 +32,7 @@ impl Driver<'_> {
 
     pub(super) async fn after_live(&mut self, step: &Step) {
         if let Action::Signal(chat, _) | Action::Stream(chat) = step.action {
+            self.ask_watchers(chat, Query::Screen(chat)).await;
             let others = self.listeners(chat).into_iter().filter(|user| *user != step.by);
             self.agree(others.map(|user| (user, Query::Heard(step.no))).collect()).await;
         }

@@ -8,6 +8,7 @@ mod names;
 mod perform;
 mod queries;
 mod requests;
+mod rooms;
 mod transport;
 mod withdrawals;
 
@@ -20,6 +21,7 @@ use serde_json::{Value, json};
 
 use self::{
     names::Names,
+    rooms::Watch,
     transport::{Request, Transport},
 };
 use crate::{
@@ -40,6 +42,7 @@ pub struct Driver<'a> {
     pub ended_at: u32,
     stage: &'a Stage,
     transport: Transport<'a>,
+    watches: BTreeMap<(Chat, User), Watch>,
     taken: Vec<Step>,
     sent: BTreeMap<No, Request>,
     /// Messages that have expired in the model, and perhaps not yet in the cluster.
@@ -47,7 +50,7 @@ pub struct Driver<'a> {
     /// The first step after the last move or take-over.
     undisturbed_since: No,
     ever_readable: BTreeMap<User, BTreeSet<Canary>>,
-    /// Since the last `Check`, and also for the app.
+    /// What notifications and webhooks may have: since the last `Check`, and also for the app.
     lately_readable: BTreeMap<User, BTreeSet<Canary>>,
 }
 
@@ -60,6 +63,7 @@ impl<'a> Driver<'a> {
             ended_at: 0,
             stage,
             transport: Transport::new(stage, &stage.cluster),
+            watches: BTreeMap::new(),
             taken: Vec::new(),
             sent: BTreeMap::new(),
             expiring: BTreeSet::new(),
@@ -103,6 +107,7 @@ impl<'a> Driver<'a> {
         driver.ended_at = stage.clock.hours();
         stage.clock.end_world(stage).await;
         // Closes the sockets.
+        driver.watches.clear();
         driver.transport = Transport::new(stage, &stage.cluster);
         driver
     }
@@ -114,7 +119,7 @@ impl<'a> Driver<'a> {
 
     async fn take(&mut self, step: &Step, next: Model, objections: &Objections) {
         self.taken.push(step.clone());
-        let prerequisites = self.prerequisites(step, objections);
+        let prerequisites = self.prerequisites(step, &next, objections);
         self.agree(prerequisites).await;
         self.follow_feed().await;
         if objections.is_empty() {
@@ -131,10 +136,12 @@ impl<'a> Driver<'a> {
         if !expected.contains(&got.as_str()) {
             return self.fail(format!("{} gives {got}, not {}", variant(&step.action), expected.join(" or ")), detail);
         }
+        let room_changes = self.room_changes(&next);
         self.model = next;
         self.note_readable();
         self.expiring.extend(self.model.expire());
         if objections.is_empty() {
+            self.agree(room_changes).await;
             self.agree(self.consequences(step)).await;
             self.after_live(step).await;
             if let Action::Delete(no) = step.action {
@@ -155,14 +162,13 @@ impl<'a> Driver<'a> {
 
     fn note_readable(&mut self) {
         for user in PEOPLE.into_iter().chain([User::App]) {
-            let readable = self.model.readable(user);
-            self.ever_readable.entry(user).or_default().extend(&readable);
-            self.lately_readable.entry(user).or_default().extend(readable);
+            self.ever_readable.entry(user).or_default().extend(self.model.readable(user));
+            self.lately_readable.entry(user).or_default().extend(self.model.notifiable(user));
         }
     }
 
     /// What must have caught up before a step, so that its outcome does not depend on timing.
-    fn prerequisites(&mut self, step: &Step, objections: &Objections) -> Vec<(User, Query)> {
+    fn prerequisites(&mut self, step: &Step, next: &Model, objections: &Objections) -> Vec<(User, Query)> {
         let meets_expiry = match step.action {
             Action::Edit(no, _)
             | Action::SetAppData(no)
@@ -182,7 +188,7 @@ impl<'a> Driver<'a> {
             _ => false,
         };
         let mut queries = BTreeSet::new();
-        if meets_expiry || objections.contains("held") {
+        if meets_expiry || !next.watchers().is_subset(&self.model.watchers()) || objections.contains("held") {
             let chats: Vec<Chat> =
                 std::mem::take(&mut self.expiring).iter().map(|no| self.model.messages[no].chat).collect();
             queries.extend(chats.into_iter().map(Query::History));

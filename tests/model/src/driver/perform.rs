@@ -47,6 +47,13 @@ impl Driver<'_> {
             Action::Retry(no) if reply["message"]["id"] != self.names.ids[&no] => {
                 return Err(Refusal::new("another event", reply));
             }
+            Action::AddFollowers(chat, ref users) => {
+                let (next, _) = self.model.after(step).expect("the step is being taken");
+                let is_listed = |user: User| list(&reply["left_out"]).iter().any(|id| self.user(id) == Some(user));
+                if users.iter().any(|user| is_listed(*user) != next.is_left_out(chat, *user)) {
+                    return Err(Refusal::new("a wrong `left_out`", reply));
+                }
+            }
             Action::Report(_) => self.names.reports.extend([(step.no, reply["report_id"].take())]),
             Action::Accept(no) => self.await_release(no).await?,
             Action::Sanction(user, ..) => {

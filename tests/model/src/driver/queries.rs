@@ -17,8 +17,11 @@ use crate::{
 
 impl Driver<'_> {
     pub(super) async fn ask(&mut self, reader: User, query: Query) -> Reply {
-        if let Query::Feed(consumer) = query {
-            return self.read_feed(consumer).await;
+        match query {
+            Query::Feed(consumer) => return self.read_feed(consumer).await,
+            Query::Screen(chat) => return self.read_screen(reader, chat).await,
+            Query::Page(chat) => return self.read_page(reader, chat).await,
+            _ => {}
         }
         let turn = self.model.turn() + reader as usize;
         let via = match reader {
@@ -72,11 +75,13 @@ impl Driver<'_> {
                 let mut all = one("history", self.in_chat(chat, json!({ "limit": 200 })));
                 all.push(Request("history", self.in_chat(chat, json!({ "limit": 200, "after_seq": 0 }))));
                 let batch = json!({ "conversations": [self.in_chat(chat, none())], "limit": 200 });
-                all.extend((!is_app).then_some(Request("history:batch", batch)));
+                let only_watches = self.model.is_viewer(chat, reader) && !self.model.follows(chat, reader);
+                all.extend((!is_app && !only_watches).then_some(Request("history:batch", batch)));
                 all
             }
             Query::Details(chat) => one("conversation:get", self.in_chat(chat, none())),
             Query::Members(chat) => one("conversation:members", self.in_chat(chat, none())),
+            Query::Followers(chat) => one("followers", self.in_chat(chat, none())),
             Query::Bans(chat) => one("conversation:bans", self.in_chat(chat, none())),
             Query::Threads(chat) => one("thread:list", self.in_chat(chat, none())),
             Query::Thread(first) => one("thread:get", self.at_message(first, none())),
@@ -105,7 +110,7 @@ impl Driver<'_> {
             Query::Online(chat, _) => one("conversation:online", self.in_chat(chat, none())),
             Query::Streams(chat) => one("stream:list", self.in_chat(chat, none())),
             Query::Heard(_) => one("ping", none()),
-            Query::Feed(_) => unreachable!("the stage reads the feed"),
+            Query::Feed(_) | Query::Screen(_) | Query::Page(_) => unreachable!("no single request answers it"),
             Query::Blocks(user) if is_app => one("blocks", self.of_user(user, none())),
             Query::Blocks(_) => one("block:list", none()),
             Query::Profile(user) if user == reader => one("own profile", none()),

@@ -6,7 +6,7 @@ use tertulia_wire::client::Invitation;
 use super::{Driver, text, transport::Request};
 use crate::{
     clock::{AN_HOUR_S, HALF_AN_HOUR_S},
-    steps::{Action, Change, Chat, Extra, No, Step, TempId, Time, Timer, User, Via},
+    steps::{Action, Change, Chat, Extra, No, Step, TempId, Term, Time, Timer, User, Via},
 };
 
 const DAY_MS: i64 = 86_400_000;
@@ -114,6 +114,22 @@ impl Driver<'_> {
             Action::Leave(chat) => once("conversation:leave", self.in_chat(chat, json!({}))),
             Action::Update(chat, change) => {
                 once("conversation:update", self.in_chat(chat, json!({ "change": self.change(step.no, chat, change) })))
+            }
+
+            Action::Grant(chat, user, term) => {
+                let expires_at_ms = match term {
+                    Term::Over => time(Time::Yesterday),
+                    Term::HalfAnHour => self.stage.cluster.now_ms() + HALF_AN_HOUR_S * 1000,
+                    Term::Day => time(Time::Tomorrow),
+                };
+                Request("grant", self.in_chat(chat, self.of_user(user, json!({ "expires_at_ms": expires_at_ms }))))
+            }
+            Action::Revoke(chat, user) => Request("revoke", self.in_chat(chat, self.of_user(user, json!({})))),
+            Action::Follow(chat) => Request("room:follow", self.in_chat(chat, json!({}))),
+            Action::Unfollow(chat) => Request("room:unfollow", self.in_chat(chat, json!({}))),
+            Action::AddFollowers(chat, ref followers) => Request("add followers", self.in_chat(chat, users(followers))),
+            Action::RemoveFollower(chat, user) => {
+                Request("remove follower", self.in_chat(chat, self.of_user(user, json!({}))))
             }
 
             Action::SignIn(_) => Request("ping", json!({})),
@@ -234,6 +250,8 @@ impl Driver<'_> {
             Change::Closed(false) => set(json!({ "closed": false, "closed_reason": "" })),
             Change::SlowMode(is_slow) => set(json!({ "slow_mode_s": if is_slow { HALF_AN_HOUR_S } else { 0 } })),
             Change::SharesHistory(shares) => set(json!({ "history": if shares { "all" } else { "joined" } })),
+            Change::Room(room) => set(with(json!(room), json!({ "history": "all" }))),
+            Change::Audience(audience) => set(json!({ "audience": audience })),
             Change::AppOwned => set(json!({ "app_owned": true })),
             Change::HiddenUntilMessage => set(json!({ "hidden_until_message": true })),
             Change::Pin(message) => json!({ "pin": self.names.ids[&message] }),

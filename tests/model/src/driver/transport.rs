@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
+use tertulia_shard_map::ConversationId;
 use tertulia_test_support::{Cluster, DEADLINE, Member, http, routes};
 use tokio::{
     net::TcpStream,
@@ -18,13 +19,13 @@ use super::{Retry, text};
 use crate::{
     operations,
     stage::{API_KEY, Stage},
-    steps::{User, Via},
+    steps::{User, VISITOR, Via},
 };
 
 /// REST uses what it has read of a user for this long, however slow the machine is.
 const REST_REMEMBERS: Duration = Duration::from_secs(1);
 
-type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
+pub type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 pub type Reply = Result<Value, Refusal>;
 
 /// An operation's name, and the fields of its command or its route.
@@ -52,7 +53,7 @@ impl Refusal {
         self.error["retryable"] == true && self.error["retry_after_ms"].as_u64() < Some(3_600_000)
     }
 
-    fn no_answer() -> Self {
+    pub fn no_answer() -> Self {
         Self::new("no answer", json!({ "retryable": true }))
     }
 }
@@ -133,7 +134,16 @@ impl<'a> Transport<'a> {
         reply
     }
 
-    async fn connect(&mut self, by: User) -> Result<Socket, Refusal> {
+    pub async fn connect(&mut self, by: User) -> Result<Socket, Refusal> {
+        self.open(by, self.sessions[&by].token.clone()).await
+    }
+
+    pub async fn visit(&mut self, room: ConversationId) -> Result<Socket, Refusal> {
+        let login = self.cluster.login_with_claims("id:visitor", json!({ "sub": null, "tertulia_room": room })).await;
+        self.open(VISITOR, login.token).await
+    }
+
+    async fn open(&mut self, by: User, token: String) -> Result<Socket, Refusal> {
         let routers = self.cluster.members().iter().filter(|it| matches!(it, Member::Router(_))).count();
         let url = self.cluster.ws_url(routers as u32).parse().expect("a URL");
         let request = ClientRequestBuilder::new(url).with_sub_protocol("tertulia.v1.json");
@@ -141,23 +151,19 @@ impl<'a> Transport<'a> {
         let config = WebSocketConfig::default().read_buffer_size(4096);
         let (mut socket, _) =
             connect_async_with_config(request, Some(config), true).await.map_err(|_| Refusal::no_answer())?;
-        let hello = json!({ "token": self.sessions[&by].token, "client": { "platform": "test", "version": "1" } });
+        let hello = json!({ "token": token, "client": { "platform": "test", "version": "1" } });
         self.exchange(by, &mut socket, "hello", &hello).await.ok_or_else(Refusal::no_answer)??;
         self.stage.used.borrow_mut().insert("hello".into());
         Ok(socket)
     }
 
     /// `None` if the socket is lost.
-    async fn exchange(&mut self, by: User, socket: &mut Socket, command: &str, fields: &Value) -> Option<Reply> {
+    pub async fn exchange(&mut self, by: User, socket: &mut Socket, command: &str, fields: &Value) -> Option<Reply> {
         socket.send(Message::text(json!({ "id": 1, "type": command, "data": fields }).to_string())).await.ok()?;
         loop {
             let Message::Text(frame) = timeout(DEADLINE, socket.next()).await.ok()??.ok()? else { continue };
             self.heard.push((by, frame.to_string()));
-            let envelopes = match serde_json::from_str(&frame).expect("a frame is JSON") {
-                Value::Array(several) => several,
-                one => vec![one],
-            };
-            if let Some(mut reply) = envelopes.into_iter().find(|it| it["id"] == 1) {
+            if let Some(mut reply) = envelopes(&frame).into_iter().find(|it| it["id"] == 1) {
                 return Some(if reply["type"] == "error" {
                     Err(Refusal::of(reply["error"].take()))
                 } else {
@@ -198,5 +204,12 @@ impl<'a> Transport<'a> {
         } else {
             Err(Refusal::new("no object", response.status.into()))
         }
+    }
+}
+
+pub fn envelopes(frame: &str) -> Vec<Value> {
+    match serde_json::from_str(frame).expect("a frame is JSON") {
+        Value::Array(several) => several,
+        one => vec![one],
     }
 }

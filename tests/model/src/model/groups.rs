@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use super::{Actor, Conversation, FANOUT_LIMIT, Member, Model, defined};
-use crate::steps::{Change, Chat, No, Role, Team, Time, User, WhoAddsMe};
+use super::{Actor, Conversation, Member, Model, defined};
+use crate::steps::{Change, Chat, No, Role, Team, Time, User};
 
 impl Model {
     /// Requires membership, and returns the actor's role.
@@ -19,17 +19,14 @@ impl Model {
         Some(role.unwrap_or(Role::Owner))
     }
 
-    /// The same for what the back end can do only for a member.
+    /// The same for what the back end can do only for a member or a follower.
     pub(super) fn enter_as_user(&mut self, actor: Actor, chat: Chat) -> Option<()> {
-        self.enter(Actor { is_backend: false, ..actor }, chat).and(defined(actor.user != User::App))
+        self.enter_own_row(Actor { is_backend: false, ..actor }, chat).and(defined(actor.user != User::App))
     }
 
     /// The same for a step that appends an event, by which its sender has usually read all before it.
     pub(super) fn append(&mut self, actor: Actor, chat: Chat) -> Option<Role> {
-        let is_reading = !actor.is_on_behalf && !self.keeps_unread;
-        if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user).filter(|_| is_reading) {
-            member.read = self.now;
-        }
+        self.read_by_writing(actor, chat)?;
         self.chats.get_mut(&chat)?.represented.extend(actor.is_backend.then_some(actor.user));
         let is_bound = !actor.is_backend && self.member(chat, actor.user).is_some();
         self.refuse_if(is_bound && self.chats[&chat].settings.closed.is_some(), "forbidden");
@@ -41,6 +38,14 @@ impl Model {
         let (role, is_shadowed) = (self.append(actor, chat)?, self.mind_sanctions(actor, chat));
         self.refuse_if(role < lowest || is_shadowed || chat.is_direct(), "forbidden");
         Some(role)
+    }
+
+    pub(super) fn read_by_writing(&mut self, actor: Actor, chat: Chat) -> Option<()> {
+        let is_reading = !actor.is_on_behalf && !self.keeps_unread;
+        if let Some(member) = self.chats.get_mut(&chat)?.marks_mut(actor.user).filter(|_| is_reading) {
+            member.read = self.now;
+        }
+        Some(())
     }
 
     pub(super) fn create(&mut self, actor: Actor, users: &[User], change: Option<Change>) -> Option<()> {
@@ -75,10 +80,7 @@ impl Model {
 
     fn willing(&self, actor: Actor, team: Option<Team>, users: &[User]) -> Option<Vec<User>> {
         let is_merged = |user: &User| self.accounts[user].merged_into.is_some();
-        let agrees = |user: &User| {
-            let account = &self.accounts[user];
-            account.who_adds_me == WhoAddsMe::Everybody && !account.blocks.contains(&actor.user) && !is_merged(user)
-        };
+        let agrees = |user: &User| self.accounts[user].may_be_added_by(actor.user) && !is_merged(user);
         defined(!actor.is_backend || !users.iter().any(is_merged))?;
         let mut willing = Vec::new();
         for user in users.iter().filter(|it| actor.is_backend || self.belongs_to(**it, team)) {
@@ -91,7 +93,7 @@ impl Model {
         let (conversation, now) = (self.chats.get_mut(&chat)?, self.now);
         let member = Member { reads_all: conversation.settings.shares_history, ..Member::new(now) };
         conversation.members.extend(users.iter().map(|user| (*user, member)));
-        conversation.is_large |= conversation.members.len() > FANOUT_LIMIT;
+        conversation.note_size();
         Some(())
     }
 
@@ -126,7 +128,7 @@ impl Model {
 
     pub(super) fn leave(&mut self, actor: Actor, chat: Chat) -> Option<()> {
         self.append(actor, chat)?;
-        self.refuse_if(chat.is_direct(), "forbidden");
+        self.refuse_if(chat.is_direct() || self.follows(chat, actor.user), "forbidden");
         self.chats.get_mut(&chat).map(|group| group.part(&[actor.user]))
     }
 
@@ -161,6 +163,8 @@ impl Model {
             Change::Closed(is_closed) => it.settings.closed = is_closed.then(|| self.text_of(User::App)),
             Change::SlowMode(is_slow) => it.settings.is_slow = is_slow,
             Change::SharesHistory(shares) => it.settings.shares_history = shares,
+            Change::Room(room) => (it.settings.room, it.settings.shares_history) = (room, true),
+            Change::Audience(audience) => it.settings.room.audience = audience,
             Change::AppOwned => it.settings.is_app_owned = true,
             Change::HiddenUntilMessage => it.settings.is_hidden_until_message = true,
             Change::Pin(no) | Change::Unpin(no) => {
@@ -186,7 +190,8 @@ impl Model {
             (&it.settings, &it.pins, &it.invitations) == (&old.settings, &old.pins, &old.invitations),
             "no_change",
         );
-        self.chats.insert(chat, it).map(drop)
+        let before = self.chats.insert(chat, it)?;
+        self.settle_audience(chat, before.settings.room.audience)
     }
 
     fn allow_change(&mut self, actor: Actor, chat: Chat, change: Change) -> Option<()> {
@@ -198,9 +203,14 @@ impl Model {
             Change::KeepMessages(_) => (for_rules, actor.is_backend),
             Change::Open(_) | Change::WhoWrites(_) | Change::WhoAdds(_) | Change::WhoChanges(_) => (for_rules, false),
             Change::SlowMode(_) | Change::SharesHistory(_) => (for_rules, false),
-            Change::Type | Change::Closed(_) | Change::HiddenUntilMessage | Change::AppOwned => {
+            Change::Type
+            | Change::Closed(_)
+            | Change::HiddenUntilMessage
+            | Change::AppOwned
+            | Change::Room(_)
+            | Change::Audience(_) => {
                 self.refuse_if(!actor.is_backend, "forbidden");
-                (for_rules, change != Change::AppOwned)
+                (for_rules, !matches!(change, Change::AppOwned | Change::Room(_) | Change::Audience(_)))
             }
             Change::Invite(_) | Change::Withdraw(_) => (settings.who_adds, false),
         };

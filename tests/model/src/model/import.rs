@@ -43,6 +43,13 @@ impl Model {
             self.recounted.extend((!conversation.members.values().all(is_kept)).then_some(chat));
         }
         self.accounts.values_mut().for_each(|it| it.drafts.clear());
+        for (&chat, it) in &mut self.chats {
+            it.bans.clear();
+            it.grants.clear();
+            it.followers.clear();
+            // Followers may have made it large.
+            self.recounted.extend((it.is_large && !it.ever_followed.is_empty()).then_some(chat));
+        }
 
         let is_left_out = |chat: Chat| {
             !self.exists(chat)
@@ -60,6 +67,8 @@ impl Model {
             // An erased user is imported as a disabled one.
             Query::TeamUsers(_) => self.accounts.values().all(|it| !it.is_erased),
             Query::Thread(_)
+            | Query::Page(_)
+            | Query::Followers(_)
             | Query::Inbox(_)
             | Query::Blocks(_)
             | Query::Reactors(_)

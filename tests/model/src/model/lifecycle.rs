@@ -75,9 +75,7 @@ impl Model {
     pub(super) fn clear(&mut self, actor: Actor, no: No) -> Option<()> {
         let Message { chat, at, .. } = *self.messages.get(&no)?;
         // A former member clears only their devices.
-        defined(
-            self.member(chat, actor.user).is_some() || !self.chats[&chat].former_members.contains_key(&actor.user),
-        )?;
+        defined(self.has_row(chat, actor.user) || !self.has_had_row(chat, actor.user))?;
         self.chats.get_mut(&chat)?.clear(actor.user, at);
         self.read(actor, no)
     }
@@ -92,10 +90,10 @@ impl Model {
         self.messages.values_mut().filter(|it| it.chat == chat).for_each(|it| it.has_expired = true);
         self.release_now(files);
         old.part(&Vec::from_iter(old.members.keys().copied()));
-        let Conversation { former_members, messages, is_continued, texts, .. } = old;
+        let Conversation { former_members, ever_followed, messages, is_continued, texts, .. } = old;
         let settings = Settings { team: old.settings.team, ..Settings::default() };
         let tombstone = Conversation { settings, is_deleted: true, deleted_at: self.now, ..Conversation::default() };
-        self.chats.insert(chat, Conversation { former_members, messages, is_continued, ..tombstone });
+        self.chats.insert(chat, Conversation { former_members, ever_followed, messages, is_continued, ..tombstone });
         self.lasting.retain(|no, _| !texts.contains(no) || self.chats.values().any(|it| it.texts.contains(no)));
         for account in self.accounts.values_mut() {
             account.drafts.remove(&chat);
@@ -116,7 +114,7 @@ impl Conversation {
         if reader == User::App {
             return Some(self.deleted_at);
         }
-        let granted = self.members.get(&reader).map(|it| if it.reads_all { 0 } else { it.since })?;
+        let granted = self.marks(reader).map(|it| if it.reads_all { 0 } else { it.since })?;
         Some(granted.max(self.cleared.get(&reader).map_or(0, |at| at + 1)))
     }
 }

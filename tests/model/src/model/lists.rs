@@ -7,6 +7,11 @@ use crate::{
 };
 
 impl Message {
+    pub(super) fn reaction_counts(&self, to: No) -> impl Iterator<Item = Fact> {
+        let counted = self.reactions.iter().filter(|(_, it)| !it.is_shadowed && it.taken_back_at.is_none());
+        counted.map(move |(&text, _)| Fact::Reaction { to, text })
+    }
+
     pub(super) fn reactors(&self, to: No) -> impl Iterator<Item = Fact> {
         let counted = self.reactions.iter().filter(|(_, it)| !it.is_shadowed && it.taken_back_at.is_none());
         counted.map(move |(&text, it)| Fact::Reactor { to, by: it.by, text })
@@ -16,7 +21,7 @@ impl Message {
 impl Model {
     pub(super) fn previews(&self, user: User) -> Facts {
         let mut facts = Facts::from([self.badge(user)]);
-        for (&chat, it) in self.chats.iter().filter(|(_, it)| it.members.contains_key(&user)) {
+        for (&chat, it) in self.chats.iter().filter(|(_, it)| it.marks(user).is_some()) {
             let last = self.messages_in(chat).filter(|(_, it)| self.may_read(user, it)).max_by_key(|(_, it)| it.at);
             facts.extend(last.filter(|(_, it)| it.is_live()).map(|(no, it)| it.fact(no)));
             let mentions = self.unread_visible(user, chat).filter(|it| it.body.mention == Some(user)).count() as u64;
@@ -46,7 +51,7 @@ impl Model {
     }
 
     pub fn may_have_hidden(&self, user: User) -> bool {
-        self.chats.values().any(|it| it.settings.is_hidden_until_message && it.members.contains_key(&user))
+        self.chats.values().any(|it| it.settings.is_hidden_until_message && it.marks(user).is_some())
     }
 
     pub(super) fn badge(&self, user: User) -> Fact {

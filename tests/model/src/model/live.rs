@@ -7,16 +7,18 @@ impl Model {
     pub(super) fn signal(&mut self, actor: Actor, chat: Chat, only: Option<User>) -> Option<()> {
         let is_hidden = self.allow_live(actor, chat)?;
         let is_inside = actor.is_backend || self.member(chat, actor.user).is_some();
-        self.refuse_if(is_inside && only.is_none() && self.chats[&chat].is_large, "forbidden");
-        self.deliver(chat, |user| only.is_none_or(|only| only == user) && (!is_hidden || user == actor.user));
+        let room = Some(chat).filter(|_| actor.is_backend && only.is_none() && self.is_room(chat));
+        self.refuse_if(is_inside && only.is_none() && room.is_none() && self.chats[&chat].is_large, "forbidden");
+        self.deliver(chat, room, |user| only.is_none_or(|only| only == user) && (!is_hidden || user == actor.user));
         Some(())
     }
 
     /// The cluster has word lists, so every stream of a user's is hidden.
     pub(super) fn stream(&mut self, actor: Actor, chat: Chat) -> Option<()> {
         self.allow_live(actor, chat)?;
-        let is_hidden = !actor.is_backend || self.chats[&chat].is_large;
-        self.deliver(chat, |user| !is_hidden || user == actor.user);
+        let room = Some(chat).filter(|_| actor.is_backend && self.is_room(chat));
+        let is_hidden = !actor.is_backend || self.chats[&chat].is_large && room.is_none();
+        self.deliver(chat, room, |user| !is_hidden || user == actor.user);
         Some(())
     }
 
@@ -28,14 +30,20 @@ impl Model {
         Some(self.mind_sanctions(actor, chat))
     }
 
-    fn deliver(&mut self, chat: Chat, gets_it: impl Fn(User) -> bool) {
+    fn deliver(&mut self, chat: Chat, room: Option<Chat>, gets_it: impl Fn(User) -> bool) {
         let members = self.chats[&chat].members.keys().copied();
-        self.live =
-            Some(Live { text: self.now, audience: members.filter(|it| gets_it(*it)).chain([User::App]).collect() });
+        self.live = Some(Live {
+            text: self.now,
+            room,
+            audience: members.filter(|it| gets_it(*it)).chain([User::App]).collect(),
+        });
     }
 
     /// The text of this step's signal or stream, if the reader gets it.
     pub(super) fn live_for(&self, reader: User) -> Option<No> {
-        self.live.as_ref().filter(|it| it.audience.contains(&reader)).map(|it| it.text)
+        self.live
+            .as_ref()
+            .filter(|it| it.audience.contains(&reader) || it.room.is_some_and(|room| self.may_watch(room, reader)))
+            .map(|it| it.text)
     }
 }

@@ -3,7 +3,7 @@
 use super::{Actor, Edit, Message, Model, Reaction, Writing, defined};
 use crate::{
     facts::Body,
-    steps::{Action, Chat, Extra, List, No, Penalty, Role, TempId, Time, User},
+    steps::{Action, Chat, Extra, List, No, Penalty, Right, Role, TempId, Time, Timer, User},
 };
 
 impl Model {
@@ -54,7 +54,9 @@ impl Model {
                     defined(!extras.contains(&Extra::Word(List::Hold)))?;
                     it.if_last_message_no = Some(number);
                 }
-                Extra::Streamed => defined(self.exists(chat))?,
+                Extra::Streamed => {
+                    defined(self.exists(chat) && (actor.is_backend || !self.is_viewer(chat, actor.user)))?
+                }
                 Extra::Word(list) => it.list = Some(list),
                 Extra::TempId(temp_id @ (TempId::Of(no) | TempId::Like(_, no))) => {
                     defined(matches!(action, Action::Send(..)) && !extras.contains(&Extra::Word(List::Hold)))?;
@@ -84,7 +86,8 @@ impl Model {
             self.meet(chat)?;
         }
         defined(self.exists(chat) || !self.has_merged_user(chat))?;
-        let role = self.append(actor, chat)?;
+        let role = self.contribute(actor, chat, Right::Write)?;
+        self.refuse_if(writing.body.is_encrypted && self.chats[&chat].settings.refuses_ciphertext, "forbidden");
         self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
         // A block would reveal that the stranger exists.
         if !is_to_stranger {
@@ -119,6 +122,10 @@ impl Model {
             self.refuse_if(first.thread.is_some(), "bad_request");
             self.refuse_if(is_purged, "not_found");
         }
+        let timer = match self.chats[&chat].settings.timer {
+            Some(Timer::Reading) if self.is_room(chat) => Some(Timer::Sending),
+            timer => timer,
+        };
         let conversation = self.chats.get_mut(&chat)?;
         conversation.messages += u64::from(!is_shadowed && !is_silent);
         let message = Message {
@@ -130,13 +137,14 @@ impl Model {
             body: writing.body.clone(),
             edits: Vec::new(),
             reactions: [].into(),
-            timer: conversation.settings.timer.filter(|_| !writing.body.is_locked),
+            timer: timer.filter(|_| !writing.body.is_locked),
             is_shadowed,
             is_deleted: false,
             is_silent,
             has_expired: false,
             keeps_unread: self.keeps_unread,
         };
+        self.follow_by_message(&message)?;
         self.messages.insert(writing.body.text, message);
         Some(())
     }
@@ -144,7 +152,7 @@ impl Model {
     pub(super) fn is_slowed(&self, actor: Actor, chat: Chat) -> bool {
         !actor.is_backend
             && self.chats[&chat].settings.is_slow
-            && self.member(chat, actor.user).is_some_and(|it| it.role == Role::Member)
+            && self.member(chat, actor.user).map_or(self.is_viewer(chat, actor.user), |it| it.role == Role::Member)
             && self
                 .messages_in(chat)
                 .any(|(_, it)| it.actor.user == actor.user && !it.is_silent && it.at >= self.waited_at)
@@ -191,11 +199,12 @@ impl Model {
 
     pub(super) fn delete(&mut self, actor: Actor, no: No) -> Option<()> {
         let message = self.messages.get(&no)?.clone();
-        let role = self.append(actor, message.chat)?;
+        let role = self.contribute(actor, message.chat, Right::Read)?;
         let is_admin = role >= Role::Admin && self.penalty(actor, message.chat).is_none();
         // Also what the sender has cleared, or wrote in the shadow under a former id.
         let was_granted =
             self.member(message.chat, actor.user).is_some_and(|it| it.reads_all || it.since <= message.at);
+        defined(actor.is_backend || !self.is_only_on_page(actor.user, &message))?;
         let is_reached = self.reaches(actor, &message) || was_granted && self.is_own(actor.user, &message);
         self.refuse_if(!is_reached || self.may_have_expired(&message), "not_found");
         self.refuse_if(!message.is_live(), "no_change");
@@ -207,7 +216,7 @@ impl Model {
 
     pub(super) fn react(&mut self, actor: Actor, no: No) -> Option<()> {
         let Message { chat, is_shadowed, .. } = self.target(actor, no)?;
-        self.append(actor, chat)?;
+        self.contribute(actor, chat, Right::React)?;
         self.mind_blocks(actor, chat);
         let is_shadowed = self.mind_sanctions(actor, chat) || is_shadowed;
         self.temp_ids.insert((chat, actor.user, TempId::Of(self.now)));
@@ -218,7 +227,7 @@ impl Model {
 
     pub(super) fn unreact(&mut self, actor: Actor, no: No, reaction: No) -> Option<()> {
         let chat = self.target(actor, no)?.chat;
-        self.append(actor, chat)?;
+        self.contribute(actor, chat, Right::React)?;
         self.mind_blocks(actor, chat);
         let is_shadowed = self.penalty(actor, chat) == Some(Penalty::Shadow);
         let reaction = self.messages.get_mut(&no)?.reactions.get_mut(&reaction).filter(|it| !it.is_shadowed)?;
@@ -231,7 +240,7 @@ impl Model {
     pub(super) fn read(&mut self, actor: Actor, no: No) -> Option<()> {
         let Message { chat, at, .. } = *self.messages.get(&no)?;
         self.enter_as_user(actor, chat)?;
-        if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user) {
+        if let Some(member) = self.chats.get_mut(&chat)?.marks_mut(actor.user) {
             (member.read, member.marked) = (member.read.max(at), member.marked.max(at));
         }
         Some(())
@@ -262,14 +271,15 @@ impl Model {
         let has_later = |at: No| self.messages_in(chat).any(|(_, it)| it.at > at && !it.is_shadowed && !it.is_silent);
         let keeps_unread = has_later(no);
         // The manual does not say which counts if the user has read more than the request says.
-        defined(keeps_unread == has_later(no.max(self.member(chat, actor.user)?.read)))?;
+        defined(keeps_unread == has_later(no.max(self.chats[&chat].marks(actor.user)?.read)))?;
         self.keeps_unread = keeps_unread;
         if keeps_unread { self.read(actor, no) } else { Some(()) }
     }
 
     pub(super) fn draft(&mut self, actor: Actor, chat: Chat) -> Option<()> {
+        defined(!self.is_former_follower(chat, actor.user))?;
         if !self.chats.get(&chat)?.former_members.contains_key(&actor.user) {
-            self.enter(actor, chat)?;
+            self.enter_own_row(actor, chat)?;
         }
         if self.exists(chat) {
             let text = self.text_of(actor.user);
@@ -280,7 +290,7 @@ impl Model {
     }
 
     pub(super) fn mute(&mut self, user: User, chat: Chat, until: Option<Time>) -> Option<()> {
-        self.member(chat, user)?;
+        defined(self.has_row(chat, user))?;
         self.account(user).muted.remove(&chat);
         self.account(user).muted.extend(until.map(|_| chat));
         self.future(until)
@@ -299,6 +309,7 @@ impl Model {
     /// A message that the actor wants to change or refer to.
     pub(super) fn target(&mut self, actor: Actor, no: No) -> Option<Message> {
         let message = self.messages.get(&no)?.clone();
+        defined(actor.is_backend || !self.is_only_on_page(actor.user, &message))?;
         self.refuse_if(!self.reaches(actor, &message) || !message.is_live(), "not_found");
         Some(message)
     }

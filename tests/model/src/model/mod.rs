@@ -6,6 +6,7 @@
 
 mod bans;
 mod expiry;
+mod followers;
 mod groups;
 mod import;
 mod lifecycle;
@@ -14,6 +15,7 @@ mod live;
 mod messages;
 mod moderation;
 mod people;
+mod rooms;
 mod schedule;
 mod secrets;
 mod state;
@@ -101,6 +103,7 @@ impl Model {
             done.see(actor, &step.action, seen)?;
         }
         done.perform(actor, &step.action)?;
+        done.keep_only_viewers_following();
         defined(!is_backend || matches!(step.action, Action::Due(_)) || !done.mixes_teams())?;
         done.repeatable.extend(step.action.is_repeatable().then_some(step.no));
         let objections = std::mem::take(&mut done.objections);
@@ -176,6 +179,13 @@ impl Model {
             Action::Join(chat, invitation) => self.join(actor, chat, invitation),
             Action::Leave(chat) => self.leave(actor, chat),
             Action::Update(chat, change) => self.update(actor, chat, change),
+
+            Action::Grant(chat, user, term) => self.grant(actor, chat, user, term),
+            Action::Revoke(chat, user) => self.revoke(chat, user),
+            Action::Follow(chat) => self.follow(chat, actor.user),
+            Action::Unfollow(chat) => self.unfollow(chat, actor.user),
+            Action::AddFollowers(chat, ref users) => self.add_followers(chat, users),
+            Action::RemoveFollower(chat, user) => self.unfollow(chat, user).and(defined(self.is_room(chat))),
 
             Action::SignIn(_) => self.sign_in(actor.user),
             Action::SetProfile(who_adds_me) => self.set_profile(actor.user, who_adds_me),

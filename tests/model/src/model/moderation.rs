@@ -21,7 +21,10 @@ impl Model {
     pub(super) fn sanction(&mut self, user: User, sanction: Sanction, until: Option<Time>) -> Option<()> {
         defined(!self.accounts[&user].is_erased)?;
         if let Some(chat) = sanction.chat {
-            defined(!self.chats.get(&chat)?.is_continued && self.member(chat, user).is_some())?;
+            defined(
+                !self.chats.get(&chat)?.is_continued
+                    && (self.member(chat, user).is_some() || self.is_viewer(chat, user)),
+            )?;
             self.refuse_if(sanction.penalty == Penalty::SignIn, "bad_request");
         }
         self.refuse_if(self.accounts[&user].merged_into.is_some(), "conflict");
@@ -60,8 +63,10 @@ impl Model {
 
     fn file_report(&mut self, actor: Actor, no: No) -> Option<()> {
         let message = self.target(actor, no).filter(|it| it.is_live())?;
-        let (about, has_left) =
-            (message.actor.user, self.chats[&message.chat].former_members.contains_key(&actor.user));
+        let (about, chat) = (message.actor.user, message.chat);
+        let has_left = !self.is_viewer(chat, actor.user)
+            && (self.chats[&chat].former_members.contains_key(&actor.user)
+                || self.is_former_follower(chat, actor.user));
         // The model does not remember what a former member could read.
         defined(about != User::App && !has_left && !(message.is_shadowed && about == actor.user))?;
         self.refuse_if(about == actor.user, "bad_request");
@@ -72,7 +77,9 @@ impl Model {
     }
 
     fn take_evidence(&mut self, reader: User, chat: Chat) {
-        let read = self.messages_in(chat).filter(|(_, it)| self.shows(reader, it));
+        let mut uncleared = self.clone();
+        uncleared.chats.values_mut().for_each(|it| it.cleared.clear());
+        let read = self.messages_in(chat).filter(|(_, it)| uncleared.shows(reader, it));
         let copies: Vec<_> = read.flat_map(|(_, it)| it.body.canaries().map(|text| (text, it.actor.user))).collect();
         self.evidence.extend(copies);
         self.evidence.extend(self.chats.get(&chat).and_then(|it| it.name).map(|no| (Canary::Text(no), User::App)));

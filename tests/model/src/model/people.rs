@@ -124,19 +124,20 @@ impl Model {
             }
         }
         self.hand_over_conversations(from, into);
+        self.account(into).former.extend(old.former.iter().chain([&from]));
+        self.hand_over_following(from, into)?;
 
         for chat in old.muted {
-            if self.member(chat, into).is_some() || self.chats[&chat].former_members.contains_key(&into) {
+            if self.has_had_row(chat, into) {
                 self.account(into).muted.insert(chat);
             }
         }
         for (chat, draft) in old.drafts {
-            if self.member(chat, into).is_some() || self.chats[&chat].former_members.contains_key(&into) {
+            if self.has_had_row(chat, into) {
                 self.account(into).drafts.entry(chat).or_insert(draft);
                 self.lasting.insert(draft, into);
             }
         }
-        self.account(into).former.extend(old.former.into_iter().chain([from]));
         self.account(into).blocks.extend(old.blocks);
         for user in PEOPLE {
             // An outsider who has never met the user must not learn of the merge.
@@ -167,6 +168,12 @@ impl Model {
             }
         }
         Some(())
+    }
+
+    pub(super) fn has_had_row(&self, chat: Chat, user: User) -> bool {
+        self.has_row(chat, user)
+            || self.is_former_follower(chat, user)
+            || self.chats[&chat].former_members.contains_key(&user)
     }
 
     fn hand_over_conversations(&mut self, from: User, into: User) {

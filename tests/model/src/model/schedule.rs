@@ -9,7 +9,7 @@ impl Model {
     pub(super) fn schedule(&mut self, writing: Writing, time: Time) -> Option<()> {
         let Writing { actor, chat, .. } = writing;
         if !self.begins(actor, chat) {
-            self.enter(actor, chat)?;
+            self.enter_own_row(actor, chat)?;
             defined(!self.has_merged_user(chat))?;
         }
         self.mind_sanctions(actor, chat);
@@ -65,10 +65,11 @@ impl Model {
         self.scheduled.iter().filter(|(_, it)| it.is_due_soon && !it.has_failed).map(|(no, _)| *no).collect()
     }
 
-    /// Slow mode's waits and long timers end, and what was scheduled for that hour is sent or fails.
+    /// Slow mode's waits, long timers and short grants end, and what was scheduled for that hour is sent or fails.
     pub(super) fn wait(&mut self) -> Option<()> {
         self.has_one_order()?;
         self.waited_at = self.now;
+        self.end_short_grants();
         for no in self.due_soon() {
             // It would race with the timer of its thread's first message.
             let first = self.scheduled[&no].writing.thread.and_then(|first| self.messages.get(&first));

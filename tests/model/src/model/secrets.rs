@@ -28,9 +28,21 @@ impl Message {
 impl Model {
     /// What the cluster may have stored for this reader.
     pub fn readable(&self, reader: User) -> BTreeSet<Canary> {
+        let mut all = self.notifiable(reader);
+        let watched = self.messages.values().filter(|it| it.is_live() && self.may_watch(it.chat, reader));
+        all.extend(
+            watched
+                .filter(|it| passes_shadow(reader, it.actor.user, it.is_shadowed))
+                .flat_map(|it| it.canaries(reader)),
+        );
+        all
+    }
+
+    /// The same without the rooms that the reader only watches.
+    pub fn notifiable(&self, reader: User) -> BTreeSet<Canary> {
         let mut all = self.outside_messages();
         for message in self.messages.values().filter(|it| it.is_live()) {
-            if self.may_read(reader, message) {
+            if self.may_read(reader, message) && (reader == User::App || self.has_row(message.chat, reader)) {
                 all.extend(message.canaries(reader));
             }
             // Reactions, and taking them back, are events for all members.
@@ -108,8 +120,8 @@ impl Model {
 
     pub(super) fn search_everywhere(&mut self) -> Option<()> {
         for chat in self.chats.values_mut() {
-            let searchers = chat.members.iter().filter(|(user, _)| self.accounts[user].can_sign_in());
-            chat.searched_since = searchers.filter_map(|(user, _)| chat.since(*user)).chain(chat.searched_since).min();
+            let searchers = PEOPLE.iter().filter(|user| self.accounts[user].can_sign_in());
+            chat.searched_since = searchers.filter_map(|user| chat.since(*user)).chain(chat.searched_since).min();
         }
         Some(())
     }

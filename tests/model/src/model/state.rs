@@ -6,7 +6,7 @@ use super::Actor;
 use crate::{
     canary::Canary,
     facts::{Body, LiftedBy, Settings},
-    steps::{Chat, List, No, Penalty, Role, TempId, Timer, User, WhoAddsMe},
+    steps::{Chat, List, No, Penalty, Role, TempId, Term, Timer, User, WhoAddsMe},
 };
 
 #[derive(Debug, Clone, Default)]
@@ -34,6 +34,10 @@ impl Account {
         !self.is_disabled && self.sanctions.values().all(|it| it.penalty != Penalty::SignIn)
     }
 
+    pub fn may_be_added_by(&self, user: User) -> bool {
+        self.who_adds_me == WhoAddsMe::Everybody && !self.blocks.contains(&user)
+    }
+
     /// The hardest that holds in a conversation.
     pub fn penalty(&self, chat: Chat) -> Option<Penalty> {
         self.sanctions.values().filter(|it| it.chat.is_none_or(|only| only == chat)).map(|it| it.penalty).max()
@@ -52,9 +56,12 @@ pub struct Conversation {
     pub members: BTreeMap<User, Member>,
     /// With how far they had read.
     pub former_members: BTreeMap<User, No>,
+    pub grants: BTreeMap<User, Term>,
+    pub followers: BTreeMap<User, Follower>,
+    pub ever_followed: BTreeSet<User>,
     /// Under the ids that they named.
     pub bans: BTreeMap<User, LiftedBy>,
-    /// Those in whose name the back end has acted here.
+    /// Those in whose name the back end has acted here, and viewers who have.
     pub represented: BTreeSet<User>,
     pub settings: Settings,
     pub pins: BTreeSet<No>,
@@ -89,11 +96,19 @@ pub struct Member {
     pub reads_all: bool,
 }
 
+#[derive(Debug, Clone, Copy)]
+pub struct Follower {
+    pub marks: Member,
+    pub is_by_grant: bool,
+}
+
 /// A signal or a stream.
 #[derive(Debug, Clone)]
 pub struct Live {
     pub text: No,
     pub audience: BTreeSet<User>,
+    /// It also reaches all who watch this room.
+    pub room: Option<Chat>,
 }
 
 /// A message or an edit that is not committed yet.

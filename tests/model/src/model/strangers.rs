@@ -1,6 +1,6 @@
 //! What users may do with each other where `users_open_direct` is off, or there are teams.
 
-use super::Model;
+use super::{Conversation, Model};
 use crate::steps::{Strangers, User};
 
 impl Model {
@@ -15,11 +15,12 @@ impl Model {
         let may = reader == User::App
             || !self.need_introduction(reader, user)
             || own().any(|it| it.members.contains_key(&user) || it.former_members.contains_key(&user))
-            || self
-                .messages
-                .values()
-                .any(|it| it.actor.user == user && it.is_live() && self.member(it.chat, reader).is_some());
-        (may || own().all(|it| !it.represented.contains(&user))).then_some(may)
+            || self.messages.values().any(|it| it.actor.user == user && it.is_live() && self.has_row(it.chat, reader));
+        // A member may have appended an event to a room that the reader follows.
+        let may_have_acted = |it: &Conversation| {
+            it.represented.contains(&user) || it.members.contains_key(&user) || it.former_members.contains_key(&user)
+        };
+        (may || !self.chats.values().any(|it| it.marks(reader).is_some() && may_have_acted(it))).then_some(may)
     }
 
     /// `None` if they share only a conversation that a merge has ended.

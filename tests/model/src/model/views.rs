@@ -3,7 +3,7 @@
 use super::{Message, Model};
 use crate::{
     facts::{Consumer, Fact, Facts, Query},
-    steps::{Chat, No, PEOPLE, Role, Strangers, TEAMS, User},
+    steps::{Chat, No, PEOPLE, Penalty, Role, Strangers, TEAMS, User},
 };
 
 pub(super) fn passes_shadow(reader: User, author: User, is_shadowed: bool) -> bool {
@@ -70,17 +70,22 @@ impl Model {
             }
             let one = any(&readers);
             all.push((one, Query::Details(chat)));
+            all.extend(self.room_queries(chat));
             if self.exists(chat) {
-                all.extend([(one, Query::Members(chat)), (one, Query::Online(chat, one))]);
+                all.push((one, Query::Members(chat)));
+                all.extend((!self.follows(chat, one)).then_some((one, Query::Online(chat, one))));
             }
             if !conversation.bans.is_empty() {
-                let may_list = |it: &User| self.member(chat, *it).is_none_or(|it| it.role >= Role::Admin);
+                let may_list =
+                    |it: &User| *it == User::App || self.member(chat, *it).is_some_and(|it| it.role >= Role::Admin);
                 all.extend(readers.iter().copied().filter(may_list).map(|it| (it, Query::Bans(chat))));
             }
             for (no, message) in self.messages_in(chat) {
+                let readers = Vec::from_iter(readers.iter().copied().filter(|it| !self.is_only_on_page(*it, message)));
+                let one = any(&readers);
                 if message.body.file.is_some_and(|file| self.has_file(file) || !message.is_live()) {
                     let barred = readers.iter().copied().find(|it| message.is_live() && !self.shows(*it, message));
-                    all.extend(barred.into_iter().chain([any(&readers)]).map(|it| (it, Query::File(no))));
+                    all.extend(barred.into_iter().chain([one]).map(|it| (it, Query::File(no))));
                 }
                 all.extend((message.is_live() && !message.reactions.is_empty()).then_some((one, Query::Reactors(no))));
                 all.extend(
@@ -89,7 +94,8 @@ impl Model {
                 let Some(first) = message.thread else { continue };
                 all.extend((one == User::App && message.is_live()).then_some((one, Query::Thread(first))));
                 for &user in users.iter().filter(|it| self.shows(**it, message)) {
-                    all.extend([(user, Query::Thread(first)), (user, Query::Threads(chat))]);
+                    all.push((user, Query::Thread(first)));
+                    all.extend(self.has_row(chat, user).then_some((user, Query::Threads(chat))));
                 }
             }
         }
@@ -137,6 +143,13 @@ impl Model {
             {
                 not_found()
             }
+            Query::Members(chat) if self.follows(chat, reader) => [Fact::Member(reader, Role::Member)].into(),
+            Query::Members(chat) | Query::Online(chat, _) if self.is_viewer(chat, reader) => not_found(),
+            Query::Followers(chat) => self.chats[&chat].followers.keys().copied().map(Fact::Person).collect(),
+            Query::Screen(_) if !self.accounts[&reader].can_sign_in() => [Fact::Refused("no session".into())].into(),
+            Query::Screen(chat) | Query::Page(chat) if !self.may_watch(chat, reader) => not_found(),
+            Query::Screen(chat) => self.screen_of(reader, chat),
+            Query::Page(chat) => self.page(reader, chat),
             Query::History(chat) => self.history(reader, chat),
             Query::Details(chat) if !self.exists(chat) => not_found(),
             Query::Details(chat) => {
@@ -157,15 +170,16 @@ impl Model {
             Query::File(no) => self.messages[&no].body.file.map(Fact::File).into_iter().collect(),
             Query::Inbox(user) => self.inbox(reader, user),
             Query::Listed(user) => {
-                let own = self.chats.keys().copied().filter(|chat| self.member(*chat, user).is_some());
+                let own = self.chats.keys().copied().filter(|chat| self.has_row(*chat, user));
                 own.filter(|chat| self.is_listed(user, *chat) == Some(true)).map(Fact::Listed).collect()
             }
             Query::OpenGroups => self.open_groups(reader),
             Query::TeamChats(team) => self.chats_of(team),
             Query::TeamUsers(team) => self.users_of(team),
-            Query::Search => {
-                shown().filter(|(_, it)| it.is_searchable()).map(|(_, it)| Fact::Hit(it.body.text)).collect()
-            }
+            Query::Search => shown()
+                .filter(|(_, it)| it.is_searchable() && self.has_row(it.chat, reader))
+                .map(|(_, it)| Fact::Hit(it.body.text))
+                .collect(),
             Query::Scheduled => {
                 let own = self.scheduled.iter().filter(|(_, it)| it.writing.actor.user == reader);
                 own.map(|(no, it)| Fact::Scheduled { text: *no, has_failed: it.has_failed }).collect()
@@ -215,12 +229,26 @@ impl Model {
     }
 
     /// Whether the manual allows an answer both with and without this fact.
-    pub fn leaves_open(&self, query: Query, fact: &Fact) -> bool {
+    pub fn leaves_open(&self, reader: User, query: Query, fact: &Fact) -> bool {
         let may_have_expired = |no: &No| self.messages.get(no).is_some_and(|it| self.may_have_expired(it));
         match (query, fact) {
             (Query::History(chat), Fact::Tombstone(no)) => {
                 self.recounted.contains(&chat)
                     || self.messages.get(no).is_some_and(|it| !self.is_surplus(it) && !self.is_purged(it))
+            }
+            (Query::Screen(_), Fact::Message { no, .. }) => self.messages[no].may_differ_on_screen(reader),
+            // Only a user who is still in the shadow must find their shadowed messages.
+            (Query::Page(chat), Fact::Message { no, sender, .. }) => {
+                *sender == reader
+                    && self.messages[no].is_shadowed
+                    && self.accounts[&reader].penalty(chat) != Some(Penalty::Shadow)
+            }
+            (Query::Screen(_), Fact::Live(no)) => *no < self.now,
+            // Only `sync` has the row of a former follower.
+            (Query::Inbox(user), Fact::Left(chat) | Fact::Deleted(chat) | Fact::Draft(chat, _))
+                if self.is_former_follower(*chat, user) =>
+            {
+                true
             }
             // A stranger is left out of a list, and not found alone.
             (Query::Profile(_), Fact::Refused(code)) => self.strangers != Strangers::Nobody && code == "not_found",
@@ -251,9 +279,12 @@ impl Model {
         }
     }
 
-    /// After a merge, what was sent in the name of either account may count until it is read.
+    /// After a merge, what was sent in the name of either account may count until it is read. The manual does not say what a
+    /// follower has read who inherits a membership.
     fn may_count_own(&self, user: User, chat: Chat) -> bool {
-        !self.accounts[&user].former.is_empty() && self.after_read(user, chat).any(|it| self.is_own(user, it))
+        let has_followed = self.member(chat, user).is_some() && self.chats[&chat].ever_followed.contains(&user);
+        !self.accounts[&user].former.is_empty()
+            && self.after_read(user, chat).any(|it| has_followed || self.is_own(user, it))
     }
 
     fn history(&self, reader: User, chat: Chat) -> Facts {
@@ -264,8 +295,7 @@ impl Model {
                 facts.insert(message.fact(no));
                 let edits = message.edits.iter().filter(|it| passes_shadow(reader, it.by, it.is_shadowed));
                 facts.extend(edits.map(|it| Fact::Edit { of: no, body: it.body.clone() }));
-                let counted = message.reactions.iter().filter(|(_, it)| !it.is_shadowed && it.taken_back_at.is_none());
-                facts.extend(counted.map(|(text, _)| Fact::Reaction { to: no, text: *text }));
+                facts.extend(message.reaction_counts(no));
             }
         }
         facts
@@ -293,7 +323,8 @@ impl Model {
     fn inbox(&self, reader: User, user: User) -> Facts {
         let mut facts = Facts::new();
         for (&chat, it) in &self.chats {
-            if it.members.contains_key(&user) {
+            facts.extend(self.follows(chat, user).then_some(Fact::Follows(chat)));
+            if self.has_row(chat, user) {
                 let unread = self.after_read(user, chat).filter(|it| it.actor.user != user).count() as u64;
                 facts.extend([
                     Fact::Row { chat, messages: it.messages, is_large: it.is_large },
@@ -309,13 +340,13 @@ impl Model {
     }
 
     pub(super) fn after_read(&self, user: User, chat: Chat) -> impl Iterator<Item = &Message> {
-        let read = self.member(chat, user).map_or(No::MAX, |it| it.read);
+        let read = self.chats[&chat].marks(user).map_or(No::MAX, |it| it.read);
         self.messages_in(chat).map(|(_, it)| it).filter(move |it| !it.is_shadowed && !it.is_silent && it.at > read)
     }
 
     /// From when on the reader may read.
-    fn since(&self, reader: User, chat: Chat) -> Option<No> {
-        self.chats.get(&chat)?.since(reader)
+    pub(super) fn since(&self, reader: User, chat: Chat) -> Option<No> {
+        self.chats.get(&chat)?.since(reader).or_else(|| self.is_viewer(chat, reader).then_some(0))
     }
 
     pub(super) fn may_read(&self, reader: User, message: &Message) -> bool {

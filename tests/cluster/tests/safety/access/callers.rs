@@ -12,6 +12,10 @@ pub enum Caller {
     Member,
     Admin,
     Owner,
+    Viewer,
+    Follower,
+    FormerFollower,
+    Visitor,
     Support,
     Moderator,
     DeskAdmin,
@@ -36,6 +40,7 @@ impl Caller {
         Self::Admin,
         Self::Owner,
     ];
+    pub const AUDIENCE: [Self; 4] = [Self::Viewer, Self::Follower, Self::FormerFollower, Self::Visitor];
     pub const STAFF: [Self; 3] = [Self::Support, Self::Moderator, Self::DeskAdmin];
     pub const KEYS: [Self; 2] = [Self::KeyWithoutScope, Self::KeyWithScope];
     pub const CERTIFICATES: [Self; 5] = [Self::Router, Self::Node, Self::Worker, Self::Operator, Self::OtherAuthority];
@@ -52,6 +57,10 @@ impl Caller {
             Self::Member => "member",
             Self::Admin => "admin",
             Self::Owner => "owner",
+            Self::Viewer => "viewer",
+            Self::Follower => "follower",
+            Self::FormerFollower => "former follower",
+            Self::Visitor => "visitor",
             Self::Support => "support",
             Self::Moderator => "moderator",
             Self::DeskAdmin => "desk admin",

@@ -6,7 +6,7 @@ use super::{
     Line,
     attempt::Outcome,
     fields::FieldTable,
-    rows::{Table, root},
+    rows::{Surface, Table, root},
 };
 
 const PAGE: &str = "docs/reference/access.md";
@@ -19,10 +19,13 @@ struct Column {
 }
 
 /// The lines in which the page and the outcomes differ. With `UPDATE_DOCS` it writes the page instead.
-pub fn differences(matrix: &[(&Table, Vec<Line<'_>>)]) -> Vec<String> {
+pub fn differences(matrix: &[(&Table, Vec<Line<'_>>)], rooms: &str) -> Vec<String> {
     let old = fs::read_to_string(root().join(PAGE)).unwrap();
     let (head, _) = old.split_once(MARKER).expect("the page has its marker");
-    let sections: String = matrix.iter().map(|(table, lines)| section(table, lines)).collect();
+    let sections: String = matrix
+        .iter()
+        .map(|(table, lines)| section(table, lines) + if table.surface == Surface::UserRoutes { rooms } else { "" })
+        .collect();
     let new = format!("{head}{MARKER}{sections}{}", FieldTable::read().section());
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(root().join(PAGE), &new).unwrap();
@@ -73,7 +76,7 @@ fn columns(lines: &[Line<'_>]) -> Vec<Column> {
     columns
 }
 
-fn cell(line: &Line<'_>, outcome: &Outcome) -> String {
+pub fn cell(line: &Line<'_>, outcome: &Outcome) -> String {
     match outcome {
         Outcome { refusal: Some(code), .. } if line.row.at_best.as_ref() == Some(code) => {
             format!("**admitted** ({code})")

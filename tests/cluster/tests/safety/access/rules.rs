@@ -18,14 +18,14 @@ const PUBLIC: &str = "GET /, GET /app.js, GET /docs, GET /v1/openapi.json, GET /
     POST /desk/api/development, GET /console/app.js, GET /console/state, GET /console/history/*";
 
 /// What names a conversation and succeeds for an outsider too: it has no effect there, and shows nothing.
-const IGNORES_OUTSIDERS: &str = "room:unwatch, room:unfollow, POST /v1/room/unfollow, dm:typing, history:batch, schedule:list, GET /v1/schedule, \
+pub const IGNORES_OUTSIDERS: &str = "room:unwatch, room:unfollow, POST /v1/room/unfollow, dm:typing, history:batch, schedule:list, GET /v1/schedule, \
     PUT /v1/conversations/{conversation_id}/mute, DELETE /v1/conversations/{conversation_id}/mute";
 
 /// What shows the names of open groups to their whole team.
 const OPEN_GROUPS: &str = "group:browse, POST /v1/group/browse";
 
 /// A former member still has a row in the list of conversations, and may archive it.
-const OWN_ROW: &str = "conversation:keep, PATCH /v1/conversations/{conversation_id}/kept";
+pub const OWN_ROW: &str = "conversation:keep, PATCH /v1/conversations/{conversation_id}/kept";
 
 /// What has a `temp_id`, and is left to a sanctioned user beside deleting their own message.
 const DESPITE_A_SANCTION: &str = "conversation:leave, POST /v1/conversations/{conversation_id}/leave, \
@@ -155,6 +155,6 @@ fn is_admitted(surface: Surface, row: &Row, caller: Caller) -> bool {
     }
 }
 
-fn lists(list: &str, Row { operation, .. }: &Row) -> bool {
+pub fn lists(list: &str, Row { operation, .. }: &Row) -> bool {
     list.split(", ").any(|it| it == operation || it.strip_suffix('*').is_some_and(|start| operation.starts_with(start)))
 }

@@ -26,18 +26,37 @@ pub struct Scene {
     pub member: Login,
     admin: Login,
     owner: Login,
+    /// Empty unless the group is a room.
+    audience: Vec<(Caller, Login)>,
 }
 
 impl Scene {
     pub async fn new(stage: &Stage) -> Self {
+        Self::with_audience(stage, &[]).await
+    }
+
+    pub async fn room(stage: &Stage) -> Self {
+        Self::with_audience(stage, &Caller::AUDIENCE).await
+    }
+
+    async fn with_audience(stage: &Stage, callers: &[Caller]) -> Self {
         let (stranger, former) = (stage.new_user().await, stage.new_user().await);
         let (member, admin, owner) = (stage.new_user().await, stage.new_user().await, stage.new_user().await);
         let (id, author) = (new_id(), stage.author);
         let users = [owner.user, admin.user, member.user, former.user, stage.banned.user];
         let group = format!("conversations/{id}");
+        let mut creation = json!({ "temp_id": new_id(), "conversation_id": id, "name": "Before", "user_ids": users });
+        if !callers.is_empty() {
+            creation["settings"] =
+                json!({ "history": "all", "audience": "granted", "audience_may": "write", "visitors": true });
+        }
+        stage.app("POST conversations", creation).await;
+        let mut audience = Vec::new();
+        for &caller in callers {
+            audience.push((caller, admit(stage, &id, caller).await));
+        }
         let mut message = Value::Null;
         for (request, mut body) in [
-            ("POST conversations".to_owned(), json!({ "conversation_id": id, "name": "Before", "user_ids": users })),
             (format!("PATCH {group}/members/{}", admin.user), json!({ "role": "admin" })),
             (format!("POST {group}/members/remove"), json!({ "user_ids": [former.user] })),
             (format!("POST {group}/members"), json!({ "user_ids": [author] })),
@@ -51,7 +70,7 @@ impl Scene {
             message = stage.app(&request, body).await["message"].take();
         }
         wait_for_delivery(stage, member.user, &message).await;
-        Self { message, stranger, former, member, admin, owner }
+        Self { message, stranger, former, member, admin, owner, audience }
     }
 
     /// The scene's texts and ids that a response has, although its request has not.
@@ -63,16 +82,32 @@ impl Scene {
     }
 
     /// Whoever is blocked or sanctioned is the owner, so that nothing else can be the reason for a refusal.
-    pub const fn user(&self, caller: Caller) -> Option<&Login> {
+    pub fn user(&self, caller: Caller) -> Option<&Login> {
         match caller {
             Caller::Stranger => Some(&self.stranger),
             Caller::Former => Some(&self.former),
             Caller::Member => Some(&self.member),
             Caller::Admin => Some(&self.admin),
             Caller::Owner | Caller::Blocked | Caller::Sanctioned => Some(&self.owner),
-            _ => None,
+            _ => self.audience.iter().find(|(it, _)| *it == caller).map(|(_, login)| login),
         }
     }
+}
+
+async fn admit(stage: &Stage, room: &str, caller: Caller) -> Login {
+    if caller == Caller::Visitor {
+        return stage.cluster.login_with_claims("visitor", json!({ "sub": null, "tertulia_room": room })).await;
+    }
+    let login = stage.new_user().await;
+    let grant = format!("conversations/{room}/grants/{}", login.user);
+    stage.app(&format!("PUT {grant}"), json!({ "expires_at_ms": stage.cluster.now_ms() + 3_600_000 })).await;
+    if caller != Caller::Viewer {
+        stage.app(&format!("POST conversations/{room}/followers"), json!({ "user_ids": [login.user] })).await;
+    }
+    if caller == Caller::FormerFollower {
+        stage.app(&format!("DELETE {grant}"), Value::Null).await;
+    }
+    login
 }
 
 /// Waits until the user's mailbox has this event.

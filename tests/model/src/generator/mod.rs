@@ -2,6 +2,8 @@
 //!
 //! Each seed leaves some actions out and favours others ("swarm testing"), so that rare ones meet, and no one defect stops all seeds.
 
+mod rooms;
+
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 
 use crate::{
@@ -161,6 +163,10 @@ fn sanction(p: &mut Pools<'_>, penalty: Penalty) -> Option<Action> {
     Some(Sanction(p.person()?, penalty, p.perhaps(Pools::chat), p.perhaps(Pools::time)))
 }
 
+pub const fn has_rooms(seed: u64) -> bool {
+    seed % 3 == 2
+}
+
 pub fn plan(seed: u64) -> Vec<Step> {
     let rng = &mut StdRng::seed_from_u64(seed);
     let mut favour = || [0.0, 0.0, 1.0, 1.0, 4.0][rng.random_range(0..5)];
@@ -173,9 +179,15 @@ pub fn plan(seed: u64) -> Vec<Step> {
         plan.as_app(Hide(Strangers::Outsiders));
         rows.extend(WITH_TEAMS);
     }
+    if has_rooms(seed) {
+        rows.extend(rooms::ROWS);
+    }
     for phase in 1..=PHASES {
         while plan.steps.len() < phase * STEPS_PER_PHASE {
-            let row = if plan.model.chats.values().all(|it| it.is_deleted)
+            let lacks_room = has_rooms(seed) && !plan.model.chats.keys().any(|chat| plan.model.is_room(*chat));
+            let row = if lacks_room && (plan.model.chats.is_empty() || rng.random_bool(0.1)) {
+                &rooms::CREATE
+            } else if plan.model.chats.values().all(|it| it.is_deleted)
                 && (plan.steps.is_empty() || rng.random_bool(0.3))
             {
                 &BASICS[0]
