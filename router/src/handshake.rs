@@ -25,6 +25,7 @@ use crate::{
     origin::Origin,
     pipe::{Carrier, ClientSocket},
     session::Client,
+    websocket::{FrameWriter, WebSocket},
 };
 
 /// Allocated per session for as long as it lives, and filled with zeros before each read: small, and large enough for almost every frame.
@@ -132,7 +133,7 @@ impl Upgrading {
     pub fn run<S: Future<Output = ()>>(
         self,
         message_bytes_max: usize,
-        session: impl FnOnce(WebSocketStream<Carrier>) -> S,
+        session: impl FnOnce(WebSocket) -> S,
     ) -> impl Future<Output = ()> {
         let Self { connection, permit } = self;
         let begin = Box::pin(async move {
@@ -156,13 +157,14 @@ pub(crate) async fn stream(connection: OnUpgrade) -> Option<(ClientSocket, Bytes
     Some((io.into_inner(), read_buf))
 }
 
-async fn socket(connection: OnUpgrade, message_bytes_max: usize) -> Option<WebSocketStream<Carrier>> {
+async fn socket(connection: OnUpgrade, message_bytes_max: usize) -> Option<WebSocket> {
     let (stream, ahead) = stream(connection).await?;
     Some(websocket(Carrier::Left(stream), ahead, message_bytes_max).await)
 }
 
 /// The server's side of a WebSocket. `ahead` was read of the stream already.
-pub(crate) async fn websocket(stream: Carrier, ahead: Bytes, message_bytes_max: usize) -> WebSocketStream<Carrier> {
+pub(crate) async fn websocket(stream: Carrier, ahead: Bytes, message_bytes_max: usize) -> WebSocket {
+    let stream = FrameWriter::new(stream);
     let config = WebSocketConfig::default()
         .read_buffer_size(READ_BUFFER_BYTES)
         .write_buffer_size(WRITE_BUFFER_BYTES)

@@ -41,5 +41,6 @@ mod process;
 mod rest;
 pub mod session;
 mod socketio;
+pub mod websocket;
 
 pub use process::{Listening, part, start};

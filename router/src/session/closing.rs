@@ -9,12 +9,9 @@ use std::{
 use futures_util::StreamExt;
 use tertulia_wire::client::CloseCode;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio_tungstenite::{
-    WebSocketStream,
-    tungstenite::{self, error::ProtocolError},
-};
+use tokio_tungstenite::tungstenite::{self, error::ProtocolError};
 
-use crate::pipe::Carrier;
+use crate::websocket::WebSocket;
 
 /// Frames that one poll reads before other sessions have their turn.
 pub(super) const READS_PER_POLL: usize = 64;
@@ -40,7 +37,7 @@ impl Closing {
     }
 
     /// Discards what the client sends, until it closes its side.
-    pub fn poll_client(&mut self, socket: &mut WebSocketStream<Carrier>, cx: &mut Context<'_>) -> Poll<()> {
+    pub fn poll_client(&mut self, socket: &mut WebSocket, cx: &mut Context<'_>) -> Poll<()> {
         if !leaves_frames_unread(self.code) {
             // Discard frames up to the client's close frame.
             for _ in 0..READS_PER_POLL {

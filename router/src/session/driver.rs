@@ -17,11 +17,11 @@ use bytes::Bytes;
 use futures_util::{Sink, StreamExt};
 use tertulia_wire::client::{CloseCode, Format, FrameBuilder};
 use tokio::time::Sleep;
-use tokio_tungstenite::{
-    WebSocketStream,
-    tungstenite::{
-        self, Message, Utf8Bytes,
-        protocol::{CloseFrame, frame::coding},
+use tokio_tungstenite::tungstenite::{
+    self, Message, Utf8Bytes,
+    protocol::{
+        CloseFrame,
+        frame::{Frame, coding},
     },
 };
 
@@ -34,13 +34,13 @@ use super::{
     runner::{Runner, Start, Transport, Write},
     sessions::End,
 };
-use crate::pipe::Carrier;
+use crate::websocket::WebSocket;
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
 
 pub(super) struct Driver<S: Start> {
-    socket: WebSocketStream<Carrier>,
+    socket: WebSocket,
     runner: Runner<S>,
     /// Encoded envelopes that wait to be written to the client.
     out: VecDeque<Queued>,
@@ -52,6 +52,8 @@ pub(super) struct Driver<S: Start> {
     fragments: Fragments,
     ping: bool,
     unflushed: bool,
+    /// No data may follow the answer to its close frame.
+    is_closed_by_client: bool,
     /// Since when writes to the socket have been blocked.
     blocked: Option<Instant>,
     timer: Pin<Box<Sleep>>,
@@ -61,7 +63,7 @@ pub(super) struct Driver<S: Start> {
 }
 
 impl<S: Start> Driver<S> {
-    pub(super) fn new(socket: WebSocketStream<Carrier>, runner: Runner<S>, now: Now) -> Self {
+    pub(super) fn new(socket: WebSocket, runner: Runner<S>, now: Now) -> Self {
         let armed = runner.core.next_deadline(now);
         Self {
             socket,
@@ -73,6 +75,7 @@ impl<S: Start> Driver<S> {
             fragments: Fragments::default(),
             ping: false,
             unflushed: false,
+            is_closed_by_client: false,
             blocked: None,
             timer: Box::pin(tokio::time::sleep_until(armed.into())),
             armed,
@@ -131,7 +134,8 @@ impl<S: Start> Driver<S> {
                     self.step(|core, effects| core.close(CloseCode::WrongFrameType, effects));
                 }
                 // Tungstenite has queued the pong, or the answer to a close, after which the stream ends.
-                (Some(Ok(Message::Ping(_) | Message::Close(_))), _) => self.unflushed = true,
+                (Some(Ok(Message::Ping(_))), _) => self.unflushed = true,
+                (Some(Ok(Message::Close(_))), _) => (self.unflushed, self.is_closed_by_client) = (true, true),
                 (Some(Ok(Message::Pong(_) | Message::Frame(_))), _) => {}
                 (Some(Err(error)), _) => match fault(&error) {
                     Some(code) => self.step(|core, effects| core.close(code, effects)),
@@ -161,19 +165,23 @@ impl<S: Start> Driver<S> {
 
     /// Writes what is queued, as few frames in as few writes as possible.
     fn poll_write(&mut self, cx: &mut Context<'_>) -> Result<(), tungstenite::Error> {
-        loop {
-            let message = match self.next_kind() {
-                None => break,
-                Some(_) if self.poll_ready(cx)?.is_pending() => return Ok(()),
-                Some(Next::Ping) => {
+        while self.poll_flush(cx)?.is_ready()
+            && let Some(next) = self.next_kind()
+        {
+            self.unflushed = true;
+            let message = match next {
+                Next::Envelopes if self.is_closed_by_client => return Err(tungstenite::Error::AlreadyClosed),
+                Next::Envelopes => {
+                    if let Some(frame) = self.next_frame() {
+                        self.socket.get_mut().start_frame(cx, &frame)?;
+                    }
+                    continue;
+                }
+                Next::Ping => {
                     self.ping = false;
                     Message::Ping(Bytes::new())
                 }
-                Some(Next::Envelopes) => match self.next_frame() {
-                    Some(frame) => frame,
-                    None => continue,
-                },
-                Some(Next::Close(code)) => {
+                Next::Close(code) => {
                     if let Some(closing) = &mut self.closing {
                         closing.frame_queued = true;
                     }
@@ -182,16 +190,6 @@ impl<S: Start> Driver<S> {
                 }
             };
             Pin::new(&mut self.socket).start_send(message)?;
-            self.unflushed = true;
-        }
-        if self.unflushed {
-            match Pin::new(&mut self.socket).poll_flush(cx)? {
-                Poll::Ready(()) => {
-                    self.unflushed = false;
-                    self.note_progress();
-                }
-                Poll::Pending => self.note_blocked(),
-            }
         }
         Ok(())
     }
@@ -207,13 +205,16 @@ impl<S: Start> Driver<S> {
         }
     }
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Result<Poll<()>, tungstenite::Error> {
-        let ready = Pin::new(&mut self.socket).poll_ready(cx)?;
-        match ready {
-            Poll::Ready(()) => self.note_progress(),
-            Poll::Pending => self.note_blocked(),
+    fn poll_flush(&mut self, cx: &mut Context<'_>) -> Result<Poll<()>, tungstenite::Error> {
+        if self.unflushed {
+            if Pin::new(&mut self.socket).poll_flush(cx)?.is_pending() {
+                self.note_blocked();
+                return Ok(Poll::Pending);
+            }
+            self.unflushed = false;
+            self.note_progress();
         }
-        Ok(ready)
+        Ok(Poll::Ready(()))
     }
 
     /// Records a successful write. If the socket was blocked, that also shows that the client is alive, which matters
@@ -234,7 +235,7 @@ impl<S: Start> Driver<S> {
 
     /// The next fragment to write. Writing one at a time bounds the socket's buffer, and shows a slow reader's
     /// progress.
-    fn next_frame(&mut self) -> Option<Message> {
+    fn next_frame(&mut self) -> Option<Frame> {
         if self.fragments.bytes_left() == 0 {
             self.fragments = Fragments::new(self.runner.push_queue.format, self.next_payload());
         }

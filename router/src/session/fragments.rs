@@ -5,12 +5,9 @@
 
 use bytes::Bytes;
 use tertulia_wire::client::Format;
-use tokio_tungstenite::tungstenite::{
-    Message,
-    protocol::frame::{
-        Frame,
-        coding::{Data, OpCode},
-    },
+use tokio_tungstenite::tungstenite::protocol::frame::{
+    Frame,
+    coding::{Data, OpCode},
 };
 
 /// The payload of one frame.
@@ -42,7 +39,7 @@ impl Fragments {
         self.rest.len()
     }
 
-    pub fn next(&mut self) -> Option<Message> {
+    pub fn next(&mut self) -> Option<Frame> {
         if self.rest.is_empty() {
             return None;
         }
@@ -53,7 +50,7 @@ impl Fragments {
             // Free the message's memory now, instead of at the next message.
             self.rest = Bytes::new();
         }
-        Some(Message::Frame(Frame::message(payload, OpCode::Data(kind), is_final)))
+        Some(Frame::message(payload, OpCode::Data(kind), is_final))
     }
 }
 
@@ -65,8 +62,7 @@ mod tests {
     fn frames(format: Format, bytes: usize) -> Vec<(Data, usize, bool)> {
         let mut fragments = Fragments::new(format, vec![b'x'; bytes].into());
         let mut frames = Vec::new();
-        while let Some(message) = fragments.next() {
-            let Message::Frame(frame) = message else { panic!("{message:?}") };
+        while let Some(frame) = fragments.next() {
             let OpCode::Data(kind) = frame.header().opcode else { panic!("{frame:?}") };
             frames.push((kind, frame.payload().len(), frame.header().is_final));
         }

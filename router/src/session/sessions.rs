@@ -9,7 +9,6 @@ use tertulia_wire::{
     Trace,
     client::{CloseCode, Format},
 };
-use tokio_tungstenite::WebSocketStream;
 
 use super::{
     Runner, Start, Transport as _,
@@ -26,7 +25,7 @@ use crate::{
     limits::SessionLimiter,
     metrics::{ACTIVE_CONNECTIONS, SESSIONS_CLOSED},
     origin::Origin,
-    pipe::Carrier,
+    websocket::WebSocket,
 };
 
 /// What sessions need of the router. Cheap to clone.
@@ -50,7 +49,7 @@ pub struct Client {
 impl Sessions {
     /// Runs one session of the native protocol to its end. The future must stay small, because there are tens of
     /// thousands.
-    pub fn run(&self, socket: WebSocketStream<Carrier>, client: Client) -> impl Future<Output = ()> + use<> {
+    pub fn run(&self, socket: WebSocket, client: Client) -> impl Future<Output = ()> + use<> {
         let Client { format, bearer, trace, origin } = client;
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
         let open = self.open(id, format, trace);

@@ -10,14 +10,12 @@ use tertulia_router::{
     edge::{Closing, Cors, Port, serve},
     handshake::{Handshake, handshake},
     pipe::Carrier,
+    websocket::{FrameWriter, WebSocket},
 };
 use tokio::{net::TcpListener, task::JoinHandle};
-use tokio_tungstenite::{
-    WebSocketStream,
-    tungstenite::{
-        Error, Message,
-        protocol::{CloseFrame, frame::coding::CloseCode},
-    },
+use tokio_tungstenite::tungstenite::{
+    Error, Message,
+    protocol::{CloseFrame, frame::coding::CloseCode},
 };
 use tokio_util::task::TaskTracker;
 
@@ -52,7 +50,7 @@ pub async fn start(address: SocketAddr, message_bytes_max: usize) -> io::Result<
     Ok((address, tokio::spawn(serve(listener, port, (admission, Limits::none()), Closing::default(), tasks))))
 }
 
-async fn echo(mut socket: WebSocketStream<Carrier>) {
+async fn echo(mut socket: WebSocket) {
     while let Some(message) = socket.next().await {
         let answered = match message {
             Ok(message @ (Message::Text(_) | Message::Binary(_))) => socket.send(message).await,
@@ -75,7 +73,7 @@ async fn echo(mut socket: WebSocketStream<Carrier>) {
 }
 
 /// Closing on unread bytes would reset the connection under the close frame.
-async fn linger(stream: &mut Carrier) {
+async fn linger(stream: &mut FrameWriter<Carrier>) {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     if stream.shutdown().await.is_ok() {
         let mut bytes = [0; 4096];
