@@ -30,8 +30,8 @@ use crate::{
 /// The time between turns grows with the viewers, because a write costs about the same for one event and for ten.
 const TURN_PER_VIEWER: Duration = Duration::from_micros(30);
 const TURN_MIN: Duration = Duration::from_millis(20);
-const TURN_MAX: Duration = Duration::from_millis(600);
-/// All who arrive in this time share one read of the store.
+const TURN_MAX: Duration = Duration::from_secs(2);
+/// All who arrive in this time share one read of the store. In a crowd it is up to twice as long.
 const PAGE_EVERY: Duration = Duration::from_millis(500);
 /// Reading the rules also shows whether an event is missing of which the owner's memory knows nothing.
 const RULES_EVERY: Duration = Duration::from_secs(60);
@@ -92,7 +92,7 @@ impl Driver {
             if self.viewers.is_empty() && self.shared.rooms.try_close(&self.room) {
                 return;
             }
-            sleep_until(began + TURN_PER_VIEWER.mul_f64(self.count() as f64).clamp(TURN_MIN, TURN_MAX)).await;
+            sleep_until(began + self.turn_time()).await;
             let latest = if self.viewers.want_page() { self.page_due } else { self.hearts_due };
             let _notified_or_due = timeout_at(latest, self.room.has_input.notified()).await;
         }
@@ -142,6 +142,10 @@ impl Driver {
         self.totals.map_or(0, |it| it.viewers).max(self.viewers.count())
     }
 
+    fn turn_time(&self) -> Duration {
+        TURN_PER_VIEWER.mul_f64(self.count() as f64).clamp(TURN_MIN, TURN_MAX)
+    }
+
     fn report_counts(&mut self) {
         let mut counts = self.room.counts.lock();
         counts.viewers = self.viewers.count();
@@ -189,7 +193,7 @@ impl Driver {
 
     async fn push_page(&mut self) -> Result<(), Failure> {
         let room = self.room.id;
-        self.page_due = Instant::now() + PAGE_EVERY;
+        self.page_due = Instant::now() + self.turn_time().mul_f64(1.5).clamp(PAGE_EVERY, 2 * PAGE_EVERY);
         let (rules, read) = steps(&self.shared).ask(Key::Conversation(room), rooms::Page { room }).await?;
         self.position.ends_at(read.last_seq, Instant::now());
         if self.position.is_lost() {
