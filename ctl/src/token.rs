@@ -1,4 +1,5 @@
-//! `tertuliactl token`: creates the same token as the development sign-in, without a router, or one for any user id.
+//! `tertuliactl token`: creates the same token as the development sign-in, without a router, or one for any user id or a
+//! room's visitor.
 
 use clap::Args;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
@@ -8,16 +9,19 @@ use tertulia_runtime::{
     config::{Config, Unusable, read_text},
     pki::JWT_KEY_FILE,
 };
-use tertulia_shard_map::{DevName, InvalidExternalId, UserId};
+use tertulia_shard_map::{ConversationId, DevName, InvalidExternalId, UserId};
 
 #[derive(Debug, Args)]
 pub struct TokenArgs {
     /// A development user: 1 to 32 characters of a-z, 0-9, _ and -. Its id is derived from the name
-    #[arg(value_name = "NAME", required_unless_present = "user", conflicts_with = "user")]
+    #[arg(value_name = "NAME", required_unless_present_any = ["user", "room"], conflicts_with = "user")]
     development_user: Option<DevName>,
     /// Instead of NAME: a user id as your app writes it, such as 42 or ana@example.org
     #[arg(long, value_name = "ID", value_parser = user, allow_hyphen_values = true)]
     user: Option<String>,
+    /// Instead of NAME: a visitor without an account, who can watch this room
+    #[arg(long, value_name = "ID", conflicts_with_all = ["development_user", "user", "name", "team"])]
+    room: Option<ConversationId>,
     /// The display name. Default: NAME, or none
     #[arg(long, value_name = "TEXT")]
     name: Option<String>,
@@ -34,7 +38,10 @@ const KEY: &str = "auth.dev_signing_key_file";
 
 #[derive(Debug, Serialize)]
 struct Claims<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
     sub: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tertulia_room: Option<ConversationId>,
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -66,6 +73,7 @@ pub fn mint(config: &Config, args: &TokenArgs) -> anyhow::Result<String> {
     let development_user = args.development_user.as_ref();
     let claims = Claims {
         sub: args.user.clone().or_else(|| development_user.map(|name| name.user_id().to_string())),
+        tertulia_room: args.room,
         name: args.name.as_deref().or(development_user.map(DevName::as_str)),
         team: args.team.as_deref(),
         iss: &config.auth.issuer,
