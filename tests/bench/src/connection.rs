@@ -16,7 +16,7 @@ use tokio::{
 };
 use tokio_tungstenite::{
     WebSocketStream,
-    tungstenite::{Bytes, Message, client::IntoClientRequest, http::HeaderValue, protocol::WebSocketConfig},
+    tungstenite::{self, Bytes, Message, client::IntoClientRequest, http::HeaderValue, protocol::WebSocketConfig},
 };
 
 const OPEN_LIMIT: Duration = Duration::from_secs(30);
@@ -112,17 +112,17 @@ impl Session {
         signed_in: &SignedIn,
         receive: Receive,
     ) -> anyhow::Result<Self> {
-        tokio::time::timeout(OPEN_LIMIT, Self::open_unbounded(router, format, signed_in, receive))
+        Self::open_as(router, format, &signed_in.token, receive).await
+    }
+
+    /// For a token whose user is not known, or a visitor's.
+    pub async fn open_as(router: SocketAddr, format: Format, token: &str, receive: Receive) -> anyhow::Result<Self> {
+        tokio::time::timeout(OPEN_LIMIT, Self::open_unbounded(router, format, token, receive))
             .await
             .with_context(|| format!("a session did not open within {OPEN_LIMIT:?}"))?
     }
 
-    async fn open_unbounded(
-        router: SocketAddr,
-        format: Format,
-        signed_in: &SignedIn,
-        receive: Receive,
-    ) -> anyhow::Result<Self> {
+    async fn open_unbounded(router: SocketAddr, format: Format, token: &str, receive: Receive) -> anyhow::Result<Self> {
         let socket = if router.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
         if receive == Receive::Little {
             socket.set_recv_buffer_size(LITTLE_BYTES)?;
@@ -134,13 +134,15 @@ impl Session {
         request.headers_mut().insert("Sec-WebSocket-Protocol", HeaderValue::from_static(format.subprotocol()));
         let config = WebSocketConfig::default().read_buffer_size(SOCKET_BUFFER_BYTES).write_buffer_size(0);
         let (socket, _) = tokio_tungstenite::client_async_with_config(request, stream, Some(config)).await?;
-        let mut this = Self { socket, format, last_id: 0, user: signed_in.user.user_id, rev: Rev::ZERO };
+        let mut this = Self { socket, format, last_id: 0, user: UserId::from_u128(0), rev: Rev::ZERO };
         let client = ClientInfo { platform: "bench".into(), version: env!("CARGO_PKG_VERSION").into() };
-        this.send(&Command::Hello(Hello { token: Some(signed_in.token.clone()), client, rev: None })).await?;
+        this.send(&Command::Hello(Hello { token: Some(token.to_owned()), client, rev: None })).await?;
         loop {
             match this.receive().await?.into_iter().next() {
                 None => {}
-                Some(Outbound::Reply { reply: Reply::Welcome(it), .. }) => return Ok(Self { rev: it.rev, ..this }),
+                Some(Outbound::Reply { reply: Reply::Welcome(it), .. }) => {
+                    return Ok(Self { user: it.user.user_id, rev: it.rev, ..this });
+                }
                 Some(other) => bail!("expected a welcome, got {other:?}"),
             }
         }
@@ -188,4 +190,11 @@ impl Session {
             Message::Ping(_) | Message::Pong(_) | Message::Frame(_) => Ok(Bytes::new()),
         }
     }
+}
+
+/// How long to wait, if the router has refused the connection for now.
+pub fn retry_after(error: &anyhow::Error) -> Option<Duration> {
+    let Some(tungstenite::Error::Http(refusal)) = error.downcast_ref() else { return None };
+    let seconds = refusal.headers().get("Retry-After")?.to_str().ok()?.parse().ok()?;
+    Some(Duration::from_secs(seconds))
 }

@@ -10,17 +10,18 @@ use std::{
 use anyhow::{bail, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream, stream::FuturesUnordered};
 use serde::Serialize;
-use tertulia_bench::connection::{Session, SignIn, SignedIn};
+use tertulia_bench::connection::{Session, SignIn, SignedIn, retry_after};
 use tertulia_shard_map::Rev;
 use tertulia_wire::client::{Command, Format, Outbound, Push, Reply, SendMessage, SyncQuery};
 use tokio::{
     sync::{Semaphore, oneshot},
     task::JoinSet,
 };
-use tokio_tungstenite::tungstenite;
 
 use crate::{
-    Options, groups,
+    Options,
+    audience::Visitors,
+    groups,
     holders::{Opened, Order, Seen},
     room::viewer::{self, Visit},
 };
@@ -43,22 +44,21 @@ struct Held {
 
 /// Runs until standard input ends.
 pub async fn hold(options: &Options, count: u32) -> anyhow::Result<()> {
-    let (router, run, format) = (options.routers[0], rand::random::<u32>(), options.format.format());
-    let mut sign_in = SignIn::connect(router).await?;
-    let mut users = Vec::new();
-    for user in 0..count {
-        users.push(sign_in.sign_in(&format!("idle-{run:08x}-{user}")).await?);
-    }
-    drop(sign_in);
-    answer(&())?;
-    let (sessions, visits, seen) = (JoinSet::new(), Vec::new(), Rc::default());
+    let (router, format) = (options.routers[0], options.format.format());
+    let (users, sessions, visits, seen) = Default::default();
     let mut held = Held { router, format, users, has_mailboxes: false, sessions, visits, seen };
+    let mut visitors = Visitors::new()?;
     while let Some(line) = tokio::task::spawn_blocking(|| std::io::stdin().lines().next()).await? {
         match serde_json::from_str(&line?)? {
+            Order::SignIn => answer(&held.sign_in(count).await?)?,
             Order::Fill(conversations) => answer(&held.fill(conversations).await?)?,
             Order::Open => answer(&held.open().await)?,
             Order::Visit(visit) => answer(&held.visit(visit))?,
             Order::Count => answer(&*held.seen.borrow())?,
+            Order::Watch(plan) => answer(&visitors.arrive(plan, router, count))?,
+            Order::TakeWatched => answer(&visitors.take())?,
+            Order::Expect { after_us } => answer(&visitors.expect(after_us))?,
+            Order::CountCurrent => answer(&visitors.current())?,
         }
     }
     Ok(())
@@ -70,6 +70,14 @@ fn answer(value: &impl Serialize) -> anyhow::Result<()> {
 }
 
 impl Held {
+    async fn sign_in(&mut self, count: u32) -> anyhow::Result<()> {
+        let (mut sign_in, run) = (SignIn::connect(self.router).await?, rand::random::<u32>());
+        for user in 0..count {
+            self.users.push(sign_in.sign_in(&format!("idle-{run:08x}-{user}")).await?);
+        }
+        Ok(())
+    }
+
     /// Each user writes to half as many of the next ones.
     async fn fill(&mut self, conversations: u32) -> anyhow::Result<()> {
         let (users, peers, places) = (&self.users, conversations.div_ceil(2) as usize, Semaphore::new(OPENING_AT_ONCE));
@@ -139,12 +147,6 @@ async fn come(router: SocketAddr, format: Format, user: &SignedIn, places: &Sema
             _ => return opened,
         }
     }
-}
-
-fn retry_after(error: &anyhow::Error) -> Option<Duration> {
-    let Some(tungstenite::Error::Http(refusal)) = error.downcast_ref() else { return None };
-    let seconds = refusal.headers().get("Retry-After")?.to_str().ok()?.parse().ok()?;
-    Some(Duration::from_secs(seconds))
 }
 
 /// Syncs as a client does that has missed one change.

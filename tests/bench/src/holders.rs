@@ -11,13 +11,14 @@ use anyhow::{Context as _, ensure};
 use clap::ValueEnum as _;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::{Options, room::viewer::Visit};
+use crate::{Options, audience::Plan, room::viewer::Visit};
 
 /// Files that are not sessions.
 const FILES_KEPT_FREE: u64 = 64;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Order {
+    SignIn,
     /// Gives each user so many conversations. No session may be open.
     Fill(u32),
     /// Cuts off the sessions that are open, and opens all.
@@ -25,6 +26,15 @@ pub enum Order {
     /// All users visit a room.
     Visit(Visit),
     Count,
+    /// As many visitors as the process is to hold arrive, and watch.
+    Watch(Plan),
+    /// What the visitors have seen since the last such order.
+    TakeWatched,
+    /// From now on, a visitor is current once it has a message that was written after this time.
+    Expect {
+        after_us: u64,
+    },
+    CountCurrent,
 }
 
 /// What the sessions have seen since they were opened.
@@ -57,6 +67,13 @@ struct Holder {
 impl Holders {
     /// Signs the users in. No session is open yet.
     pub fn start(options: &Options, routers: &[SocketAddr], sessions: u32) -> anyhow::Result<Self> {
+        let mut this = Self::spawn(options, routers, sessions)?;
+        this.order(&Order::SignIn)?;
+        Ok(this)
+    }
+
+    /// Without users.
+    pub fn spawn(options: &Options, routers: &[SocketAddr], sessions: u32) -> anyhow::Result<Self> {
         let each_max = u32::try_from(open_files_limit()?.saturating_sub(FILES_KEPT_FREE)).unwrap_or(u32::MAX);
         ensure!(each_max > 0, "the open-file limit is too low: raise it with ulimit -n");
         let mut holders = Vec::new();
@@ -69,9 +86,7 @@ impl Holders {
                 holders.push(Holder::start(options, *router, held)?);
             }
         }
-        let mut this = Self(holders);
-        this.hear::<()>()?;
-        Ok(this)
+        Ok(Self(holders))
     }
 
     /// How long it takes is how long the last of them takes.
@@ -99,15 +114,12 @@ impl Holders {
         }))
     }
 
-    fn ask<A: DeserializeOwned>(&mut self, order: &Order) -> anyhow::Result<Vec<A>> {
+    /// Each one's answer.
+    pub fn ask<A: DeserializeOwned>(&mut self, order: &Order) -> anyhow::Result<Vec<A>> {
         let line = serde_json::to_string(order)?;
         for holder in &mut self.0 {
             writeln!(holder.orders, "{line}").context("a process that holds sessions has ended")?;
         }
-        self.hear()
-    }
-
-    fn hear<A: DeserializeOwned>(&mut self) -> anyhow::Result<Vec<A>> {
         self.0.iter_mut().map(Holder::hear).collect()
     }
 }

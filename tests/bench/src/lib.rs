@@ -2,5 +2,6 @@
 
 pub mod body;
 pub mod connection;
+pub mod ctl;
 pub mod processes;
 pub mod profile;

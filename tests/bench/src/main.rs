@@ -3,6 +3,7 @@
 //! Everything runs on one thread, so that the load takes little from the machine it shares with the cluster. A run
 //! fails (exit code 1) where a message was lost, doubled, out of order or altered, or where anything was refused.
 
+mod audience;
 mod groups;
 mod held;
 mod holders;
@@ -81,9 +82,11 @@ pub struct Options {
     /// With --back: give each user N conversations first. Each then syncs one changed row when it is back.
     #[arg(long, value_name = "N", default_value_t = 0, requires = "back", value_parser = clap::value_parser!(u32).range(..=1000))]
     mailbox: u32,
-    /// While the pairs chat, N connected users join a room one by one, read, and react. Compares the pairs' latency with and without it.
+    /// While the pairs chat, N connected users join a large group one by one, read, and react. Compares the pairs' latency with and without it.
     #[arg(long, value_name = "N", requires = "rate", conflicts_with_all = ["idle", "profile", "lean", "cold", "no_receipts", "reads", "members", "format"], value_parser = clap::value_parser!(u32).range(1..100_000))]
     room: Option<u32>,
+    #[command(flatten)]
+    audience: audience::AudienceOptions,
     /// Hold so many idle sessions for another process of this kind.
     #[arg(long, hide = true)]
     held: Option<u32>,
@@ -170,6 +173,10 @@ fn run(options: &Options) -> anyhow::Result<Verdict> {
         return Ok(Verdict::Kept);
     }
     let (value, text, verdict) = match (options.idle, options.reads, options.room) {
+        _ if let Some(visitors) = options.audience.watch => {
+            let report = runtime.block_on(tasks.run_until(audience::run(options, visitors)))?;
+            (serde_json::to_value(&report)?, report.to_string(), report.verdict())
+        }
         (.., Some(viewers)) => {
             let report = runtime.block_on(tasks.run_until(room::run(options, viewers)))?;
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())

@@ -4,6 +4,7 @@ use std::{
     collections::{BTreeMap, HashMap},
     fs,
     path::Path,
+    process::Command,
     time::Duration,
 };
 
@@ -81,6 +82,14 @@ impl Processes {
         Ok(sums)
     }
 
+    /// Ends a process such as `node-1` with SIGKILL.
+    pub fn kill(&self, name: &str) -> anyhow::Result<()> {
+        let process = self.all.iter().find(|it| it.name == name).with_context(|| format!("{name} has no pid file"))?;
+        let status = Command::new("sh").arg("-c").arg(format!("kill -KILL {}", process.pid)).status()?;
+        ensure!(status.success(), "failed to kill {name}");
+        Ok(())
+    }
+
     /// Resident memory of all processes of a kind, in KiB.
     pub fn resident_kib(&self, kind: Kind) -> anyhow::Result<u64> {
         self.all.iter().filter(|it| it.kind == kind).map(|it| status_kib(it.pid, "VmRSS:")).sum()
@@ -99,6 +108,13 @@ impl Processes {
         };
         Ok(self.all.iter().map(|it| (it.name.as_str(), of(it))).collect())
     }
+}
+
+/// What the kernel keeps for sockets and other objects on the whole machine, in KiB.
+pub fn kernel_kib() -> anyhow::Result<u64> {
+    let text = fs::read_to_string("/proc/meminfo")?;
+    let line = text.lines().find_map(|line| line.strip_prefix("Slab:")).context("the kernel reports no slabs")?;
+    Ok(line.trim_end_matches("kB").trim().parse()?)
 }
 
 fn status_kib(pid: u32, field: &str) -> anyhow::Result<u64> {

@@ -128,7 +128,7 @@ impl CpuEach {
 }
 
 impl Percentiles {
-    fn of(histogram_us: &Histogram<u64>) -> Self {
+    pub fn of(histogram_us: &Histogram<u64>) -> Self {
         let at = |quantile: f64| histogram_us.value_at_quantile(quantile) as f64 / 1000.0;
         Self { p50: at(0.5), p95: at(0.95), p99: at(0.99), p999: at(0.999), max: at(1.0) }
     }
@@ -310,11 +310,11 @@ impl fmt::Display for ReadReport {
 }
 
 /// Microseconds of processor time for each of `count`.
-fn cpu_each(kind: Kind, before: &BTreeMap<Kind, Duration>, after: &BTreeMap<Kind, Duration>, count: u64) -> f64 {
+pub fn cpu_each(kind: Kind, before: &BTreeMap<Kind, Duration>, after: &BTreeMap<Kind, Duration>, count: u64) -> f64 {
     let of = |cpu: &BTreeMap<Kind, Duration>| cpu.get(&kind).copied().unwrap_or_default();
     round(of(after).saturating_sub(of(before)).as_micros() as f64 / count.max(1) as f64)
 }
 
-fn round(value: f64) -> f64 {
+pub fn round(value: f64) -> f64 {
     (value * 10.0).round() / 10.0
 }

@@ -12,9 +12,9 @@ use std::{
 use anyhow::{Context as _, ensure};
 use tertulia_shard_map::{Slot, SlotCount};
 use tertulia_soak::{
+    Ctl,
     chat::Chat,
     check,
-    ctl::Ctl,
     stories::Stories,
     world::{Wait, World},
 };

@@ -6,10 +6,11 @@
 
 pub mod chat;
 pub mod check;
-pub mod ctl;
 mod deaf;
 mod person;
 pub mod records;
 pub mod stories;
 pub mod tally;
 pub mod world;
+
+pub use tertulia_bench::ctl::Ctl;

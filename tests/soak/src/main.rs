@@ -12,9 +12,9 @@ use anyhow::{Context as _, ensure};
 use clap::Parser;
 use tertulia_bench::processes::Processes;
 use tertulia_soak::{
+    Ctl,
     chat::{Chat, Crowd},
     check,
-    ctl::Ctl,
     records::RECORD_BYTES,
     stories::Stories,
 };

@@ -47,7 +47,9 @@ async fn break_no_promise(count: u64, flags: &[&str]) -> Value {
     assert_eq!(faults, count, "{report:#}");
     assert!(report["acked"].as_u64() > Some(1_000), "{report:#}");
     assert_eq!(report["stale_writes_committed"], 0, "{report:#}");
-    assert!(report["features"]["stories"].as_u64() > Some(0), "{report:#}");
+    for feature in ["stories", "room_messages"] {
+        assert!(report["features"][feature].as_u64() > Some(0), "{report:#}");
+    }
     assert_eq!(report["features"]["verified"], true);
     // Both counts grow with the time that the faults take, which is half a minute on a fast day.
     assert!(report["pushes"]["wanted"].as_u64() > Some(10), "{report:#}");

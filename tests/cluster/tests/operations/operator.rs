@@ -12,6 +12,8 @@ use tertulia_test_support::{
 };
 use tertulia_wire::client::Format;
 
+use crate::clients::backend::{API_KEY, API_KEY_HASH};
+
 /// Wants `scripts/lib/base.sh`, a data folder and an address.
 const START_REDIS: &str = r#"
 set -euo pipefail
@@ -191,6 +193,7 @@ async fn an_address_that_is_in_use_is_a_failure_and_no_wrong_configuration() {
 async fn bench(cluster: &Cluster, arguments: &[&str]) -> Value {
     let mut command = Command::new(tertulia_test_support::binary("tertulia-bench"));
     command.arg("--data").arg(cluster.folder()).args(["--json", "-"]).args(arguments);
+    command.arg("--config").arg(cluster.config_path()).env("TERTULIA_API_KEY", API_KEY);
     for number in 1..=2 {
         command.args(["--router", &cluster.address(Member::Router(number)).to_string()]);
         command.args(["--store", &cluster.dsn(number)]);
@@ -287,6 +290,19 @@ async fn the_bench_fills_a_room_and_every_viewer_receives_its_last_message() {
     let room = bench(&cluster, &["--room", "130", "--seconds", "5", "--rate", "10", "--pairs", "2"]).await;
     assert_eq!([&room["complete"], &room["errors"], &room["others_faults"]], [130, 0, 0], "{room}");
     cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_bench_has_visitors_who_are_back_after_an_owner_and_a_router_die() {
+    let cluster = Cluster::builder().set("auth.api_keys.test", API_KEY_HASH).start().await;
+    cluster.write_pid_files();
+    cluster.wait_for_level().await;
+    let nodes = (1..=3).map(|id| format!("--node={id}={}", cluster.address(Member::Node(id)))).collect::<Vec<_>>();
+    let arguments = ["--watch", "60", "--arrive", "3", "--seconds", "2", "--kill"].into_iter();
+    let report = bench(&cluster, &Vec::from_iter(arguments.chain(nodes.iter().map(String::as_str)))).await;
+    assert_eq!([&report["complete"], &report["recoveries"][0]["back"], &report["recoveries"][1]["back"]], [60; 3]);
+    assert!(report["watching"]["deliveries"].as_u64() > Some(0) && report["gaps"] == 0, "{report}");
+    assert!(report["arriving"]["page_reads"].as_u64().is_some_and(|reads| (1..60).contains(&reads)), "{report}");
 }
 
 #[test]

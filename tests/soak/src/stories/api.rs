@@ -9,7 +9,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
-use crate::ctl::Ctl;
+use crate::Ctl;
 
 /// Covers several faults in a row, and a background job's backoff after them.
 pub const TIMEOUT: Duration = Duration::from_secs(300);
@@ -74,9 +74,13 @@ impl Api {
         self.ask(&user.token, &format!("GET {path}"), Value::Null).await
     }
 
+    pub fn any_router(&self) -> SocketAddr {
+        self.routers[rand::random_range(0..self.routers.len())]
+    }
+
     async fn attempt(&self, token: &str, route: &str, body: &Value) -> anyhow::Result<Value> {
         let (method, path) = route.split_once(' ').context("a route needs a method")?;
-        let router = self.routers[rand::random_range(0..self.routers.len())];
+        let router = self.any_router();
         let mut request = self.http.request(method.parse()?, format!("http://{router}{path}")).bearer_auth(token);
         if !body.is_null() {
             request = request.header("content-type", "application/json").body(body.to_string());

@@ -8,7 +8,7 @@ use super::{
     story::{FILE, Story, WORD},
 };
 
-fn same(what: &str, found: &Value, expected: &Value) -> anyhow::Result<()> {
+pub fn same(what: &str, found: &Value, expected: &Value) -> anyhow::Result<()> {
     ensure!(found == expected, "{what}: expected {expected}, found {found}");
     Ok(())
 }

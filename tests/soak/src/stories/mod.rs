@@ -2,10 +2,13 @@
 //! group. What was acknowledged is read back when the story ends, and again when the run ends.
 //!
 //! A story has one request under way, and repeats it until it is answered. So it knows exactly what must be stored.
+//! One [room](room) lasts for the whole run.
 
 mod api;
 mod check;
+mod room;
 mod story;
+mod viewer;
 
 use std::{cell::Cell, fmt, rc::Rc, time::Duration};
 
@@ -15,9 +18,10 @@ use tokio::task::{JoinHandle, spawn_local};
 
 use self::{
     api::{Api, until},
+    room::Room,
     story::Story,
 };
-use crate::{ctl::Ctl, world::World};
+use crate::{Ctl, world::World};
 
 /// Between the first stories, so that a fault meets them at different steps.
 const STAGGER: Duration = Duration::from_secs(5);
@@ -28,6 +32,7 @@ pub struct Stories {
     api: Rc<Api>,
     ctl: Ctl,
     tasks: Vec<JoinHandle<Vec<anyhow::Result<Story>>>>,
+    room: Option<JoinHandle<anyhow::Result<Room>>>,
 }
 
 /// What the stories and `tertuliactl verify` have shown.
@@ -35,6 +40,8 @@ pub struct Stories {
 pub struct FeatureReport {
     /// Stories that were still whole at the end of the run.
     stories: u64,
+    /// The messages of the room, which its viewers and its follower had at the end.
+    room_messages: usize,
     /// Features that this cluster did not allow.
     skipped: Vec<&'static str>,
     verified: bool,
@@ -49,7 +56,8 @@ impl Stories {
         let begun = Rc::new(Cell::new(0));
         let task = |place: u32| spawn_local(play(api.clone(), world.clone(), begun.clone(), STAGGER * place));
         let tasks = (0..at_once).map(task).collect();
-        Ok(Self { api, ctl, tasks })
+        let room = (at_once > 0 && api.key.is_some()).then(|| spawn_local(Room::play(api.clone(), world.clone())));
+        Ok(Self { api, ctl, tasks, room })
     }
 
     /// Waits for the running stories, checks all of them again, and verifies the stores.
@@ -62,7 +70,7 @@ impl Stories {
             report.skipped.push("files (no bucket)");
         }
         if self.api.key.is_none() {
-            report.skipped.push("sanctions and removals (no API key)");
+            report.skipped.push("sanctions, removals and the room (no API key)");
         }
         for story in stories {
             // A run that has failed does not wait for each story.
@@ -70,6 +78,14 @@ impl Stories {
             match async { checked(story?, limit).await }.await {
                 Ok(_) => report.stories += 1,
                 Err(error) => report.failures.push(format!("{error:#}")),
+            }
+        }
+        if let Some(task) = self.room {
+            let played = task.await.context("the room's task failed")?;
+            let check = async |room: Room| until(CHECK_LIMIT, async || room.check().await).await;
+            match async { check(played?).await }.await {
+                Ok(messages) => report.room_messages = messages,
+                Err(error) => report.failures.push(format!("the room: {error:#}")),
             }
         }
         match self.ctl.run(&["verify"]).await {
@@ -101,6 +117,7 @@ impl fmt::Display for FeatureReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let skipped = if self.skipped.is_empty() { "nothing".to_owned() } else { self.skipped.join(", ") };
         writeln!(f, "  stories: {} whole; skipped: {skipped}", self.stories)?;
+        writeln!(f, "  room: {} messages", self.room_messages)?;
         writeln!(f, "  tertuliactl verify: {}", if self.verified { "ok" } else { "FAILED" })
     }
 }
