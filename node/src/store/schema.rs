@@ -213,6 +213,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (27, "53944a33266ec4e3"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (28, "c1691d348adde646"), "the hash may change only with the number");
     }
 }

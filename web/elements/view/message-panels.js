@@ -57,12 +57,12 @@ function readingPanel(app, conversation, title) {
  */
 export function showExcerpt(list, view) {
   const { items: rows, error, hasOlder, isLoading } = view.getSnapshot();
-  const hasFailed = error !== null;
+  const [hasFailed, isGone] = [error !== null, error !== null && "code" in error && error.code === "not_found"];
   list.show(rows);
   const load = (text = "") => button({ class: "link", onclick: () => view.loadOlder?.() }, text);
-  redraw(list.head, [hasFailed, error?.code, hasOlder, isLoading, rows.length === 0], () => {
+  redraw(list.head, [hasFailed, isGone, hasOlder, isLoading, rows.length === 0], () => {
     // The conversation's own notice says that the access has ended.
-    if (error?.code === "not_found") return [];
+    if (isGone) return [];
     if (hasFailed) return [`${t.error}. `, load(t.retry)];
     if (hasOlder) return [load(t.loadOlder)];
     return rows.length > 0 ? [] : [h("span", {}, isLoading ? t.loading : t.noMedia)];

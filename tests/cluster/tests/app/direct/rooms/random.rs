@@ -22,7 +22,6 @@ struct Person<'a> {
 
 struct Following {
     unread: u64,
-    is_by_grant: bool,
 }
 
 impl Person<'_> {
@@ -35,8 +34,8 @@ impl Person<'_> {
     }
 
     fn follow_if_admitted(&mut self, settings: &Value) {
-        let (unread, is_by_grant) = (self.following.as_ref().map_or(0, |it| it.unread), self.needs_grant(settings));
-        self.following = (self.is_viewer(settings) && !self.is_member).then_some(Following { unread, is_by_grant });
+        let unread = self.following.as_ref().map_or(0, |it| it.unread);
+        self.following = (self.is_viewer(settings) && !self.is_member).then_some(Following { unread });
     }
 }
 
@@ -103,9 +102,6 @@ impl<'a> World<'a> {
                 // A grant is not ordered with the room's events, so wait until the session knows of it.
                 let changes = person.viewer.profile_changes;
                 person.viewer.until(|it| it.profile_changes > changes).await;
-                if person.following.is_some() {
-                    person.follow_if_admitted(&self.settings);
-                }
             }
             4..=6 if self.settings["audience"] != "nobody" => {
                 person.follow_if_admitted(&self.settings);
@@ -133,8 +129,9 @@ impl<'a> World<'a> {
             }
         }
         for it in &mut self.people {
-            let (ends, needs_grant) = (it.is_member || !it.is_viewer(&self.settings), it.needs_grant(&self.settings));
-            it.following.take_if(|it| ends || needs_grant && !it.is_by_grant);
+            if it.is_member || !it.is_viewer(&self.settings) {
+                it.following = None;
+            }
         }
     }
 
