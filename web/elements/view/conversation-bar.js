@@ -36,7 +36,9 @@ export class ConversationBar {
     });
     more.hidden = app.client.rooms?.isVisitor === true;
     this.#room = roomView(app.client, conversation.id);
-    this.#search = iconButton(t.searchChat, icons.search, { onclick: () => openPalette(app, { within: conversation }) });
+    this.#search = iconButton(t.searchChat, icons.search, {
+      onclick: () => openPalette(app, { within: conversation }),
+    });
     this.element = h(
       "div",
       { class: "bar", part: "chat-header" },
@@ -84,9 +86,8 @@ export class ConversationBar {
     if (settings.closed) return t.web.closed;
     const viewers = this.#room.getSnapshot()?.viewers;
     const size = memberCount === null ? t.group : format(t.members, { count: memberCount });
-    if (!peerId) return [isRoom ? viewers && words.viewers(viewers) : size,
-        isolated(settings.description),
-      ]
+    if (!peerId)
+      return [isRoom ? viewers && words.viewers(viewers) : size, isolated(settings.description)]
         .filter(Boolean)
         .join(" · ");
     if (this.#client.blocks.has(peerId)) return t.web.blocked;

@@ -62,7 +62,9 @@ export class ConversationView {
       slot("chat-card"),
       this.#pinned.element,
       this.#log.element,
-      this.#hearts ? h("div", { class: "live-foot" }, this.#composer.element, this.#hearts.element) : this.#composer.element,
+      this.#hearts
+        ? h("div", { class: "live-foot" }, this.#composer.element, this.#hearts.element)
+        : this.#composer.element,
     ];
     this.#column = h("section", { class: "conversation", part: "chat" }, ...parts);
     this.#composer.takeDropsOn(this.#column);
@@ -101,7 +103,8 @@ export class ConversationView {
     this.#wantedSeq = (view === "at" && Number(seq)) || null;
     if (view === "thread" && messageId) this.#setPanel(new ThreadPanel(this.#app, this.conversation, messageId));
     else this.#setPanel(view === "pins" ? pinsPanel(this.#app, this.conversation) : null);
-    if (view === "details" && this.conversation.isGroup && !this.conversation.isInAudience) attempt(this.#showDetails());
+    if (view === "details" && this.conversation.isGroup && !this.conversation.isInAudience)
+      attempt(this.#showDetails());
   }
 
   async #showDetails() {

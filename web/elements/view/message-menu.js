@@ -164,7 +164,7 @@ function askToDelete({ app, conversation }, message) {
  * @param {string} userId
  */
 export function blockItem(client, userId) {
-const name = isolated(nameOf(client, userId));
+  const name = isolated(nameOf(client, userId));
   if (client.blocks.has(userId)) return menuEntry("unblock", "block", () => client.setBlocked(userId, false));
   const question = { title: format(t.blockTitle, { name }), text: t.blockHint, action: t.block };
   const ask = () => confirmed(question, () => attempt(client.setBlocked(userId, true)));

@@ -145,12 +145,12 @@ export class MessageView {
 
   get #isFlat() {
     return this.#in.app.options.layout === "flat" || isLive(this.#in.app.options);
-    }
+  }
 
-    get #mayReact() {
-      const { app, conversation } = this.#in;
-      return conversation.isInAudience ? mayReact(infoOf(app.client, conversation)) : conversation.isActive;
-    }
+  get #mayReact() {
+    const { app, conversation } = this.#in;
+    return conversation.isInAudience ? mayReact(infoOf(app.client, conversation)) : conversation.isActive;
+  }
 
   #drawFrame(/** @type {MessageRow} */ item) {
     const { event, sender, mine, fromApp, state, atMs, startsGroup, endsGroup, mentionsMe } = item;
@@ -295,7 +295,8 @@ export class MessageView {
     const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
       open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
     redraw(this.#actions, [isOffered, isUnsent, reacts], () => [
-      isOffered && reacts &&
+      isOffered &&
+        reacts &&
         this.#in.app.options.reactions?.length !== 0 &&
         iconButton(t.web.react, icons.smile, { onclick: opening(openReactionMenu) }),
       isOffered && iconButton(t.options, icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
