@@ -69,9 +69,15 @@ test("Send replaces the microphone while there is text", async () => {
 
 test("copying across messages gives only their texts", async () => {
   const [first, last] = [await hers.find(TEXT, "Hello"), await hers.find(TEXT, "see you soon")];
+  // The last box ends under its time, where Firefox does not extend a selection. So end on the last letter.
+  const textRight = await hers.run((all, selector) => {
+    const range = new Range();
+    range.selectNodeContents(all(selector).at(-1).querySelector("p").firstChild);
+    return range.getBoundingClientRect().right;
+  }, TEXT);
   const [from, to] = [
     { x: first.left + 1, y: first.top + first.height / 2 },
-    { x: last.right - 1, y: last.top + last.height / 2 },
+    { x: textRight - 1, y: last.top + last.height / 2 },
   ];
   await hers.drag(from, to, { ...to, y: to.y + 1 });
   await hers.type("c", KEYS.control);
