@@ -137,7 +137,7 @@ test("of several files, only the one that the server would refuse is left out", 
 test("a draft that an encryption refuses is not stored", async (t) => {
   const writingHook = () => assert.fail("encrypted");
   const { client, field, stored } = await writing(t, {
-    encryption: { attach: () => ({ touched() {}, writing: writingHook }) },
+    encryption: { attach: () => ({ touched() {}, reveal() {}, writing: writingHook }) },
   });
   field.now.setText("secret");
   await client.background();

@@ -3,6 +3,7 @@
 import { readersOf } from "../model/progress.js";
 import { typeOf } from "./content.js";
 import { isEncryptionRefused } from "./encryption.js";
+import { eventsOfRow } from "./following.js";
 import { placeOf } from "./places.js";
 import { pollFormOf } from "./polls/format.js";
 import { audienceRightOf } from "./rooms.js";
@@ -27,7 +28,7 @@ export const MUTE_SECONDS = [3_600, 28_800, 604_800, Infinity];
 export function messageActions(client, chat, message, options = {}) {
   const { conversation, may, isMember, readOnly } = chat;
   const { canWrite = !readOnly && !chat.needsEncryption && !chat.isEncryptionRefused } = options;
-  const { event, mine, isDeleted, isEncrypted, decryptState } = message;
+  const { event, mine, isDeleted, isEncrypted, decryptState, answer } = message;
   const isSent = event !== null && !isDeleted;
   const { outgoing } = whereIs(client, conversation, message);
   // The server has a message that a moderator holds, and does not give it back.
@@ -36,7 +37,7 @@ export function messageActions(client, chat, message, options = {}) {
   const isPlain = !isDeleted && !typeOf(options, message);
   const isReadable = !isEncrypted || decryptState === "decrypted";
   // The edit of an encrypted message is encrypted too.
-  const isEditable = isPlain && isReadable && (!isEncrypted || conversation.acceptsCiphertext);
+  const isEditable = isPlain && !answer && isReadable && (!isEncrypted || conversation.acceptsCiphertext);
   const isChangeable = isUnsent || (isSent && !event.locked);
   const vote = mayVote(chat, message);
   const hasAccount = !client.rooms?.isVisitor;
@@ -46,6 +47,12 @@ export function messageActions(client, chat, message, options = {}) {
   const aboutSender = conversation.isRoom
     ? { block: isOthers, ban: isOthers && may.moderate && senderRole === "member" }
     : {};
+  /** @type {{ regenerate?: boolean }} `client.answers.retry` does it. An answer that ended otherwise has a Retry button. */
+  const ofAnswer = answer
+    ? { regenerate: isSent && canWrite && answer.status === "done" && !answer.isReplaced && !answer.requestedAtMs }
+    : {};
+  // Forwarding copies one message, with all of its files and without its parts.
+  const isOneText = !answer || (answer.messages.length === 1 && Boolean(message.text) && !event?.attachments?.length);
   return {
     reply: isSent && canWrite,
     react: isSent && mayReact(chat),
@@ -53,25 +60,27 @@ export function messageActions(client, chat, message, options = {}) {
     closePoll: vote && mine,
     copy: isPlain && Boolean(message.text),
     // A copy of a poll would have none of its votes.
-    forward: isSent && hasAccount && isPlain && isReadable && !pollFormOf(message),
+    forward: isSent && hasAccount && isPlain && isReadable && isOneText && !pollFormOf(message),
     whoReacted: isSent && isMember && client.features.hasAppRules && message.reactions.length > 0,
     pin: isSent && (may.pin ?? may.change),
     edit: isChangeable && canWrite && mine && isEditable && message.text !== undefined && !hasForm(message),
     delete: isUnsent || (isChangeable && (mine ? conversation.isActive : may.moderate)),
     report: isOthers,
     ...aboutSender,
+    ...ofAnswer,
   };
 }
 
 /**
- * Deletes a message for everybody, whether it is sent or not.
+ * Deletes a message for everybody, whether it is sent or not. An answer goes with all of its messages.
  * @param {Client} client
  * @param {Conversation} conversation
  * @param {MessageItem} message
  */
 export async function deleteMessage(client, conversation, message) {
   const { event, outgoing } = whereIs(client, conversation, message);
-  if (event) await client.erase(conversation, event);
+  if (message.answer) await Promise.all(eventsOfRow(message).map((it) => client.erase(conversation, it)));
+  else if (event) await client.erase(conversation, event);
   else if (outgoing) await client.withdraw(outgoing);
 }
 

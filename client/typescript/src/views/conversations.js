@@ -1,6 +1,7 @@
 // The list of conversations, the header of one, and the badge.
 
 import { isEncryptionRefused, mayEncrypt } from "./encryption.js";
+import { whyReadOnly } from "./read-only.js";
 import { audienceRightOf } from "./rooms.js";
 import { withBlock, withUsualTypes } from "./rows.js";
 import { select } from "./view.js";
@@ -195,21 +196,4 @@ function infoOf(client, conversation, expireAt) {
       moderate: conversation.mayAs("admin"),
     },
   };
-}
-
-/**
- * Why the user cannot write. The server enforces this; it is only for hiding actions that would be refused.
- * @param {Client} client
- * @param {Conversation} conversation
- * @returns {"left" | "closed" | "merged" | "blocked" | "not_opened" | "role" | null}
- */
-function whyReadOnly(client, conversation) {
-  const { exists, isGroup, isMember, peerId, role, settings } = conversation;
-  if (!isMember) return "left";
-  if (settings.closed) return "closed";
-  if (settings.continued_in) return "merged";
-  if (peerId && client.blocks.has(peerId)) return "blocked";
-  if (peerId && !exists && !client.features.opensDirect) return "not_opened";
-  if (conversation.isInAudience) return audienceRightOf(client, conversation) === "write" ? null : "role";
-  return isGroup && role !== null && !conversation.mayAs(settings.who_writes) ? "role" : null;
 }

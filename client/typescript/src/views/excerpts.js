@@ -6,6 +6,7 @@ import { NO_MESSAGES } from "./messages.js";
 import { loadMissing, localDayOf, rowsOf } from "./rows.js";
 import { ThreadMarks } from "./seen.js";
 import { select } from "./view.js";
+import { WatchedStreams } from "./watched.js";
 
 /** @typedef {import("../client/client.js").Client} Client */
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -110,6 +111,7 @@ class Fetched {
  */
 function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
   let fetched = new Fetched();
+  const watched = new WatchedStreams();
 
   function current() {
     const conversation = client.conversation(id);
@@ -124,7 +126,7 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     const timeline = client.excerpt(conversation, fetched.events(belongs), { thread, dayOf: localDayOf });
     if (thread) timeline.push(...client.streams.in(conversation, thread));
     for (const it of timeline) if (it.type === "message") expireAt(it.event?.disappears_at_ms ?? Infinity);
-    const items = rowsOf(timeline, client, conversation, expireAt);
+    const items = watched.mark(rowsOf(timeline, client, conversation, expireAt), client, conversation);
     if (isInWindow(conversation)) return { ...NO_MESSAGES, items };
     const { page, loading, error } = fetched;
     return {

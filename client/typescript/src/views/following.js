@@ -20,11 +20,21 @@ export function rowsAround(rows, index) {
 
 /** The newest event that a row stands for. */
 export const eventOfRow = (/** @type {Row} */ row) =>
-  row.type === "replies" ? row.last.event : "event" in row ? row.event : null;
+  eventsOfRow(row.type === "replies" ? row.last : row).at(-1) ?? null;
+
+/** A row's own events, the oldest first. An answer can have several, also while it is being written. */
+export function eventsOfRow(/** @type {Row | import("../index.js").MessageItem} */ row) {
+  if (row.type === "message" && row.answer) return row.answer.messages;
+  return "event" in row && row.event ? [row.event] : [];
+}
+
+/** Whether a jump to this message ends at this row. */
+export const showsMessage = (/** @type {Row} */ row, /** @type {string} */ messageId) =>
+  row.type === "message" && eventsOfRow(row).some(({ id }) => id === messageId);
 
 /**
  * A user who is watching, and has seen all before, follows however many messages arrive. Otherwise the list stops at the first
- * unread one: when it opens, and after the user or the connection was away.
+ * unread one: when it opens, and after the user or the connection was away. It never goes back to one that `wasWatched`.
  */
 export class Following {
   #client;
@@ -42,6 +52,6 @@ export class Following {
   stopAt(firstUnread, { isWatched, hasUnread = Boolean(firstUnread) }) {
     const { state, isCaughtUp } = this.#client;
     this.#isLive = isWatched && state === "online" && (this.#isLive || (isCaughtUp && !hasUnread));
-    return this.#isLive ? undefined : firstUnread;
+    return this.#isLive || (firstUnread?.type === "message" && firstUnread.wasWatched) ? undefined : firstUnread;
   }
 }

@@ -2,6 +2,8 @@
 // their identity while they are unchanged.
 
 export * from "./actions.js";
+export { partTypeOf, toolDetails } from "./answer-parts.js";
+export { suggestedPrompts } from "./answers.js";
 export { composerView, hasDraftFiles } from "./composer/index.js";
 export { LinkDraft } from "./composer/link-draft.js";
 export { FILES_MAX } from "./composer/model.js";
@@ -28,12 +30,21 @@ export { searchInType } from "./search.js";
 export { share } from "./share.js";
 export { showing } from "./showing.js";
 export { select } from "./view.js";
+export { approvalText } from "./words/answers.js";
 export * from "./words/formats.js";
 export * from "./words/names.js";
 export * from "./words/refusals.js";
 export * from "./words/sentences.js";
 export * from "./words/values.js";
 
+/** @typedef {import("./answer-parts.js").AnswerBlock} AnswerBlock */
+/** @typedef {import("./answer-parts.js").AnswerPart} AnswerPart */
+/** @typedef {import("./answer-parts.js").FileBlock} FileBlock */
+/** @typedef {import("./answer-parts.js").Reference} Reference */
+/** @typedef {import("./answer-parts.js").TextBlock} TextBlock */
+/** @typedef {import("./answer-parts.js").ToolBlock} ToolBlock */
+/** @typedef {import("./answers.js").ShownAnswer} ShownAnswer */
+/** @typedef {import("./answers.js").ShownApproval} ShownApproval */
 /** @typedef {import("./composer/types.js").ComposerActions} ComposerActions */
 /** @typedef {import("./composer/types.js").ComposerError} ComposerError */
 /** @typedef {import("./composer/types.js").ComposerExtras} ComposerExtras */

@@ -3,10 +3,11 @@
 import { IDLE_EVENTS_MAX } from "../client/client.js";
 import { CommandError } from "../errors.js";
 import { isCounted } from "../model/summary.js";
-import { ROWS_MAX, eventOfRow } from "./following.js";
+import { ROWS_MAX, eventsOfRow, showsMessage } from "./following.js";
 import { quotesOf } from "./quotes.js";
 import { foldLines, foldThreads, foldUnreadable, loadMissing, localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
+import { WatchedStreams } from "./watched.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 
@@ -46,6 +47,7 @@ export function messagesView(
   /** @type {Conversation | null} */
   let held = null;
   let wasOnline = false;
+  const watched = new WatchedStreams();
 
   /** @returns {Messages} */
   function compute(/** @type {import("./view.js").ExpireAt} */ expireAt) {
@@ -56,7 +58,7 @@ export function messagesView(
     isLineFixed = !client.isInBackground && (isLineFixed || unread > 0 || client.isCaughtUp);
     const unreadFromNo = lineSeq === null ? null : messageNoAt(log, lineSeq);
     const items = [...client.timeline(conversation, dayOf, unreadFromNo), ...client.streams.in(conversation)];
-    const all = rowsOf(items, client, conversation, expireAt);
+    const all = watched.mark(rowsOf(items, client, conversation, expireAt), client, conversation);
     const rows = lines === "folded" ? foldLines(all, client.userId) : all;
     const shown = threads === "folded" ? foldThreads(rows) : rows;
     const isMissing = isMember && !conversation.isOnlyWatched && !log.last && log.knownSeq > conversation.goneSeq;
@@ -115,14 +117,14 @@ export function messagesView(
     if (seq && (firstSeq || newestSeq) - seq <= eventsMax) await client.loadUntil(conversation, { seq });
     // The oldest clusters cannot find a message by its id.
     else if (!seq && !client.features.hasAppRules) await client.loadUntil(conversation, { id: messageId });
-    return view.getSnapshot().items.find((row) => row.type === "message" && row.event?.id === messageId)?.key ?? null;
+    return view.getSnapshot().items.find((row) => showsMessage(row, messageId))?.key ?? null;
   }
 
   /** Forgets the oldest messages if there are many, and they are read. Call it while the list is at its end. */
   function trim() {
     const [conversation, { items }] = [client.conversation(id), view.getSnapshot()];
     if (!conversation || conversation.viewers > 1 || items.length <= 2 * ROWS_MAX) return;
-    const [first] = items.slice(-ROWS_MAX).flatMap((row) => (row.type === "message" && eventOfRow(row)) || []);
+    const [first] = items.slice(-ROWS_MAX).flatMap((row) => (row.type === "message" && eventsOfRow(row)) || []);
     if (!first || first.message_no > conversation.readNo) return;
     conversation.log.trim(conversation.log.lastSeq + 1 - first.seq);
     view.refresh();

@@ -1,6 +1,7 @@
 // A conversation's pinned messages: the bar above the chat, and the list behind it.
 
 import { isDeleted } from "./deleted.js";
+import { showsMessage } from "./following.js";
 import { NO_MESSAGES } from "./messages.js";
 import { messageOf, quotesOf } from "./quotes.js";
 import { loadMissing, localDayOf, rowsOf, withBlock, withUsualTypes } from "./rows.js";
@@ -25,7 +26,8 @@ const PINS_MAX = 50;
  * @param {Conversation} conversation
  * @param {import("./rows.js").MessageRow} message
  */
-export async function togglePin(client, conversation, { event, isPinned }) {
+export async function togglePin(client, conversation, message) {
+  const { event, isPinned } = message;
   if (!event) return;
   const { pinned } = conversation.settings;
   for (const { message_id: id } of !isPinned && pinned.length >= PINS_MAX ? pinned : []) {
@@ -33,7 +35,8 @@ export async function togglePin(client, conversation, { event, isPinned }) {
     await client.update(conversation, { unpin: id });
     break;
   }
-  await client.update(conversation, isPinned ? { unpin: event.id } : { pin: event.id });
+  const pin = pinned.find((it) => showsMessage(message, it.message_id));
+  await client.update(conversation, isPinned ? { unpin: pin?.message_id ?? event.id } : { pin: event.id });
 }
 
 /**

@@ -3,6 +3,8 @@
 import { usualType } from "../files/media-types.js";
 import { mentionsUser } from "../model/mentions.js";
 import { isComingOrGoing } from "../model/timeline.js";
+import { shownAnswerOf } from "./answers.js";
+import { eventsOfRow } from "./following.js";
 import { placeOf } from "./places.js";
 import { pollFields } from "./polls/index.js";
 import { votesOf } from "./polls/votes.js";
@@ -10,14 +12,15 @@ import { messageOf, quotesOf } from "./quotes.js";
 
 /** @typedef {import("../model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("../model/timeline.js").TimelineItem} TimelineItem */
-/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "payload" | "appData" | "link" | "files" | "decryptState"> & Blocked} Quoted */
+/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "payload" | "appData" | "link" | "files" | "decryptState" | "isMarkdown"> & Blocked} Quoted */
 /** @typedef {{ isBlocked?: boolean }} Blocked `isBlocked`: it is in a group, and the user has blocked its sender */
 /** @typedef {{ poll?: import("./polls/index.js").Poll, place?: import("./places.js").Place }} BuiltInTypes */
 /**
  * A run of messages whose keys this device lacks. Its row is that of the newest, with a `key` of its own.
  * @typedef {{ count: number, isMine: boolean }} UnreadableRun `isMine`: the user has sent all of them
  */
-/** @typedef {MessageItem & Blocked & BuiltInTypes & { unreadable?: UnreadableRun } & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
+/** `wasWatched`: the user saw it being written. @typedef {{ shownAnswer?: import("./answers.js").ShownAnswer, wasWatched?: boolean }} Streamed */
+/** @typedef {MessageItem & Blocked & Streamed & BuiltInTypes & { unreadable?: UnreadableRun } & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
 /**
  * Consecutive replies in a thread whose first message is not right above them.
  * @typedef {{ type: "replies", key: string, atMs: number, thread: string, count: number, last: MessageItem }} RepliesRow
@@ -55,18 +58,19 @@ export function rowsOf(items, client, conversation, expireAt) {
     return { quote: { id, event, seq: event.seq }, quoted: withBlock(quotedOf(item, event), client, conversation) };
   }
 
-  return items.map((item) => {
+  return (client.answers?.merge(conversation, items) ?? items).map((item) => {
     if (item.type !== "message") return item;
-    const [{ event, quote }, place] = [item, placeOf(item)];
-    if (event) above.set(event.id, item);
+    const [{ event, quote, answer }, place, events] = [item, placeOf(item), eventsOfRow(item)];
+    for (const { id } of events) above.set(id, item);
     return {
       ...withBlock(withUsualTypes(item), client, conversation),
       ...(quote ? quoting(quote.id) : { quoted: null }),
       ...pollFields(client, conversation, item),
       ...(place && { place }),
+      ...(answer && !item.isDeleted && { shownAnswer: shownAnswerOf(client, conversation, answer, expireAt) }),
       replyCount: event?.replies?.count ?? 0,
-      isPinned: event !== null && !item.isDeleted && pinned.has(event.id),
-      mentionsMe: event !== null && mentionsUser(event, client.userId),
+      isPinned: !item.isDeleted && events.some(({ id }) => pinned.has(id)),
+      mentionsMe: events.some((it) => mentionsUser(it, client.userId)),
     };
   });
 }
@@ -123,7 +127,7 @@ function quotedOf(item, event) {
   const { sender, text, isDeleted, attachments, custom, payload, appData, link, files, decryptState } =
     withUsualTypes(item);
   const decrypted = decryptState && { files, decryptState };
-  const content = { attachments, custom, payload, appData, link };
+  const content = { attachments, custom, payload, appData, link, ...(item.isMarkdown && { isMarkdown: true }) };
   return { sender, text: isDeleted ? undefined : text, isDeleted, ...content, ...decrypted };
 }
 

@@ -1,7 +1,7 @@
 // What counts as read in a thread.
 
 import { isReading } from "../model/conversation.js";
-import { eventOfRow } from "./following.js";
+import { eventsOfRow } from "./following.js";
 
 /** @import { Client, Conversation, Event } from "../index.js" */
 /** @import { Row } from "./rows.js" */
@@ -47,7 +47,9 @@ export class ThreadMarks {
   };
 
   get #events() {
-    return this.#rows().flatMap((row) => eventOfRow(row) ?? []);
+    return this.#rows()
+      .flatMap(eventsOfRow)
+      .sort((a, b) => a.seq - b.seq);
   }
 }
 

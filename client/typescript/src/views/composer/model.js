@@ -2,6 +2,7 @@
 
 import { utf8Bytes } from "../../environment.js";
 import { linksOf, parse, typedMention } from "../../text/index.js";
+import { answersToStop } from "../answers.js";
 import { isDeleted } from "../deleted.js";
 import { messageOf } from "../quotes.js";
 import { whereIs } from "../unsent.js";
@@ -142,6 +143,14 @@ export class ComposerModel {
     send: (/** @type {ComposerExtras | undefined} */ extras = undefined) =>
       this.#send({ link: extras?.link, payload: extras?.payload, custom: extras?.custom }),
     sendApart: (content) => this.#sendApart(content),
+    stop: async () => {
+      const [client, conversation] = [this.#client, this.#conversation];
+      if (!conversation) return;
+      const stops = answersToStop(client, conversation, this.#thread).map((it) =>
+        client.answers.stop(conversation, it),
+      );
+      await Promise.all(stops).catch((thrown) => this.#show(errorOf(thrown)));
+    },
   };
 
   /** Discards the draft of a deleted conversation. */
@@ -261,6 +270,7 @@ export class ComposerModel {
     if (!isUnsent) expireAt(this.#goesAtMs(target));
     const editing = this.#edit && target;
     const typed = typedMention(text, this.#cursor);
+    const answers = conversation ? answersToStop(this.#client, conversation, this.#thread) : [];
     return {
       text,
       replyTo: editing ? null : target,
@@ -270,6 +280,7 @@ export class ComposerModel {
       canSend: Boolean(
         conversation?.isActive && (text.trim() || files.length || editing?.attachments.length || editing?.uploads),
       ),
+      ...(answers.length > 0 && { answering: answers.every((it) => it.isStopping) ? "stopping" : "writing" }),
       error: this.#error,
     };
   }

@@ -7,6 +7,7 @@ import { plainText, truncate, withoutControls } from "../../text/index.js";
 import { fileKindOf, filesOf, isPhotoFile, typedPreview } from "../content.js";
 import { placeOf } from "../places.js";
 import { pollFormOf } from "../polls/format.js";
+import { answerPreview, withoutLayout } from "./answers.js";
 import { isolated, nameOf, namesOf, senderOf } from "./names.js";
 
 /** @import { CommandError, Event, MessageItem } from "../../index.js" */
@@ -78,7 +79,8 @@ export function summaryOf(t, message) {
     typedPreview(t.content, message) ||
     (poll && `📊 ${poll.question}`) ||
     (place && `📍 ${place.name || t.place}`) ||
-    plainText(message.text ?? "", t.content) ||
+    (message.isMarkdown ? plainText(withoutLayout(message.text ?? "")) : plainText(message.text ?? "", t.content)) ||
+    answerPreview(t, message) ||
     withoutControls(message.link?.title ?? "") ||
     (file ? fileLabelOf(t, file) : t.message);
   const start = truncate(text, SUMMARY_CHARACTERS_MAX);

@@ -63,6 +63,10 @@ export const TEXT_VALUES = {
   timerOff: actor,
   encryptionOn: actor,
   merged: actor,
+  awaitsApproval: people,
+  approvedBy: actor,
+  deniedBy: actor,
+  sources: count,
   blockTitle: (/** @type {string} */ name) => ({ name }),
   banTitle: (/** @type {string} */ name) => ({ name }),
   until: (/** @type {string} */ time) => ({ time }),
@@ -79,6 +83,7 @@ export const TEXT_VALUES = {
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
  * @typedef {Sentences & Record<Label, string> & {
  *   errors: Record<string, string | undefined> & { refused: string },
+ *   answer: Record<"title" | "thinking" | "stopped" | "failed" | "interrupted" | "approvalRequest" | "needsYourApproval" | "approvalExpired", string>,
  *   readOnly: { not_opened: string },
  *   format: ReturnType<typeof import("./formats.js").formatsOf>,
  *   content: import("../content.js").ContentRules,

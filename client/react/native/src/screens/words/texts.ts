@@ -38,6 +38,7 @@ type Later =
   | ("joining" | "openGroup" | "joinForbidden" | "joinGone" | "leaveOpenHint")
   | ("banLocked" | "searchFurther" | "nameRefused" | "pictureRefused" | "profileSanctioned")
   | ("viewers" | "follow" | "unfollow" | "sendHeart" | "accessEnded" | "banTitle" | "roomBanHint" | "slowModeTitle")
+  | ("awaitsApproval" | "approvedBy" | "deniedBy" | "sources" | "answer" | "toolStates" | "markdown")
   | ("lateVote" | "pollReset" | "plainVotes" | "place" | "placeName" | "attachPosition" | "openMaps");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">

@@ -1,0 +1,42 @@
+// An agent's answers in words.
+
+import { isolated, nameOf, namesOf } from "./names.js";
+
+/** @import { MessageItem } from "../../index.js" */
+/** @import { Names } from "./names.js" */
+/** @import { Words } from "./values.js" */
+
+/**
+ * Who must decide, who has decided, or that nobody did.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {import("../answers.js").ShownApproval} approval
+ */
+export function approvalText(client, t, { request: { approvers, decision }, state, isAsked }) {
+  if (isAsked) return t.answer.needsYourApproval;
+  if (state === "open") return t.awaitsApproval(namesOf(client, t, approvers), approvers.length);
+  if (!decision) return t.answer.approvalExpired;
+  const who = decision.user_id === client.userId ? null : isolated(nameOf(client, t, decision.user_id));
+  return decision.approved ? t.approvedBy(who) : t.deniedBy(who);
+}
+
+/**
+ * What stands in for an answer without text; empty for any other message.
+ * @param {Words} t
+ * @param {Partial<MessageItem>} message
+ */
+export function answerPreview(t, { answer, event }) {
+  const { status, approvals = [] } = answer ?? event?.answer ?? {};
+  if (!status) return "";
+  if (approvals.some((it) => !it.decision)) return t.answer.approvalRequest;
+  if (status === "writing") return t.answer.thinking;
+  return status === "stopped" || status === "failed" || status === "interrupted" ? t.answer[status] : t.answer.title;
+}
+
+/** Removes what only full Markdown has, so that a preview needs no parser for it: rules, tables' pipes, check boxes and images. */
+export const withoutLayout = (/** @type {string} */ markdown) =>
+  markdown
+    .replace(/^[ |:-]{3,}$/gm, "")
+    .replace(/^\|.*/gm, (row) => row.replace(/\|/g, " "))
+    .replace(/^( *[-*+] )\[[ x]\] /gim, "$1")
+    .replace(/!\[/g, "[");
