@@ -27,24 +27,54 @@ function library(name, edit) {
   return `/*! ${name}\n${read(`${name}/${name === "uc.micro" ? "LICENSE.txt" : "LICENSE"}`)}*/\n// @ts-nocheck\n${code}`;
 }
 
-/** Some exports of a package, with its dependencies, minified. */
-function bundle(name, exports, licence) {
-  const stdin = { contents: `export { ${exports} } from "${name}";`, resolveDir: import.meta.dirname };
-  const [{ text }] = buildSync({ stdin, bundle: true, minify: true, format: "esm", write: false }).outputFiles;
+/** Some exports of a package, with its dependencies, minified. For several entry points, `exports` is by path. */
+function bundle(name, exports, licence, external = []) {
+  const modules = Object.entries(typeof exports === "string" ? { [name]: exports } : exports);
+  const contents = modules.map(([path, names]) => `export { ${names} } from "${path}";`).join("");
+  const stdin = { contents, resolveDir: import.meta.dirname };
+  const [{ text }] = buildSync({
+    stdin,
+    external,
+    bundle: true,
+    minify: true,
+    format: "esm",
+    write: false,
+  }).outputFiles;
   return `/*! ${name}\n${licence}*/\n// @ts-nocheck\n${text}`;
 }
 
 const parserLicences = () => `${read("@messageformat/parser/LICENSE")}\nmoo\n${read("moo/LICENSE")}`;
-/** Its package names the MIT licence, and lacks the text. */
-const thumbHashLicence = () => read("linkify-it/LICENSE").replace(/^Copyright.*/m, "Copyright (c) 2023 Evan Wallace");
+/** For a package that names the MIT licence, and lacks the text. */
+const mitLicence = (holder) => read("linkify-it/LICENSE").replace(/^Copyright.*/m, `Copyright (c) ${holder}`);
+
+/** It shares the client's copy of linkify-it. */
+function markdownIt() {
+  const others = ["entities/LICENSE", "mdurl/LICENSE", "punycode.js/LICENSE-MIT.txt", "uc.micro/LICENSE.txt"];
+  const licences = [read("markdown-it/LICENSE"), ...others.map((path) => `${path.split("/")[0]}\n${read(path)}`)];
+  const code = bundle("markdown-it", "default as MarkdownIt", licences.join("\n"), ["linkify-it"]);
+  return code.replace('from"linkify-it"', 'from"../../text/vendor/linkify-it.js"');
+}
+
+function sugarHigh() {
+  const exports = { "sugar-high/core": "SugarHigh, tokenize", "sugar-high/lang": "lang, languages" };
+  return bundle("sugar-high", exports, mitLicence("2024 Nikhil S, and the authors of Sugar High"));
+}
 
 const TEXT = "tertulia-client/text/vendor";
+const MARKDOWN = "tertulia-client/markdown/vendor";
 
 /** Path in `elements` → content. */
 export const vendored = () => ({
   "vendor/emoji.js": emoji(),
   "tertulia-client/texts/vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
-  "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", thumbHashLicence()),
+  "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", mitLicence("2023 Evan Wallace")),
+  [`${MARKDOWN}/markdown-it.js`]: markdownIt(),
+  [`${MARKDOWN}/remend.js`]: bundle(
+    "remend",
+    "default as remend, INCOMPLETE_IMAGE_PLACEHOLDER",
+    read("remend/LICENSE"),
+  ),
+  [`${MARKDOWN}/sugar-high.js`]: sugarHigh(),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.
   [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),

@@ -21,6 +21,9 @@ NOT_LINKED = {"tests", "test", "benches", "examples", "docs", "doc"}
 VENDORED = {
     "@messageformat/parser": "client/typescript/src/texts/vendor/messageformat.js",
     "linkify-it": "client/typescript/src/text/vendor/linkify-it.js",
+    "markdown-it": "client/typescript/src/markdown/vendor/markdown-it.js",
+    "remend": "client/typescript/src/markdown/vendor/remend.js",
+    "sugar-high": "client/typescript/src/markdown/vendor/sugar-high.js",
     "thumbhash": "web/elements/vendor/thumbhash.js",
     "uc.micro": "client/typescript/src/text/vendor/uc.micro.js",
     "unicode-emoji-json": "web/elements/vendor/emoji.js",

@@ -24,11 +24,12 @@ const dedent = (/** @type {string} */ line, /** @type {number} */ most) => line.
  * The blocks of a text, with inline markup but without bare links and mentions.
  * @param {string} text
  * @param {boolean} markup without it, there are only paragraphs
+ * @param {{ isUnfinished?: boolean }} [options] as for `parse`
  * @returns {MarkupNode[]}
  */
-export function parseBlocks(text, markup) {
+export function parseBlocks(text, markup, { isUnfinished = false } = {}) {
   const lines = withoutControls(text).split(/\r\n?|\n/);
-  const parser = new BlockParser(markup);
+  const parser = new BlockParser({ markup, isUnfinished });
   const blocks = parser.blocks(lines, 0);
   // A lone `-` or `*` is a dash or a correction. Beside amounts or `+`, a `-` is a minus.
   const hasSigns = parser.hasAmounts || lines.some((line) => /^[ \t]*\+ /.test(line));
@@ -43,8 +44,10 @@ class BlockParser {
   bullets = [];
   hasAmounts = false;
   #markup;
+  #isUnfinished;
 
-  constructor(/** @type {boolean} */ markup) {
+  constructor(/** @type {{ markup: boolean, isUnfinished: boolean }} */ { markup, isUnfinished }) {
+    this.#isUnfinished = isUnfinished;
     this.#markup = markup;
   }
 
@@ -65,6 +68,7 @@ class BlockParser {
       if (this.#markup) {
         const fence = hasFences && FENCE.exec(lines[at]);
         found = fence ? codeBlock(lines, at, fence) : heading(lines, at);
+        if (fence && this.#isUnfinished) found ??= codeBlock([...lines, fence[2]], at, fence);
         if (fence && !found) hasFences = false;
         if (depth < DEPTH_MAX) found ??= this.#quote(lines, at, depth) ?? this.#item(lines, at, depth);
       }

@@ -17,10 +17,11 @@ const BLOCKS_MAX = 200;
  * @param {object} [options]
  * @param {boolean} [options.markup] with `false` there are only paragraphs, links and mentions
  * @param {string[]} [options.mentions] the names that the message mentions, with "all" for everybody
+ * @param {boolean} [options.isUnfinished] more text may follow, so a code block needs no closing fence
  * @returns {Markup[]}
  */
-export function parse(text, { markup = true, mentions = [] } = {}) {
-  return mapProse(withMentions(bounded(parseBlocks(text, markup)), mentions), withLinks);
+export function parse(text, { markup = true, mentions = [], isUnfinished = false } = {}) {
+  return mapProse(withMentions(bounded(parseBlocks(text, markup, { isUnfinished })), mentions), withLinks);
 }
 
 /**

@@ -1,0 +1,23 @@
+/** Remembers the results that the last round used, so that the next one computes only what is new. */
+export class Memo {
+  /** @type {Map<string, any>} */
+  #previous = new Map();
+  /** @type {Map<string, any>} */
+  #current = new Map();
+
+  nextRound() {
+    [this.#previous, this.#current] = [this.#current, new Map()];
+  }
+
+  /**
+   * @template T
+   * @param {string} key
+   * @param {() => T} compute
+   * @returns {T}
+   */
+  get(key, compute) {
+    const value = this.#current.get(key) ?? this.#previous.get(key) ?? compute();
+    this.#current.set(key, value);
+    return value;
+  }
+}
