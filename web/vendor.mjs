@@ -55,6 +55,13 @@ function markdownIt() {
   return code.replace('from"linkify-it"', 'from"../../text/vendor/linkify-it.js"');
 }
 
+/** Older Hermes rejects `\p{…}` in `new RegExp`. That pattern is for the option `singleTilde`, which is off. */
+function remend() {
+  const code = bundle("remend", "default as remend, INCOMPLETE_IMAGE_PLACEHOLDER", read("remend/LICENSE"));
+  const changed = code.replace(String.raw`([\p{L}\p{N}_])~(?!~)(?=[\p{L}\p{N}_])`, String.raw`(\w)~(?!~)(?=\w)`);
+  return `${changed}// One pattern is changed: see web/vendor.mjs.\n`;
+}
+
 function sugarHigh() {
   const exports = { "sugar-high/core": "SugarHigh, tokenize", "sugar-high/lang": "lang, languages" };
   return bundle("sugar-high", exports, mitLicence("2024 Nikhil S, and the authors of Sugar High"));
@@ -69,11 +76,7 @@ export const vendored = () => ({
   "tertulia-client/texts/vendor/messageformat.js": bundle("@messageformat/parser", "parse", parserLicences()),
   "vendor/thumbhash.js": bundle("thumbhash", "rgbaToThumbHash, thumbHashToDataURL", mitLicence("2023 Evan Wallace")),
   [`${MARKDOWN}/markdown-it.js`]: markdownIt(),
-  [`${MARKDOWN}/remend.js`]: bundle(
-    "remend",
-    "default as remend, INCOMPLETE_IMAGE_PLACEHOLDER",
-    read("remend/LICENSE"),
-  ),
+  [`${MARKDOWN}/remend.js`]: remend(),
   [`${MARKDOWN}/sugar-high.js`]: sugarHigh(),
   [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
   // linkify-it does not use these two classes.

@@ -114,6 +114,12 @@ test("finished blocks, items and pieces of code are not parsed again", () => {
   for (const tag of ["heading", "em", "token"]) assert.ok(after.includes(before.find((it) => it.tag === tag)), tag);
 });
 
+test("no library loads with a pattern that older Hermes rejects", async (t) => {
+  const { mock } = t.mock.method(globalThis, "RegExp");
+  for (const name of ["markdown-it", "remend", "sugar-high"]) await import(`../src/markdown/vendor/${name}.js?again`);
+  assert.doesNotMatch(mock.calls.map((call) => call.arguments[0]).join(), /\\p\{/);
+});
+
 test("a megabyte of hostile text gives a bounded tree that still has its end", () => {
   const sparseTable = `${"|a".repeat(250)}\n${"|-".repeat(250)}\n${"b\n".repeat(250)}\n`;
   const units = [
