@@ -1,9 +1,9 @@
 // What a menu offers for a message and for a conversation. The server enforces its own rules; these hide what it would refuse.
 
 import { readersOf } from "../model/progress.js";
+import { deleteAnswer } from "./answers.js";
 import { typeOf } from "./content.js";
 import { isEncryptionRefused } from "./encryption.js";
-import { eventsOfRow } from "./following.js";
 import { placeOf } from "./places.js";
 import { pollFormOf } from "./polls/format.js";
 import { audienceRightOf } from "./rooms.js";
@@ -79,7 +79,7 @@ export function messageActions(client, chat, message, options = {}) {
  */
 export async function deleteMessage(client, conversation, message) {
   const { event, outgoing } = whereIs(client, conversation, message);
-  if (message.answer) await Promise.all(eventsOfRow(message).map((it) => client.erase(conversation, it)));
+  if (message.answer) await deleteAnswer(client, conversation, message.answer);
   else if (event) await client.erase(conversation, event);
   else if (outgoing) await client.withdraw(outgoing);
 }

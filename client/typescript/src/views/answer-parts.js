@@ -14,7 +14,10 @@ import { oneLine, webHostOf } from "./content.js";
  * @property {AnswerPart} part
  * @property {boolean} isStored some of it is in a file: call `client.answers.load` when the block is open, or the app draws it
  */
-/** Markdown. Reasoning is folded. @typedef {BlockBase & { type: "text" | "reasoning", text: string, isGrowing: boolean }} TextBlock */
+/**
+ * Markdown. Reasoning is folded. `isUnfinished` is for the parser: the text is growing, or was cut off.
+ * @typedef {BlockBase & { type: "text" | "reasoning", text: string, isGrowing: boolean, isUnfinished: boolean }} TextBlock
+ */
 /** `unfinished`: the answer ended without a result. @typedef {"running" | "waiting" | "done" | "failed" | "denied" | "unfinished"} ToolState */
 /**
  * Folded, with `toolDetails` inside. With `staysOpen` the user is asked to approve it, and must see all of its input.
@@ -65,8 +68,9 @@ export function blocksOf(parts, context) {
 function blockOf(part, key, context) {
   const [type, base] = [typeOf(part), { key, part, isStored: Boolean(part?.stored) }];
   if (type === "text" || type === "reasoning") {
-    const [text, isGrowing] = [stringOf(part.text), context.isWriting && part.state !== "done"];
-    return text.trim() || base.isStored ? { ...base, type, text, isGrowing } : null;
+    const [text, isUnfinished] = [stringOf(part.text), part.state !== "done"];
+    const isGrowing = isUnfinished && context.isWriting;
+    return text.trim() || base.isStored ? { ...base, type, text, isGrowing, isUnfinished } : null;
   }
   if (type === "file") {
     const attachment = part.stored?.event && context.attachmentOf(part.stored);

@@ -3,10 +3,11 @@
 import { withoutControls } from "../text/index.js";
 import { blocksOf, sourcesOf } from "./answer-parts.js";
 import { filesOf, oneLine } from "./content.js";
+import { eventsOfRow } from "./following.js";
 import { whyReadOnly } from "./read-only.js";
 
 /** @import { Client, Conversation, MessageItem } from "../index.js" */
-/** @import { AnswerBlock, AnswerPart, Reference } from "./answer-parts.js" */
+/** @import { AnswerBlock, Reference } from "./answer-parts.js" */
 /** @import { ExpireAt } from "./view.js" */
 /** @typedef {NonNullable<MessageItem["answer"]>} Answer */
 
@@ -43,8 +44,7 @@ const PROMPT_LENGTH_MAX = 200;
  * @returns {ShownAnswer}
  */
 export function shownAnswerOf(client, conversation, answer, expireAt) {
-  const { status, isReplaced, isStopping, requestedAtMs, approvals } = answer;
-  const parts = /** @type {AnswerPart[]} */ (answer.parts);
+  const { status, isReplaced, isStopping, requestedAtMs, approvals, parts } = answer;
   const isWriting = status === "writing";
   const mayAct = !isReplaced && whyReadOnly(client, conversation) === null;
 
@@ -65,7 +65,8 @@ export function shownAnswerOf(client, conversation, answer, expireAt) {
       const decided = request.decision && (request.decision.approved ? "approved" : "denied");
       const state = decided ?? (open.includes(request) ? "open" : "expired");
       const isAsked = state === "open" && mayAct && request.approvers.includes(client.userId);
-      return { request, state, isAsked, canDecide: isAsked && !part.stored };
+      const lacksInput = part.stored || (answer.isPartial && part.input === undefined);
+      return { request, state, isAsked, canDecide: isAsked && !lacksInput };
     },
     attachmentOf({ event, index }) {
       const own = answer.messages.filter(({ id }) => id === event.id);
@@ -117,22 +118,47 @@ const isForUser = (client, { isGroup, log }, { questionId }) =>
 export function answersToStop(client, conversation, thread) {
   const streams = client.streams.in(conversation, thread);
   if (streams.length === 0 || whyReadOnly(client, conversation)) return [];
-  return (client.answers?.merge(conversation, streams) ?? [])
+  return client.answers
+    .merge(conversation, streams)
     .flatMap((item) => (item.type === "message" && item.answer) || [])
     .filter((answer) => answer.status === "writing" && isForUser(client, conversation, answer));
 }
 
 /**
+ * Deletes all messages of an answer, also those that its row lacks because they are on another page.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {Answer} answer
+ */
+export async function deleteAnswer(client, conversation, { questionId, messages, isPartial }) {
+  if (isPartial || messages.at(-1)?.answer?.status !== "done") await client.loadUntil(conversation, { id: questionId });
+  const replies = client.excerpt(
+    conversation,
+    conversation.log.events.filter((it) => it.reply_to === questionId),
+  );
+  const held = client.answers
+    .merge(conversation, replies)
+    .map(eventsOfRow)
+    .find((all) => all.some(({ id }) => id === messages.at(-1)?.id));
+  const all = new Map([...messages, ...(held ?? [])].map((it) => [it.id, it]));
+  await Promise.all([...all.values()].map((it) => client.erase(conversation, it)));
+}
+
+/**
  * The prompts to offer above the composer; a press sends one with `sendApart`. They are those of a `data-suggestions` part, if the
  * conversation ends with that answer, or else the app's, until the user has written something.
- * @param {Pick<import("./conversations.js").ConversationInfo, "readOnly">} chat
+ * @param {Pick<import("./conversations.js").ConversationInfo, "readOnly" | "needsEncryption">} chat
  * @param {import("./messages.js").Messages} messages
  * @param {readonly string[]} [suggestions] the app's
  * @returns {string[]}
  */
-export function suggestedPrompts({ readOnly }, { items, isLoading, hasOlder, error }, suggestions = []) {
+export function suggestedPrompts(
+  { readOnly, needsEncryption },
+  { items, isLoading, hasOlder, error },
+  suggestions = [],
+) {
   const last = items.findLast((row) => row.type === "message");
-  if (readOnly || isLoading || last?.isStreaming || last?.shownAnswer?.isBusy) return [];
+  if (readOnly || needsEncryption || isLoading || last?.isStreaming || last?.shownAnswer?.isBusy) return [];
   const blocks = (last?.answer?.status === "done" && !last.isBlocked && last.shownAnswer?.blocks) || [];
   const isNew = !hasOlder && !error && !items.some((row) => row.type === "message" && row.mine);
   const given = blocks.findLast(({ part }) => part.type === "data-suggestions")?.part.data ?? (isNew && suggestions);

@@ -33,6 +33,8 @@ import { messageOf, quotesOf } from "./quotes.js";
 const KEY_WAIT_MS = 3_000;
 /** A list loads older pages until it is full, which a single line would never make it. */
 const UNREADABLE_RUN_MAX = 200;
+/** An answer whose next stream never begins becomes interrupted without any event. */
+const CONTINUATION_CHECK_MS = 1_000;
 
 export const localDayOf = (/** @type {number} */ ms) =>
   Math.floor((ms - new Date(ms).getTimezoneOffset() * 60_000) / 86_400_000);
@@ -58,9 +60,10 @@ export function rowsOf(items, client, conversation, expireAt) {
     return { quote: { id, event, seq: event.seq }, quoted: withBlock(quotedOf(item, event), client, conversation) };
   }
 
-  return (client.answers?.merge(conversation, items) ?? items).map((item) => {
+  return client.answers.merge(conversation, items).map((item) => {
     if (item.type !== "message") return item;
     const [{ event, quote, answer }, place, events] = [item, placeOf(item), eventsOfRow(item)];
+    if (answer?.status === "writing" && event) expireAt(Date.now() + CONTINUATION_CHECK_MS);
     for (const { id } of events) above.set(id, item);
     return {
       ...withBlock(withUsualTypes(item), client, conversation),

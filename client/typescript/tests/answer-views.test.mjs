@@ -1,0 +1,190 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { words } from "../../../web/elements/words/texts.js";
+import { blocksOf, sourcesOf } from "../src/views/answer-parts.js";
+import * as views from "../src/views/index.js";
+import { ok, stage } from "./support/app.mjs";
+import { ANA, BRUNO as AGENT, CONVERSATION, ME } from "./support/events.mjs";
+import { asksApproval, calls, says, scriptedAgent, waitingFor } from "./support/scripted-agent.mjs";
+import { until } from "./support/server.mjs";
+
+const REFUND = [calls("refund", { euros: 20 }), asksApproval("refund")];
+const FILE = { key: "k", name: "chart.png", content_type: "image/png", size_bytes: 9 };
+const names = { userId: ME, nameOf: () => "Ana" };
+
+/** A client that shows a group with one question. `last` resolves with the newest row. */
+async function asked(t, asker = ME) {
+  const { server, answers, open, connect } = await stage(t);
+  const log = server.conversation(CONVERSATION, [ME, ANA, AGENT]);
+  const agent = scriptedAgent(server, AGENT, server.commit(log, asker, { content: "Help" }));
+  const client = await connect(await open());
+  await until("the group", () => client.conversation(CONVERSATION));
+  const conversation = client.conversation(CONVERSATION);
+  client.show(conversation);
+  await until("the question", () => conversation.log.events.length === 1);
+  client.markRead();
+  const view = views.messagesView(client, CONVERSATION);
+  const last = () => client.request("ping").then(() => view.getSnapshot().items.at(-1));
+  const chat = () => views.conversationView(client, CONVERSATION).getSnapshot();
+  return { server, answers, log, agent, client, conversation, view, last, chat };
+}
+
+test("the composer stops the user's own answer, whose tool then no longer runs", async (t) => {
+  const { server, answers, agent, client, last } = await asked(t);
+  answers["answer:stop"] = () => ok();
+  const composer = views.composerView(client, CONVERSATION);
+  const state = async () => {
+    const { status, blocks, canStop, canRetry } = (await last()).shownAnswer;
+    assert.equal(canStop, false);
+    return [status, blocks[0]?.state, canRetry, composer.getSnapshot().answering];
+  };
+  agent.stream([]);
+  assert.deepEqual(await state(), ["thinking", undefined, false, "writing"]);
+  agent.stream([calls("search", {})]);
+  assert.deepEqual(await state(), [null, "running", false, "writing"]);
+  await composer.actions.stop();
+  assert.equal(server.heardOf("answer:stop")[0].data.sender_id, AGENT);
+  assert.deepEqual(await state(), ["stopping", "running", false, "stopping"]);
+  agent.store([calls("search", {})], { status: "stopped" });
+  assert.deepEqual(await state(), ["stopped", "unfinished", true, undefined]);
+  assert.equal(views.summaryOf(words, views.listView(client).getSnapshot().items[0].preview), "Answer stopped");
+});
+
+test("an answer to somebody else has Stop in its row, and a reader who cannot write has no buttons", async (t) => {
+  const { agent, client, conversation, view, last } = await asked(t, ANA);
+  agent.stream([]);
+  assert.equal((await last()).shownAnswer.canStop, true);
+  assert.equal(views.composerView(client, CONVERSATION).getSnapshot().answering, undefined);
+  conversation.settings = { ...conversation.settings, closed: true };
+  view.refresh();
+  assert.equal((await last()).shownAnswer.canStop, false);
+  agent.store(REFUND, waitingFor(ME));
+  assert.equal((await last()).shownAnswer.blocks[0].approval.isAsked, false);
+});
+
+test("an approval says who can decide or has decided, and expires by the clock", async (t) => {
+  const { agent, view, last } = await asked(t);
+  const stateOf = ({ shownAnswer: { blocks, canRetry } }) => {
+    const [{ approval, state, staysOpen }] = blocks;
+    return [views.approvalText(names, words, approval), state, staysOpen && approval.canDecide, canRetry];
+  };
+  const cases = [
+    [waitingFor(ANA), "Waiting for approval from Ana", "waiting", false, false],
+    [waitingFor(ANA, { decision: { user_id: ANA, approved: false } }), "Ana denied this", "denied", false, true],
+    [waitingFor(ME), "This needs your approval", "waiting", true, false],
+  ];
+  for (const [index, [answer, ...expected]] of cases.entries()) {
+    agent.store(REFUND, { ...answer, index });
+    assert.deepEqual(stateOf(await last()), expected);
+  }
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 600_000 });
+  const expired = ["The request for approval has expired", "unfinished", false, true];
+  assert.deepEqual(stateOf(view.getSnapshot().items.at(-1)), expired);
+});
+
+test("nobody approves an input that is cut, hidden or not on the device", async (t) => {
+  const { agent, last } = await asked(t);
+  agent.store([calls("refund", `${"x".repeat(25_000)}\u202e\u{e0041}end`), REFUND[1]], waitingFor(ME));
+  const [block] = (await last()).shownAnswer.blocks;
+  assert.ok(views.toolDetails(block)[0].text.endsWith('x\\u{202e}\\u{e0041}end"'));
+  assert.equal(views.partTypeOf({ "tool-refund": "mine" }, block).keepsBuiltIn, true);
+  agent.store(
+    [{ ...calls("refund"), attachment: 0 }, REFUND[1]],
+    { ...waitingFor(ME), index: 1 },
+    { attachments: [FILE] },
+  );
+  const [{ isStored, approval }] = (await last()).shownAnswer.blocks;
+  assert.deepEqual([isStored, approval.isAsked, approval.canDecide], [true, true, false]);
+});
+
+test("a retry that the back end ignores is offered again", async (t) => {
+  const { agent, view, last } = await asked(t);
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  const stateOf = ({ shownAnswer }) => [shownAnswer.status, shownAnswer.canRetry];
+  agent.store([], { status: "failed", retried_by: ME }, { edited_at_ms: Date.now() });
+  assert.deepEqual(stateOf(await last()), ["thinking", false]);
+  t.mock.timers.tick(15_000);
+  assert.deepEqual(stateOf(view.getSnapshot().items.at(-1)), ["unanswered", true]);
+});
+
+test("an answer of several messages is found, read and deleted as one", async (t) => {
+  const { server, answers, agent, client, conversation, view, last, chat } = await asked(t);
+  const file = { type: "file", mediaType: "image/png", attachment: 0 };
+  const first = agent.store([file], { status: "continued" }, { attachments: [FILE] });
+  agent.stream(says("Two"), { index: 1, after: 0 });
+  assert.equal(views.eventOfRow(await last()).id, first.id);
+  const second = agent.store(says("Two"), { index: 1, after: 0 });
+  const row = await last();
+  assert.equal(await view.reach(first.id), row.key);
+  assert.equal(row.shownAnswer.blocks[0].attachment.message.event.id, first.id);
+  const may = views.messageActions(client, chat(), { ...row, mine: true });
+  assert.deepEqual([may.copy, may.regenerate, may.edit, may.forward], [true, true, false, false]);
+  answers["dm:delete"] = (data) =>
+    ok({ message: server.commit(server.conversation(CONVERSATION), ME, { ...data, kind: "delete" }) });
+  const [, partial] = client.answers.merge(conversation, client.excerpt(conversation, [second]));
+  await views.deleteMessage(client, conversation, partial);
+  await until("both deletions", () => server.heardOf("dm:delete").length === 2);
+});
+
+test("a stream that was watched keeps its row, and gets no unread line or jump", async (t) => {
+  const { server, log, client, view, last } = await asked(t);
+  const name = { conversation_id: CONVERSATION, sender_id: AGENT, temp_id: "s" };
+  // The line is placed while the client is catching up.
+  Object.defineProperty(client, "isCaughtUp", { value: false });
+  server.push(ME, "stream:delta", { ...name, offset: 0, text: "Watched", expires_in_ms: 600_000 });
+  const { key } = await last();
+  server.commit(log, AGENT, { temp_id: "s", content: "Watched" });
+  const row = await last();
+  assert.deepEqual([row.key, row.seq], [key, 2]);
+  assert.equal(new views.Following(client).stopAt(row, { isWatched: true }), undefined);
+  server.commit(log, ANA, { content: "News" });
+  await last();
+  assert.deepEqual(
+    view.getSnapshot().items.map((it) => it.text ?? it.type),
+    ["day", "Help", "Watched", "unread", "News"],
+  );
+});
+
+test("the app's prompts last until the user writes, and an answer can bring its own", async (t) => {
+  const { server, log, agent, view, last, chat } = await asked(t, ANA);
+  const prompts = (more) =>
+    last().then(() => views.suggestedPrompts({ ...chat(), ...more }, view.getSnapshot(), ["Hi"]));
+  assert.deepEqual([await prompts(), await prompts({ readOnly: "role" })], [["Hi"], []]);
+  agent.store([{ type: "data-suggestions", data: ["More", {}, "More", " "] }]);
+  assert.deepEqual(await prompts(), ["More"]);
+  server.commit(log, ME, { content: "More" });
+  assert.deepEqual(await prompts(), []);
+});
+
+test("only web addresses become links, and fields of the wrong type are harmless", () => {
+  const urls = [
+    "javascript:alert(1)",
+    "https://bank.example@evil.example",
+    {},
+    "HTTPS://a.example",
+    "https://a.example",
+  ];
+  assert.deepEqual(sourcesOf(urls.map((url) => ({ type: "source-url", url, title: 1 }))), [
+    { title: "a.example", url: "https://a.example", host: "a.example" },
+  ]);
+  const parts = [
+    null,
+    { type: 1 },
+    { type: "text", text: {} },
+    { type: "file", url: "data:text/html,x" },
+    { type: "dynamic-tool", toolName: "lookUp_order", title: [] },
+  ];
+  assert.deepEqual(
+    blocksOf(parts, { approvalOf() {} }).map((it) => [it.title, it.url]),
+    [
+      ["", undefined],
+      ["Look up order", undefined],
+    ],
+  );
+});
+
+test("a preview of Markdown has no pipes, rules or check boxes", () => {
+  const text = "## Plans\n| a | b |\n|---|--:|\n| 1 | 2 |\n\n---\n- [x] done";
+  assert.equal(views.summaryOf(words, { text, isMarkdown: true }), "Plans a b 1 2 - done");
+});
