@@ -18,7 +18,7 @@ import { VoiceOptionsContext, type VoiceOptions } from "./voice/options";
 import { WordsContext, wordsOf } from "./words/context";
 import type { Translation } from "./words/texts";
 
-/** Define `theme`, `texts`, `parts` and `messageTypes` outside of a component: a new object renders every row again. */
+/** Define `theme`, `texts`, `parts`, `messageTypes` and `partTypes` outside of a component: a new object renders every row again. */
 export interface AppearanceOptions extends ContentRules {
   /** Colours for `light` and `dark`, fonts, `bubbleRadius` and `textScale`. */
   theme?: ThemeOptions;
@@ -49,14 +49,20 @@ export interface ScreensProviderProps extends ScreensOptions {
   children: ReactNode;
 }
 
-function Appearance({ children, markup, messageTypes, ...options }: AppearanceOptions & { children: ReactNode }) {
+function Appearance({
+  children,
+  markup,
+  messageTypes,
+  partTypes,
+  ...options
+}: AppearanceOptions & { children: ReactNode }) {
   const [{ uses24HourClock, timeZone, ...native }, system] = [useNative(), useColorScheme()];
   const { scheme = system === "dark" ? "dark" : "light", locale = native.locale, texts } = options;
   const direction = options.direction ?? (I18nManager.isRTL ? "rtl" : "ltr");
   const theme = useMemo(() => themeOf(scheme, direction === "rtl", options.theme), [scheme, direction, options.theme]);
   const words = useMemo(
-    () => wordsOf(locale, texts, { uses24HourClock, timeZone }, { markup, messageTypes }),
-    [locale, texts, uses24HourClock, timeZone, markup, messageTypes],
+    () => wordsOf(locale, texts, { uses24HourClock, timeZone }, { markup, messageTypes, partTypes }),
+    [locale, texts, uses24HourClock, timeZone, markup, messageTypes, partTypes],
   );
   return (
     <ThemeContext value={theme}>
@@ -76,10 +82,22 @@ function NotificationTaps({ onOpen }: { onOpen: OpenChat }) {
 
 /** What the screens need around them. It fills its parent, and draws menus, banners and the photo viewer over its children. */
 export function ScreensProvider({ children, onOpenChat, ...options }: ScreensProviderProps) {
-  const { menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, onSignIn } = options;
+  const { menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, suggestions, onSignIn } =
+    options;
   const behavior = useMemo(
-    () => ({ menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, onSignIn }),
-    [menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, onSignIn],
+    () => ({
+      menu,
+      findPeople,
+      openLink,
+      linkPreview,
+      without,
+      locate,
+      placePicture,
+      reactions,
+      suggestions,
+      onSignIn,
+    }),
+    [menu, findPeople, openLink, linkPreview, without, locate, placePicture, reactions, suggestions, onSignIn],
   );
   const voice = useStable(() => options.voice ?? {});
   const content = (

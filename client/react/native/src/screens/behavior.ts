@@ -1,6 +1,6 @@
 import { createContext, useContext } from "react";
 import type { Conversation, MessageItem, NewFile, Profile } from "tertulia-client";
-import type { ComposerFeature, Position } from "tertulia-client/views";
+import type { ComposerFeature, ConversationInfo, Position } from "tertulia-client/views";
 
 import type { IconName } from "./ui/Icon";
 
@@ -46,6 +46,8 @@ export interface Behavior {
   placePicture?: (position: Position) => string | undefined;
   /** The only emoji offered as reactions. The first six are shown directly. By default, any emoji can be chosen. */
   reactions?: string[];
+  /** Prompts to offer in a chat until the user has written there. A press sends one. */
+  suggestions?: string[] | ((chat: ConversationInfo) => string[] | undefined);
   /** Leads to the app's sign-in. With it, guests get a button, and the settings offer to sign out. */
   onSignIn?: () => void;
 }

@@ -19,7 +19,7 @@ export type { VoiceOptions } from "./voice/options";
 export type { LinkPreview, MenuEntry, MenuSubject } from "./behavior";
 export type { EncryptionScreens } from "./encryption";
 export { useMessageActions, type MessageActions } from "./message/context";
-export type { MessageBodyProps, MessageType } from "./message/types";
+export type { AnswerPartProps, MessageBodyProps, MessageType } from "./message/types";
 export type { PartProps, Parts } from "./parts";
 export { useTheme, type Colors, type Theme, type ThemeOptions } from "./style/theme";
 export { Avatar } from "./ui/Avatar";

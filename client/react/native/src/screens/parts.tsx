@@ -3,6 +3,7 @@
 import { createContext, useContext, type ComponentType } from "react";
 
 export interface PartProps {
+  Answer: import("./answer/Answer").AnswerProps;
   Attachment: import("./message/Attachment").AttachmentProps;
   Avatar: import("./ui/Avatar").AvatarProps;
   Badge: import("./ui/Text").BadgeProps;
@@ -26,6 +27,7 @@ export interface PartProps {
   LinkCard: import("./message/LinkCard").LinkCardProps;
   ListItem: import("./ui/ListItem").ListItemProps;
   Loading: object;
+  Markdown: import("./markdown/Markdown").MarkdownProps;
   MediaIcon: import("./ui/Icon").MediaIconProps;
   Message: import("./message/context").MessageProps;
   MessageBanner: import("./navigation/MessageBanner").MessageBannerProps;
@@ -42,9 +44,11 @@ export interface PartProps {
   SendFailure: import("./message/SendFailure").SendFailureProps;
   Sheet: import("./ui/Sheet").SheetProps;
   Stopped: import("./navigation/Stopped").StoppedProps;
+  SuggestedPrompts: import("./answer/SuggestedPrompts").SuggestedPromptsProps;
   Text: import("./ui/Text").TextProps;
   Ticks: import("./message/Ticks").TicksProps;
   Toast: { text: string };
+  ToolCall: import("./answer/ToolCall").ToolCallProps;
   Video: import("./message/Video").VideoProps;
   Voice: import("./message/Voice").VoiceProps;
 }

@@ -9,7 +9,7 @@ const ROOT = join(__dirname, "../../../../..");
 const PAGE = join(ROOT, "docs/reference/components.md");
 const SCREENS =
   "ScreensProvider Messenger ConversationList Chat Thread GroupDetails Media Search NewConversation BrowseGroups Settings ChatScreen";
-const VALUES = "MessageType MessageItem MessageActions LinkPreview MenuEntry Overlay ChatPlace";
+const VALUES = "MessageType AnswerPartProps MessageItem MessageActions LinkPreview MenuEntry Overlay ChatPlace";
 
 const sources = join(ROOT, "client/react/native/src");
 const files = readdirSync(sources, { recursive: true }).filter((it) => /\.tsx?$/.test(it));
@@ -61,7 +61,7 @@ module.exports = {
     ...each(SCREENS, "Props"),
     "## Parts\n",
     "A replacement also gets the built-in part as `Default`. A `MessageRow` is a [`MessageItem`](#messageitem) with `quoted`, `replyCount`,\n" +
-      "`isPinned`, `mentionsMe`, `poll` and `place`. `ConversationRow` and `ConversationInfo` are what [the hooks](react.md#hooks) return.\n",
+      "`isPinned`, `mentionsMe`, `poll`, `place` and `shownAnswer`. `ConversationRow` and `ConversationInfo` are what [the hooks](react.md#hooks) return.\n",
     ...parts,
     "## Values\n",
     ...each(VALUES, ""),

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "react";
 import { View } from "react-native";
-import { eventOfRow } from "tertulia-client/views";
+import { eventsOfRow } from "tertulia-client/views";
 import { useMessages, useMessagesAround, useUnread, type ConversationInfo, type Row } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
@@ -153,7 +153,7 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
           />
         </MessageActionsProvider>
       )}
-      <ChatFooter chat={chat} focused={focused} onSend={toEnd} />
+      <ChatFooter chat={chat} messages={messages} focused={focused} onSend={toEnd} />
     </Screen>
   );
 }
@@ -168,7 +168,7 @@ interface ExcerptProps extends Pick<ChatProps, "onThread"> {
 /** The messages around one that is far back, or in a thread. */
 function Excerpt({ seq, onLeave, ...shared }: ExcerptProps) {
   const [t, messages] = [useTexts(), useMessagesAround(shared.chat.id, seq)];
-  const startKey = messages.items.find((row) => eventOfRow(row)?.seq === seq)?.key;
+  const startKey = messages.items.find((row) => eventsOfRow(row).some((event) => event.seq === seq))?.key;
   const { toast } = useOverlay();
   const leave = useStable(() => {
     toast(t.notReached);

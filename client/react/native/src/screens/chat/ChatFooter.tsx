@@ -1,5 +1,8 @@
 import { View } from "react-native";
+import { suggestedPrompts, type Messages } from "tertulia-client/views";
 
+import { SuggestedPrompts } from "../answer/SuggestedPrompts";
+import { useBehavior } from "../behavior";
 import { Hearts } from "../room/Hearts";
 import { useLayout } from "../room/layout";
 import { layout } from "../style/theme";
@@ -8,7 +11,7 @@ import { KeptDraft } from "./CannotEncrypt";
 import { Composer, type ComposerProps } from "./Composer";
 import { isRefused, ReadOnlyNotice, RefusedNotice } from "./ReadOnlyNotice";
 
-type Props = ComposerProps & { focused: boolean };
+type Props = ComposerProps & { focused: boolean; messages: Messages };
 
 /** What is below the messages: the composer or the reason why there is none, and a live room's hearts. */
 export function ChatFooter(props: Props) {
@@ -23,8 +26,8 @@ export function ChatFooter(props: Props) {
   );
 }
 
-function ComposerOrNotice({ focused, ...props }: Props) {
-  const { chat, thread } = props;
+function ComposerOrNotice({ focused, messages, ...props }: Props) {
+  const [{ chat, thread }, { suggestions }] = [props, useBehavior()];
   if (chat.readOnly)
     return (
       <>
@@ -33,8 +36,11 @@ function ComposerOrNotice({ focused, ...props }: Props) {
       </>
     );
   if (isRefused(chat)) return <RefusedNotice chat={chat} />;
+  const first = typeof suggestions === "function" ? suggestions(chat) : suggestions;
+  const prompts = suggestedPrompts(chat, messages, thread ? [] : first);
   return (
     <FocusContext value={focused}>
+      {prompts.length > 0 && <SuggestedPrompts {...props} prompts={prompts} />}
       <Composer {...props} />
     </FocusContext>
   );

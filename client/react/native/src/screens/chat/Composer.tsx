@@ -19,7 +19,7 @@ import { useVeil } from "../room/layout";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
 import { Avatar } from "../ui/Avatar";
-import { IconButton } from "../ui/buttons";
+import { IconButton, StopButton } from "../ui/buttons";
 import { useDialogs } from "../ui/dialogs";
 import { useInputProps } from "../ui/Field";
 import { PlaceIcon, PollIcon } from "../ui/Icon";
@@ -122,6 +122,7 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   // A draft that arrives meanwhile does not end a recording.
   const [isRecording, setRecording] = useState(false);
   const isEmpty = !draft.text && draft.files.length === 0 && !draft.editing && !isPicking;
+  const offersStop = !!draft.answering && !isRecording;
   return (
     <View style={styles.composer}>
       {draft.suggestions.length > 0 && <Suggestions draft={draft} onChosen={() => input.current?.focus()} />}
@@ -172,7 +173,15 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
             )}
           </View>
         </View>
-        {(isEmpty || isRecording) && installed.audio && offers.voice ? (
+        {offersStop && (
+          <StopButton
+            label={t.answer.stop}
+            disabled={draft.answering === "stopping"}
+            onPress={draft.stop}
+            style={styles.send}
+          />
+        )}
+        {offersStop && isEmpty ? null : (isEmpty || isRecording) && installed.audio && offers.voice ? (
           <Recorder
             audio={installed.audio}
             onActive={setRecording}

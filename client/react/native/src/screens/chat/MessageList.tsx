@@ -26,6 +26,7 @@ const VIEWABLE = { minimumViewTime: 250, itemVisiblePercentThreshold: 20 };
 const keyOf = (row: Row) => row.key;
 const typeOf = (row: Row) => {
   if (row.type !== "message") return row.type;
+  if (row.shownAnswer) return "answer";
   return row.unreadable ? "unreadable" : row.attachments.length > 0 ? "files" : row.type;
 };
 
@@ -137,7 +138,10 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
     [markedKey],
   );
   const seen = useStable(({ viewableItems }: { viewableItems: { item?: Row }[] }) => {
-    const event = viewableItems.flatMap(({ item }) => (item && eventOfRow(item)) ?? []).pop();
+    const event = viewableItems
+      .flatMap(({ item }) => (item && eventOfRow(item)) ?? [])
+      .sort((a, b) => a.seq - b.seq)
+      .pop();
     if (event) onSeen?.(event);
   });
   return (
@@ -176,7 +180,7 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
 }
 
 const isShort = (row?: Row) =>
-  row?.type !== "message" || (row.attachments.length === 0 && /^.{0,140}$/.test(row.text ?? ""));
+  row?.type !== "message" || (!row.shownAnswer && row.attachments.length === 0 && /^.{0,140}$/.test(row.text ?? ""));
 
 const useStyles = themed(({ colors }) => ({
   marked: { backgroundColor: colors.marked },

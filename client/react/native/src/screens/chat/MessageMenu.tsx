@@ -61,7 +61,7 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
   const message = useSyncExternalStore(rows.subscribe, () => rows.find(opened.key)) ?? opened;
   const [t, client, { copyText }, safety] = [useTexts(), useClient(), useNative(), useSafety()];
   const { entry, danger, offered, open, close, toast } = useDialogs();
-  const [{ conversation }, { event, isPinned, key, text = "" }] = [chat, message];
+  const [{ conversation }, { event, answer, isPinned, key, text = "" }] = [chat, message];
   const { reply, openThread, toggleReaction } = actions;
   const may = messageActions(client, chat, message, { ...t.content, canWrite: !!reply });
   const readers = useClientValue(() => namesOf(client, t, readBy(client, conversation, message)));
@@ -87,6 +87,13 @@ export function MessageMenu({ chat, message: opened, rows, actions, onEdit }: Pr
     may.reply && entry("reply", "reply", () => reply?.(message)),
     may.reply && openThread && entry("replyInThread", "bubble", () => openThread(event.thread ?? event.id)),
     copy,
+    may.regenerate &&
+      answer && {
+        id: "regenerate",
+        label: t.answer.regenerate,
+        icon: "refresh" as const,
+        run: () => client.answers.retry(conversation, answer),
+      },
     may.forward && entry("forward", "forward", () => open(<Forward event={event} message={message} />, key)),
     may.whoReacted && entry("whoReacted", "smile", () => showReactors(event)),
     may.pin && entry(isPinned ? "unpin" : "pin", "pin", () => togglePin(client, conversation, message)),

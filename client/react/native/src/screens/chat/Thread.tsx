@@ -1,5 +1,5 @@
 import { useMemo, useRef, useState } from "react";
-import { eventOfRow, titleOf } from "tertulia-client/views";
+import { showsMessage, titleOf } from "tertulia-client/views";
 import { useThread } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
@@ -27,7 +27,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
   // The first message waits for the oldest page: pages must arrive above all rows for the list to stay in place.
   const messages = useMemo(
     () =>
-      thread.hasOlder ? { ...thread, items: thread.items.filter((row) => eventOfRow(row)?.id !== messageId) } : thread,
+      thread.hasOlder ? { ...thread, items: thread.items.filter((row) => !showsMessage(row, messageId)) } : thread,
     [thread, messageId],
   );
   const list = useRef<MessageListHandle>(null);
@@ -36,7 +36,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
   useAnnouncements(focused ? conversationId : null, messageId);
   if (!chat) return <Missing conversationId={conversationId} onBack={onBack} />;
   const reveal = (id: string) => {
-    const key = messages.items.find((row) => eventOfRow(row)?.id === id)?.key;
+    const key = messages.items.find((row) => showsMessage(row, id))?.key;
     if (key) setStart({ turn: start.turn + 1, key });
     else overlay.toast(t.notReached);
   };
@@ -52,7 +52,13 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
       <MessageActionsProvider chat={chat} rows={messages.items} thread={messageId} onReveal={reveal}>
         <MessageList key={start.turn} ref={list} messages={messages} startKey={start.key} />
       </MessageActionsProvider>
-      <ChatFooter chat={chat} focused={focused} thread={messageId} onSend={() => list.current?.toEnd()} />
+      <ChatFooter
+        chat={chat}
+        messages={messages}
+        focused={focused}
+        thread={messageId}
+        onSend={() => list.current?.toEnd()}
+      />
     </Screen>
   );
 }

@@ -3,6 +3,7 @@ import { hostOf, isLoneEmoji, linksOf, parse, plainText } from "tertulia-client/
 import { filesOf, placeholderOf, senderOf, summaryOf, typeOf, typedPreview } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
+import { Answer } from "../answer/Answer";
 import { part } from "../parts";
 import { useLayout } from "../room/layout";
 import { MEASURES } from "../style/design";
@@ -32,6 +33,8 @@ function useSpoken({ message }: MessageProps, time: string): ViewProps {
   const text =
     placeholderOf(t, message) ||
     typedPreview(t.content, message) ||
+    // An answer is read block by block, so that its buttons can be reached.
+    (message.shownAnswer && t.answer.title) ||
     (!message.poll && !message.place && message.text) ||
     summaryOf(t, message);
   const links = [...new Set(linksOf(parse(text, t.content)))].slice(0, SPOKEN_LINKS_MAX);
@@ -78,7 +81,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
   const files = filesOf(message);
   const photos = files.filter(isVisual);
   const typed = typeOf(t.content, message);
-  const { poll, place }: Partial<typeof message> = typed ? {} : message;
+  const { poll, place, shownAnswer: answer }: Partial<typeof message> = typed ? {} : message;
   const link = isDeleted ? undefined : message.link;
   const placeholder = placeholderOf(t, message);
   const isForwarded = !isDeleted && !!event?.forwarded_from;
@@ -90,6 +93,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
     !isForwarded &&
     !typed &&
     !place &&
+    !answer &&
     !link &&
     files.length === 0 &&
     isLoneEmoji(text);
@@ -103,6 +107,8 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
     ],
     " ",
   );
+  // Tables and code need the whole width, and a growing answer should not change its own.
+  const isWide = answer ? !answer.isFolded : message.isMarkdown && text.includes("\n");
   const iconCount = [event?.timer, isPinned, progress].filter(Boolean).length;
   const meta = (time !== "" || iconCount > 0) && (
     <View style={styles.meta}>
@@ -135,6 +141,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
         styles.bubble,
         isLive ? styles.live : !isEmoji && surface,
         (photos.length > 0 || link || poll || place) && { width },
+        isWide && styles.wide,
       ]}
     >
       {isForwarded && (
@@ -164,8 +171,13 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
           {place && <Place message={message} place={place} />}
         </View>
       )}
+      {answer && (
+        <View style={[styles.text, styles.answer]}>
+          <Answer key={message.key} message={message} answer={answer} />
+        </View>
+      )}
       <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && !isLive && styles.text}>
-        {typed || poll || place ? (
+        {typed || poll || place || answer ? (
           meta
         ) : placeholder || isEmoji ? (
           <View style={styles.beside}>
@@ -191,6 +203,8 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
 const useStyles = themed(({ colors, bubbleRadius }) => ({
   bubble: { maxWidth: "100%", padding: PHOTO_GAP, gap: PHOTO_GAP },
   surface: { borderRadius: bubbleRadius, backgroundColor: colors.raised, boxShadow: "0 1px 1.5px #3c281418" },
+  wide: { width: "100%" },
+  answer: { paddingTop: 7, paddingBottom: 0 },
   live: { paddingVertical: 0, paddingHorizontal: 4 },
   mine: { backgroundColor: colors.mine },
   mention: { backgroundColor: colors.marked },

@@ -60,8 +60,10 @@ export const Message = part("Message", function Message({ message }) {
   if (message.isBlocked && unfoldedKey !== message.key) return <Folded onPress={() => setUnfoldedKey(message.key)} />;
   const side = isLive ? "flex-start" : fromApp ? "center" : mine ? "flex-end" : "flex-start";
   const marked = message.mentionsMe && { backgroundColor: colors.marked };
+  // In Markdown, the same gesture scrolls code and tables.
+  const swipes = !!reply && !!event && !message.isDeleted && !message.isMarkdown;
   return (
-    <Swipe from="inside" enabled={!!reply && !!event && !message.isDeleted} onSwipe={() => reply?.(message)}>
+    <Swipe from="inside" enabled={swipes} onSwipe={() => reply?.(message)}>
       <View
         testID="message"
         style={
@@ -71,17 +73,22 @@ export const Message = part("Message", function Message({ message }) {
                 styles.row,
                 { justifyContent: side },
                 startsGroup && styles.first,
-                !fromApp && (mine ? styles.mine : styles.theirs),
+                !fromApp && (mine ? styles.mine : !message.shownAnswer && styles.theirs),
               ]
         }
       >
         {isNamed && (
           <View style={styles.gutter}>{startsGroup && <UserAvatar id={message.sender} size={AVATAR} />}</View>
         )}
-        <View style={[isLive ? [styles.liveStack, veil, marked] : styles.stack, { alignItems: side }]}>
+        <View
+          style={[
+            isLive ? [styles.liveStack, veil, marked, message.shownAnswer && layout.fill] : styles.stack,
+            { alignItems: side },
+          ]}
+        >
           {!isLive && (isNamed || fromApp) && startsGroup && <Sender message={message} />}
           {isLive ? (
-            <View style={styles.liveLine}>
+            <View style={[styles.liveLine, message.shownAnswer && styles.wide]}>
               <Sender message={message} />
               <Bubble message={message} />
             </View>
@@ -117,6 +124,7 @@ const styles = StyleSheet.create({
   liveStack: { flexShrink: 1, paddingHorizontal: 6, paddingVertical: 3, borderRadius: 16 },
   liveSender: { paddingTop: 3, paddingBottom: 0 },
   liveLine: { flexDirection: "row", flexWrap: "wrap", alignItems: "flex-start", maxWidth: "100%" },
+  wide: { width: "100%" },
   gutter: { width: AVATAR + 8 },
   stack: { flex: 1, maxWidth: MEASURES.bubble },
   sender: { gap: 4, maxWidth: "100%", paddingHorizontal: 4, paddingBottom: 2 },

@@ -2,16 +2,15 @@ import { useMemo, type ReactNode } from "react";
 import { Text as Span, View } from "react-native";
 import { parse, textOf, type Markup } from "tertulia-client/text";
 import { hasRightToLeft } from "tertulia-client/views";
-import { useClientValue } from "tertulia-react";
 
+import { Markdown } from "../markdown/Markdown";
 import { part } from "../parts";
 import { MEASURES, SIZES } from "../style/design";
 import { layout, themed, useTheme } from "../style/theme";
-import { Text, alignment, boldStyle } from "../ui/Text";
+import { Text, alignment } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useMessageActions, type MessageProps } from "./context";
-
-const startsRightToLeft = (text: string) => hasRightToLeft(/\p{L}/u.exec(text)?.[0] ?? "");
+import { startsRightToLeft, useMentioned, useSpans } from "./spans";
 
 export interface MessageTextProps extends MessageProps {
   /** The time and the ticks. */
@@ -20,39 +19,27 @@ export interface MessageTextProps extends MessageProps {
   metaSpace: string;
 }
 
-function useMentioned({ event }: MessageProps["message"]) {
-  return useClientValue((client) => [
-    ...(event?.mentions ?? []).map((id) => client.nameOf(id) || id),
-    ...(event?.mentions_all ? ["all"] : []),
-  ]);
-}
+export const MessageText = part("MessageText", function MessageText(props) {
+  const { message, meta } = props;
+  if (!message.isMarkdown) return <TypedText {...props} />;
+  return (
+    <View style={{ gap: 4 }}>
+      <Markdown message={message} text={message.text ?? ""} isUnfinished={message.isStreaming} />
+      {meta}
+    </View>
+  );
+});
 
-export const MessageText = part("MessageText", function MessageText({ message, meta, metaSpace }) {
+function TypedText({ message, meta, metaSpace }: MessageTextProps) {
   const [theme, styles, actions] = [useTheme(), useStyles(), useMessageActions()];
-  const { text = "" } = message;
+  const { text = "", isStreaming: isUnfinished } = message;
   const [{ markup }, mentions] = [useTexts().content, useMentioned(message)];
-  const blocks = useMemo(() => parse(text, { markup, mentions }), [text, markup, mentions]);
+  const blocks = useMemo(() => parse(text, { markup, mentions, isUnfinished }), [text, markup, mentions, isUnfinished]);
   const last = blocks[blocks.length - 1];
   const endsWithLayout = theme.isRtl ? startsRightToLeft(text) && !/[a-z\n]/i.test(text) : !hasRightToLeft(text);
   const isTucked = typeof last === "object" && last.tag === "p" && endsWithLayout;
 
-  const inline = (node: Markup, key: number): ReactNode => {
-    if (typeof node === "string") return node;
-    const link = node.tag === "a" && {
-      role: "link" as const,
-      onPress: () => actions.openLink(node.value ?? ""),
-      onLongPress: () => actions.openMenu(message),
-    };
-    // Isolate a link in right-to-left text, or the digit groups of a phone number would be drawn in reverse order.
-    const isIsolated = link && hasRightToLeft(text) && !hasRightToLeft(textOf(node));
-    return (
-      <Span key={key} style={styles[node.tag]} {...link}>
-        {isIsolated && "\u2066"}
-        {node.children.map(inline)}
-        {isIsolated && "\u2069"}
-      </Span>
-    );
-  };
+  const inline = useSpans(text, () => actions.openMenu(message));
   const block = (node: Markup, key: number): ReactNode => {
     if (typeof node === "string") return <Text key={key}>{node}</Text>;
     const isRtl = startsRightToLeft(textOf(node));
@@ -96,16 +83,10 @@ export const MessageText = part("MessageText", function MessageText({ message, m
       <View style={isTucked && styles.tucked}>{meta}</View>
     </View>
   );
-});
+}
 
 const useStyles = themed((theme) => ({
   p: { marginTop: 8 },
-  strong: boldStyle(theme),
-  em: { fontStyle: "italic" },
-  del: { textDecorationLine: "line-through" },
-  a: { color: theme.colors.accent, textDecorationLine: "underline" },
-  mention: { color: theme.colors.accent, ...boldStyle(theme) },
-  code: { fontFamily: theme.codeFont, fontSize: 14 * theme.textScale, backgroundColor: theme.colors.hover },
   pre: {
     fontFamily: theme.codeFont,
     textAlign: alignment(theme, false),

@@ -18,7 +18,7 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { errorText, useSender } from "../words/sentences";
 import type { MessageProps } from "./context";
-import { isVisual, kindOf, ratioOf, safePlaceholder } from "./files";
+import { attachmentOf, isVisual, kindOf, ratioOf, safePlaceholder } from "./files";
 import { Thumbnail } from "./Video";
 import { VideoPlayer } from "./VideoPlayer";
 
@@ -35,7 +35,10 @@ export interface PhotoViewerProps extends MessageProps {
 }
 
 export const mediaOf = (message: MessageProps["message"]): MediaItem[] =>
-  filesOf(message).flatMap((file) => (isVisual(file) ? [{ message, file }] : []));
+  [
+    ...filesOf(message).map((file) => ({ message, file })),
+    ...(message.shownAnswer?.blocks ?? []).flatMap((block) => attachmentOf(message, block) ?? []),
+  ].filter(({ file }) => isVisual(file));
 
 function VideoPage(item: MediaItem) {
   return (
@@ -78,7 +81,10 @@ export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message: o
   ];
   const dark = useMemo(() => ({ ...theme, colors: COLORS.dark }), [theme]);
   const photos = useMemo(() => items ?? mediaOf(opened), [items, opened]);
-  const first = photos.findIndex((it) => it.message.key === opened.key && it.file.index === index);
+  const first = photos.findIndex(
+    (it) =>
+      it.message.key === opened.key && (!opened.answer || it.message.seq === opened.seq) && it.file.index === index,
+  );
   const [at, setAt] = useState(first);
   const { message, file } = photos[at];
   const isVideo = kindOf(file) === "video";

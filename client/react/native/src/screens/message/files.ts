@@ -1,9 +1,16 @@
 import type { Attachment } from "tertulia-client";
-import { fileKindOf, isPhotoFile, type ShownFile } from "tertulia-client/views";
+import { fileKindOf, isPhotoFile, type AnswerBlock, type MessageRow, type ShownFile } from "tertulia-client/views";
 
 export const kindOf = (file: Partial<Attachment>) => (isPhotoFile(file) ? "photo" : fileKindOf(file));
 
 export const isVisual = (file: ShownFile) => ["photo", "video"].includes(kindOf(file));
+
+/** A file of an answer, with the stored message that has it. That takes the row's key, by which menus and viewers follow it. */
+export function attachmentOf(row: MessageRow, block: AnswerBlock) {
+  if (block.type !== "file" || !block.attachment) return undefined;
+  const message: MessageRow = { ...row, ...block.attachment.message, key: row.key };
+  return { message, file: block.attachment.file };
+}
 
 export function ratioOf({ width, height, thumbnail }: ShownFile): number {
   return thumbnail ? ratioOf(thumbnail) : width && height ? width / height : 4 / 3;

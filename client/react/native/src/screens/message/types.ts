@@ -1,6 +1,7 @@
 // An app's own kinds of messages, such as an offer with buttons.
 
 import type { ComponentType } from "react";
+import type { AnswerPart } from "tertulia-client/views";
 
 import type { MessageProps } from "./context";
 
@@ -18,6 +19,11 @@ export interface MessageType<Data = Record<string, unknown>> {
   fromUsers?: boolean;
 }
 
+export interface AnswerPartProps extends MessageProps {
+  /** As in the AI SDK's `UIMessage`. It changes while the answer is written, so a tool's `input` may be incomplete. */
+  part: AnswerPart;
+}
+
 /** How the content of messages is interpreted. */
 export interface ContentRules {
   /** With `false`, stars and other marks are shown as typed. Links and mentions stay. */
@@ -25,4 +31,6 @@ export interface ContentRules {
   /** An app's own kinds of messages, by the `type` in their data. */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each kind has data of its own
   messageTypes?: Record<string, MessageType<any>>;
+  /** Draws parts of an agent's answers, by `tool-NAME` or `data-NAME`. While one throws, the built-in block is shown. */
+  partTypes?: Record<string, ComponentType<AnswerPartProps>>;
 }

@@ -1,4 +1,4 @@
-import { Pressable, type PressableProps, type StyleProp, type ViewStyle } from "react-native";
+import { Pressable, View, type PressableProps, type StyleProp, type ViewStyle } from "react-native";
 
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
@@ -84,11 +84,27 @@ export function PlayButton({ isPlaying, label, onPress, style }: PlayButtonProps
   );
 }
 
+export function StopButton({ label, onPress, disabled, style }: Omit<IconButtonProps, "icon" | "tone" | "isFilled">) {
+  const styles = useStyles();
+  return (
+    <Touch
+      aria-label={label}
+      disabled={disabled}
+      onPress={() => onPress()}
+      style={[styles.icon, styles.stop, disabled && { opacity: 0.4 }, style]}
+    >
+      <View style={styles.square} />
+    </Touch>
+  );
+}
+
 const useStyles = themed(({ colors }) => ({
   button: { minHeight: 48, paddingHorizontal: 24, paddingVertical: 8, borderRadius: 24, justifyContent: "center" },
   primary: { backgroundColor: colors.accent },
   danger: { backgroundColor: colors.bad },
   secondary: { backgroundColor: colors.hover },
+  stop: { backgroundColor: colors.text },
+  square: { width: 14, height: 14, borderRadius: 3, backgroundColor: colors.raised },
   link: { minHeight: MEASURES.control, paddingHorizontal: 8, paddingVertical: 0 },
   icon: {
     width: MEASURES.control,
