@@ -32,8 +32,10 @@ Serve = Callable[[Responder], str]
 
 
 @contextmanager
-def listening(respond: Responder, port: int = 0) -> Iterator[str]:
+def listening(respond: Responder, port: int = 0, protocol: str = "HTTP/1.0") -> Iterator[str]:
     class Handler(BaseHTTPRequestHandler):
+        protocol_version = protocol
+
         def answer(self) -> None:
             body = self.rfile.read(int(self.headers.get("content-length", 0)))
             headers = {name.lower(): value for name, value in self.headers.items()}
@@ -46,7 +48,10 @@ def listening(respond: Responder, port: int = 0) -> Iterator[str]:
 
         do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = answer
 
-    server = ThreadingHTTPServer(("127.0.0.1", port), Handler)
+    class Server(ThreadingHTTPServer):
+        request_queue_size = 256
+
+    server = Server(("127.0.0.1", port), Handler)
     threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     try:
         yield f"http://127.0.0.1:{server.server_port}"

@@ -1,12 +1,13 @@
 """The package and the Flask example against a real cluster. tests/cluster/tests/clients/backend.rs runs this file."""
 
+import asyncio
 import contextlib
 import json
 import re
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from os import environ
 from pathlib import Path
 from types import SimpleNamespace
@@ -107,6 +108,7 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     assert dict(sent) in [it["data"] for it in recorded.feed(types=["message.created"], follow=False)]
     handle_a_report(recorded)
     stream(recorded)
+    answer(recorded)
     sanction(recorded)
     act_for_a_pair(recorded)
     run_a_room(recorded)
@@ -117,6 +119,18 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     patterns = {route: re.compile(re.sub(r"\{\w+\}", "[^/]+", route)) for route in routes}
     assert len(routes) > 15
     assert [route for route in routes if not any(map(patterns[route].fullmatch, succeeded))] == []
+
+
+def answer(chat: Tertulia) -> None:
+    async def respond(_: tertulia.AnswerRun) -> AsyncIterator[tertulia.Chunk]:
+        yield {"type": "tool-input-available", "toolCallId": "c", "toolName": "refund", "input": {}}
+        yield {"type": "tool-approval-request", "toolCallId": "c", "approvalId": "a"}
+
+    question = chat.send("Refund?", to="assistant", as_user="customer")
+    waiting = asyncio.run(chat.answer(question, respond, as_user="assistant", approvers=["staff"]))
+    assert waiting
+    chat.decide(question["conversation_id"], waiting["id"], approval_id="a", approved=True, as_user="staff")
+    chat.stop_answer(question["conversation_id"], question["id"])
 
 
 def run_a_room(chat: Tertulia) -> None:

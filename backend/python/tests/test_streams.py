@@ -4,6 +4,7 @@ import itertools
 import json
 from collections.abc import Iterator
 from queue import Queue
+from typing import Any
 
 import pytest
 from conftest import Request, Response, Serve
@@ -55,7 +56,7 @@ def test_a_stream_is_sent_again_after_a_gap_kept_alive_and_committed(
         server.expect((3, ""))
 
     message = Tertulia(serve(server), "key").stream("C", chunks(), as_user="bot", temp_id="t", custom={"a": 1})
-    assert dict(message) == {"content": "a😀b", "temp_id": "t", "custom": {"a": 1}}
+    assert dict(message) == {"content": "a😀b", "temp_id": "t", "custom": {"a": 1}, "markdown": True}
     assert server.others == ["POST /messages?as_user=bot"]
 
 
@@ -86,13 +87,10 @@ def test_a_long_answer_continues_in_a_further_message_which_is_streamed_too(serv
         yield f"{first}\n\n{second}"
         server.expect((0, ""), (0, second))
 
-    message = Tertulia(serve(server), "key").stream("C", chunks(), temp_id="t", if_last_message_no=4, custom={"a": 1})
-    assert dict(message) == {"content": first, "temp_id": "t", "if_last_message_no": 4, "custom": {"a": 1}}
-    assert server.messages[1] == {
-        "content": second,
-        "temp_id": "e3b98a4da31a127d4bde6e43033f66ba:1",
-        "custom": {"a": 1},
-    }
+    inherited: dict[str, Any] = {"custom": {"a": 1}, "app_data": {"b": 2}, "markdown": True}
+    message = Tertulia(serve(server), "key").stream("C", chunks(), temp_id="t", if_last_message_no=4, **inherited)
+    assert dict(message) == {"content": first, "temp_id": "t", "if_last_message_no": 4, **inherited}
+    assert server.messages[1] == {"content": second, "temp_id": "e3b98a4da31a127d4bde6e43033f66ba:1", **inherited}
 
 
 def test_a_cut_loses_no_character_and_keeps_code_in_a_block_and_an_endless_answer_ends(serve: Serve) -> None:
@@ -105,3 +103,24 @@ def test_a_cut_loses_no_character_and_keeps_code_in_a_block_and_an_endless_answe
     with pytest.raises(ValueError, match="64 messages"):
         chat.stream("C", itertools.repeat("ñ" * 4000))
     assert len(server.messages) == len(parts) + 64
+
+
+@pytest.mark.parametrize("route", ["/streams", "/messages"])
+def test_an_older_router_gets_no_markdown_flag(serve: Serve, route: str) -> None:
+    server = Server({})
+
+    def older(request: Request) -> Response:
+        if request.path.endswith(route) and b"markdown" in request.body:
+            return Response(400, b'{"code": "bad_request", "detail": "unknown field `markdown`, expected `text`"}')
+        return server(request)
+
+    assert dict(Tertulia(serve(older), "key").stream("C", "a", temp_id="t")) == {"content": "a", "temp_id": "t"}
+    server.expect((0, ""))
+
+
+def test_an_empty_stream_sends_only_its_files(serve: Serve) -> None:
+    server = Server({})
+    chat = Tertulia(serve(server), "key")
+    assert (chat.stream("C", [" ", None], temp_id="t"), server.others) == (None, ["DELETE /streams/t"])
+    chat.stream("C", [], temp_id="t", markdown=False, attachments=["file"])
+    assert server.messages == [{"temp_id": "t", "attachments": ["file"]}]

@@ -1,5 +1,7 @@
 """Tertulia for an app's back end: tokens, messages, users, groups and webhooks."""
 
+from .answers.chunks import Chunk
+from .answers.job import AnswerRun, ApprovalRequest
 from .client import Tertulia
 from .errors import (
     BadRequestError,
@@ -22,7 +24,10 @@ from .webhooks import ConversationCheck, ProfileCheck, UnreadMessage, Webhook, W
 
 __all__ = [
     "APP",
+    "AnswerRun",
+    "ApprovalRequest",
     "BadRequestError",
+    "Chunk",
     "ConflictError",
     "ConversationCheck",
     "FeedRecord",

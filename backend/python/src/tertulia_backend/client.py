@@ -1,11 +1,13 @@
-"""The client, with its calls about users, teams, moderation and files."""
+"""The client, with its calls about answers, users, teams, moderation and files."""
 
 import copy
 import uuid
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from types import EllipsisType
 from typing import Any, cast
 
+from .answers.answer import answer
+from .answers.job import Approvers, Filter, Job, Respond
 from .api import acting, conversation_path, texts, user_path
 from .conversations import ConversationCalls
 from .ids import TeamId, UserId, segment, team_segment, team_text, user_segment, user_text
@@ -19,6 +21,7 @@ from .types import (
     ConversationRow,
     Device,
     Erasure,
+    Event,
     Profile,
     Session,
     User,
@@ -39,6 +42,68 @@ class Tertulia(ConversationCalls):
     Every change to a conversation returns its event. The app acts, or else `as_user`. Calls with the same `temp_id`
     make one change; without one, the call makes up a `temp_id` for its own retries.
     """
+
+    async def answer(
+        self,
+        event: Mapping[str, Any],
+        respond: Respond,
+        *,
+        as_user: UserId | None = None,
+        filter: Filter | None = None,
+        reasoning: bool = False,
+        approvers: Approvers = (),
+        approval_timeout_s: float = 86_400,
+        idle_timeout_s: float = 600,
+        history: int = 50,
+    ) -> Event | None:
+        """Answers a question with a model's UI message stream. Returns the answer's last message, or `None`.
+
+        `event` is the `data` of a `message.created` or `message.edited` webhook. `respond` runs only if an answer is
+        due and nobody else is writing it, and gets up to `history` earlier messages. A stop cancels its task. If it
+        raises, or yields nothing for `idle_timeout_s`, the answer is stored as failed and this call raises.
+
+        `filter(chunk, tool_name)` returns what readers get: a chunk, `True` for this one, or `None` for nothing. They
+        get the model's reasoning only with `reasoning`. `approvers` may decide on the tool calls that need approval.
+        """
+        if not callable(respond):
+            raise TypeError("pass a function that starts the model, not its stream")
+        if not isinstance(event, Mapping) or "data" in event:
+            raise TypeError("pass the webhook's `data`")
+        live = copy.copy(self)
+        live._transport = self._transport.for_deltas()
+        job = Job(
+            chat=self,
+            live=live,
+            conversation_id=event.get("conversation_id", ""),
+            respond=respond,
+            as_user=as_user,
+            filter=filter,
+            reasoning=reasoning,
+            approvers=approvers if callable(approvers) else texts(approvers),
+            approval_timeout_s=approval_timeout_s,
+            idle_timeout_s=idle_timeout_s,
+            history=history,
+        )
+        return await answer(job, cast(Event, event))
+
+    def stop_answer(self, conversation_id: str, question_id: str) -> None:
+        """Stops the answers to a question that are being written, in any process."""
+        self._call("POST", f"{conversation_path(conversation_id)}/answers/stop", body={"question_id": question_id})
+
+    def decide(
+        self,
+        conversation_id: str,
+        message_id: str,
+        *,
+        approval_id: str,
+        approved: bool,
+        as_user: UserId,
+        temp_id: str | None = None,
+    ) -> None:
+        """Approves or denies a tool call for one of its approvers. Raises `ConflictError` if it is already decided."""
+        path = f"{conversation_path(conversation_id)}/answers/{segment(message_id)}/decisions"
+        once = uuid.uuid4().hex if temp_id is None else temp_id
+        self._call("POST", path, acting(as_user), {"approval_id": approval_id, "approved": approved, "temp_id": once})
 
     def get_user(self, user: UserId) -> User:
         return cast(User, self._call("GET", user_path(user)))

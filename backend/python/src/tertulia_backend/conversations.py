@@ -9,7 +9,7 @@ from typing import Any, Literal, cast
 from urllib.parse import quote
 
 from .api import Api, Fields, acting, conversation_path, members_path, message_path, texts, user_path
-from .errors import TertuliaError
+from .errors import BadRequestError, TertuliaError
 from .feed import FeedRecord, read_feed
 from .ids import TeamId, UserId, segment, user_segment
 from .streams import Stream, StreamWriter, temp_id_of
@@ -130,26 +130,41 @@ class ConversationCalls(Api):
         *,
         as_user: UserId | None = None,
         temp_id: str | None = None,
+        markdown: bool = True,
         **fields: Any,
-    ) -> Event:
+    ) -> Event | Any:
         """Shows `chunks` as they come, then sends and returns a message with `fields`. An error cancels the stream.
 
-        Text beyond 16 KiB continues in further messages, which of the `fields` have `thread`, `silent` and `custom`.
+        Text beyond 16 KiB continues in further messages, which of the `fields` have `thread`, `silent`, `custom` and
+        `app_data`. Without text or files, nothing is sent and the result is `None`. The type has `Any` for that, so
+        that callers whose streams always have text need no check.
         """
         path, sender = f"{conversation_path(conversation_id)}/streams", acting(as_user)
         first_id = uuid.uuid4().hex if temp_id is None else temp_id
-        further = {name: value for name, value in fields.items() if name in ("thread", "silent", "custom")}
+        further = {name: value for name, value in fields.items() if name in ("thread", "silent", "custom", "app_data")}
         sent: list[Event] = []
 
         def current() -> dict[str, Any]:
             return {"temp_id": temp_id_of(first_id, writer.part), **(further if writer.part else fields)}
 
+        def formatted(request: Callable[[Fields], object]) -> None:
+            nonlocal markdown
+            try:
+                request({"markdown": markdown or None})
+            except BadRequestError as error:
+                # Routers before 0.5.0 do not know the field.
+                if "unknown field `markdown`" not in error.detail:
+                    raise
+                markdown = False
+                request({})
+
         def append(offset: int, text: str) -> None:
             head = {name: current().get(name) for name in ("temp_id", "thread", "if_last_message_no")}
-            self._call("POST", path, sender, {**head, "offset": offset, "text": text})
+            formatted(lambda flag: self._call("POST", path, sender, {**head, **flag, "offset": offset, "text": text}))
 
-        def send(content: str) -> None:
-            sent.append(self.send(content, conversation_id=conversation_id, as_user=as_user, **current()))
+        def send(content: str | None) -> None:
+            message = {"conversation_id": conversation_id, "as_user": as_user, **current()}
+            formatted(lambda flag: sent.append(self.send(content, **message, **flag)))
 
         def cancel() -> None:
             # HTTP libraries resolve dots in a path. Such a stream is left to expire.
@@ -160,14 +175,16 @@ class ConversationCalls(Api):
         writer = StreamWriter(append, send)
         try:
             content = writer.write(chunks)
-            if writer.part and not content.strip():
-                cancel()
-            else:
+            if content.strip():
                 send(content)
+            elif current().get("attachments"):
+                send(None)
+            else:
+                cancel()
         except Exception:
             cancel()
             raise
-        return sent[0]
+        return sent[0] if sent else None
 
     def streams(self, conversation_id: str) -> list[Stream]:
         """The text so far of each open stream."""

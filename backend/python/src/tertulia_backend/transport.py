@@ -1,5 +1,6 @@
 """HTTP with bounded retries. Every request of the app's API is safe to repeat, so all are retried alike."""
 
+import copy
 import random
 import sys
 import time
@@ -13,6 +14,9 @@ from .errors import TertuliaError, UnavailableError, error_of
 _FIRST_WAIT_S = 0.5
 _LONGEST_WAIT_S = 8.0
 _IDLE_CONNECTIONS = 32
+_IDLE_DELTA_CONNECTIONS = 1024
+# Longer than a router holds a request during a failover, and well below the 15 s after which an answer is interrupted.
+_DELTA_TIMEOUT_S = 6
 
 
 class Transport:
@@ -25,6 +29,13 @@ class Transport:
     def retrying_for(self, deadline_s: float) -> "Transport":
         """The same connections, with any number of attempts."""
         return Transport(self.pool, sys.maxsize, self._timeout_s, deadline_s)
+
+    def for_deltas(self) -> "Transport":
+        """One attempt, and room for each open answer to keep a connection, whatever the size of the app's pool."""
+        # The copy shares the manager's pools, which are keyed by these settings.
+        pool = copy.copy(self.pool)
+        pool.connection_pool_kw = {**pool.connection_pool_kw, "maxsize": _IDLE_DELTA_CONNECTIONS, "block": False}
+        return Transport(pool, 1, _DELTA_TIMEOUT_S, _DELTA_TIMEOUT_S)
 
     def request(self, method: str, url: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
         """The body of a successful response, `null` for 204. Raises the last error once attempts or time run out."""

@@ -1,0 +1,1 @@
+"""The implementation of `Tertulia.answer`. It makes the same decisions as backend/node/src/answers."""

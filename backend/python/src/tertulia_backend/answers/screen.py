@@ -1,0 +1,117 @@
+"""Decides which of a model's chunks the readers get, and how its run has ended."""
+
+import json
+import logging
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any, Literal
+
+from .chunks import DELTA_FIELDS, Chunk, pick, to_json
+from .job import Job, resolved
+
+# Readers need these to make sense of the others.
+_UNFILTERED = re.compile(r"(start|finish|reset)-step|(text|reasoning)-(start|end)|tool-approval-\w+|tool-output-denied")
+_NULLABLE = ("input", "output", "data")
+_log = logging.getLogger("tertulia_backend")
+
+
+@dataclass
+class ToolCall:
+    name: str
+    input: Any
+    is_shown: bool = True
+    is_altered: bool = False
+    """By the filter."""
+    is_pending: bool = False
+    """It has neither a result nor a request for approval."""
+
+
+class ChunkScreen:
+    def __init__(self, job: Job, earlier: Iterable[Chunk]) -> None:
+        """`earlier` are the chunks that this run continues."""
+        self.awaited: dict[str, ToolCall] = {}
+        """The calls that wait, by the id of their approval."""
+        self.status: Literal["failed", "stopped"] | None = None
+        """If the stream itself has reported that."""
+        self._job = job
+        inputs = (it for it in earlier if it["type"] == "tool-input-available")
+        self._calls = {it["toolCallId"]: ToolCall(it["toolName"], it.get("input")) for it in inputs}
+
+    async def admit(self, value: object) -> Chunk | None:
+        chunk = _chunk_of(value)
+        kind = chunk["type"]
+        if kind == "error":
+            self.status = "failed"
+        elif kind == "abort":
+            self.status = self.status or "stopped"
+        # Pydantic AI's `done` stands for the end of an HTTP response.
+        if kind == "done" or (kind.startswith("reasoning") and not self._job.reasoning):
+            return None
+        return await (self._admit_tool(chunk) if kind.startswith("tool-") else self._filter(chunk, None))
+
+    def finish(self) -> None:
+        """Raises if the run has left a tool call to the client."""
+        call = next((it for it in self._calls.values() if it.is_pending), None)
+        if call and not self.status and not self.awaited:
+            raise TypeError(
+                f"the tool {call.name} has no result: client-side tools are not supported, "
+                "and Pydantic AI's adapter needs sdk_version=6 or later to ask for approval"
+            )
+
+    async def _admit_tool(self, chunk: Chunk) -> Chunk | None:
+        kind, call_id, approval_id = chunk["type"], chunk.get("toolCallId", ""), chunk.get("approvalId", "")
+        # A filter cannot judge half of an input.
+        if kind in ("tool-input-start", "tool-input-delta"):
+            return None if self._job.filter else chunk
+        if kind.startswith("tool-input-"):
+            shown = await self._filter(chunk, chunk["toolName"])
+            self._calls[call_id] = ToolCall(
+                chunk["toolName"],
+                chunk.get("input"),
+                is_shown=shown is not None,
+                is_altered=pick(shown or {}, "toolName", "input") != pick(chunk, "toolName", "input"),
+                is_pending=kind == "tool-input-available" and not chunk.get("providerExecuted"),
+            )
+            return shown
+        call = self._calls.get(call_id) or self.awaited.get(approval_id)
+        if call is None:
+            return None
+        call.is_pending = False
+        if kind == "tool-approval-response":
+            self.awaited.pop(approval_id, None)
+        elif kind == "tool-approval-request":
+            if call.is_altered:
+                # The call runs later with the stored input, which is also what its approver sees.
+                if not chunk.get("isAutomatic"):
+                    raise TypeError(f"the filter must not change the input of {call.name}, which needs approval")
+                chunk = pick(chunk, "type", "toolCallId", "approvalId", "isAutomatic")
+            self.awaited[approval_id] = call
+        if not call.is_shown:
+            return None
+        blank: Chunk = {"errorText": ""} if kind == "tool-output-error" else {"output": None}
+        return await self._filter(chunk, call.name) or pick(chunk, "type", "toolCallId", "preliminary") | blank
+
+    async def _filter(self, chunk: Chunk, tool_name: str | None) -> Chunk | None:
+        if self._job.filter is None or _UNFILTERED.fullmatch(chunk["type"]):
+            return chunk
+        copy = _chunk_of(chunk)
+        result = await resolved(self._job.filter(copy, tool_name))
+        return _chunk_of(copy if result is True else result) if result else None
+
+
+def _chunk_of(value: object) -> Chunk:
+    """A checked copy, because the model's library still uses the original's values."""
+    chunk: Chunk = {}
+    if isinstance(value, Mapping):
+        chunk = json.loads(to_json(dict(value)))
+    elif dump := getattr(value, "model_dump_json", None):
+        chunk = json.loads(dump(by_alias=True))
+        if chunk.get("type") == "error":
+            # Pydantic AI sends the text of any exception, which is not meant for the readers.
+            _log.error("the model's run has failed: %s", chunk.get("errorText"))
+            chunk["errorText"] = "An error occurred."
+    kind = chunk.get("type")
+    if not isinstance(kind, str) or (kind in DELTA_FIELDS and not isinstance(chunk.get(DELTA_FIELDS[kind]), str)):
+        raise TypeError("expected the chunks of a UI message stream, as `VercelAIAdapter.run_stream` yields them")
+    return {name: field for name, field in chunk.items() if field is not None or name in _NULLABLE}
