@@ -141,9 +141,10 @@ test("a megabyte of hostile text gives a bounded tree that still has its end", (
     "@a",
     sparseTable,
   ];
-  const texts = units.flatMap((unit) => [3900, 190_000, 1e6].map((length) => unit.repeat(length / unit.length)));
-  texts.push(`${"*a **b ".repeat(9000)}${" b** a*".repeat(9000)}`);
+  const texts = units.flatMap((unit) => [3900, 19_000, 1e6].map((length) => unit.repeat(length / unit.length)));
+  texts.push(`${"*a **b ".repeat(1000)}${" b** a*".repeat(1000)}`);
   for (const name of ["js", "html", "css", "yaml"]) texts.push(`~~~${name}\n${"<a {`${/[".repeat(1e5)}`);
+  assert.equal(depthOf(parseMarkdown("*a* ".repeat(6000))), 1, "a huge paragraph is not parsed");
   for (const text of texts) {
     const blocks = parseMarkdown(`${text}END`, { isUnfinished: true });
     const label = `${JSON.stringify(text.slice(0, 12))}, ${text.length} characters`;

@@ -13,6 +13,8 @@ import { inlineTokens } from "./tokens.js";
 const TAGS = { strong: "strong", em: "em", s: "del", a: "a" };
 /** The only way to break a line in a table cell. */
 const LINE_BREAK = /<br ?\/?>/gi;
+/** A longer paragraph stays as it was written. The library's cache for one could exceed the largest object of Hermes. */
+const LENGTH_MAX = 20_000;
 
 /**
  * @param {string} text
@@ -20,6 +22,7 @@ const LINE_BREAK = /<br ?\/?>/gi;
  * @returns {import("./tree.js").Markdown[]}
  */
 export function parseInline(text, mentions) {
+  if (text.length > LENGTH_MAX) return [text];
   const builder = new InlineBuilder();
   for (const token of inlineTokens(text)) builder.add(token);
   return mapProse(withMentions(joined(builder.children), mentions), withLinks);

@@ -7,8 +7,8 @@ import { remend } from "./vendor/remend.js";
 const LONE_MARKER = /^[ >]*(?:[-=*_`~+|]{1,2} ?|#{1,6} ?|[-*+] \[[ xX]?\]? ?)$/;
 /** A table's header, and the beginning of the line below it. */
 const TABLE_START = /^([ >]*)(\|[^\n]*)(?:\n[-|: >]*)?$/;
-/** Longer paragraphs are left as they are, because the library does not promise linear time. */
-const MENDED_LENGTH_MAX = 4000;
+/** Larger paragraphs are left as they are, because the library's time is quadratic in their marks. */
+const [MENDED_LENGTH_MAX, MENDED_MARKS_MAX] = [4000, 200];
 const MENDING = {
   linkMode: "text-only",
   katex: false,
@@ -31,10 +31,13 @@ export function unfinishedBlockTokens(text, tokensLeft) {
   const withTable = table ? blockTokens(table, tokensLeft) : [];
   if (lastOpened(withTable) === "th_open") blocks = withTable;
   const last = blocks[blocks.length - 1]?.filter(({ content }) => content).pop();
-  if (last?.type === "inline" && !text.endsWith("\n\n") && last.content.length <= MENDED_LENGTH_MAX)
+  if (last?.type === "inline" && !text.endsWith("\n\n") && isSmall(last.content))
     last.content = remend(last.content.replace(/(^|\s)[*_~]{1,3}$/, ""), MENDING);
   return blocks;
 }
+
+const isSmall = (/** @type {string} */ text) =>
+  text.length <= MENDED_LENGTH_MAX && text.split(/[*_~`[\]]/).length <= MENDED_MARKS_MAX;
 
 /** The type of the innermost block at the end. */
 const lastOpened = (/** @type {import("./tokens.js").Token[][]} */ blocks) =>
