@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
+import { LONG_ANSWER, chat, pipe } from "./support/agent.mjs";
 import { URL_OF_ROUTER, User } from "./support/stage.mjs";
 import { KEYS, eventually, launch } from "./support/webdriver.mjs";
 
@@ -112,6 +113,26 @@ if (BROWSER === "firefox") {
     assert.deepEqual([name, content_type], ["voice.webm", "audio/webm"]);
   });
 }
+
+test("streamed Markdown keeps its selection, and the view stays at its end", async () => {
+  const text = pipe(LONG_ANSWER);
+  await hers.click(COMPOSER);
+  const stored = chat.stream(conversation_id, text, { as_user: bruno.id });
+  await hers.find("[data-token=comment]", "# Greet");
+  await hers.run((all) => {
+    const node = all("pre code").at(-1).lastChild;
+    getSelection().setBaseAndExtent(node, 0, node, node.length);
+  });
+  text.end("\n```\n\nThe end");
+  await stored;
+  await hers.find(byId("message"), "The end");
+  const state = await hers.run((all) => {
+    const [{ scrollHeight, scrollTop, clientHeight }] = all(".scroller");
+    return [String(getSelection()), scrollHeight - scrollTop - clientHeight < 2];
+  });
+  assert.deepEqual(state, [", greeting)", true]);
+  await hers.screenshot(join(import.meta.dirname, `../../target/screenshots/markdown-${BROWSER}.png`));
+});
 
 test("an encrypted message is read by the other user, and not by the server", async () => {
   for (const [window, user] of [

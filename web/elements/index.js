@@ -15,6 +15,7 @@ export { TertuliaChat, TertuliaConversationList, TertuliaLauncher, TertuliaMesse
 /** @typedef {import("./options.js").MenuEntry} MenuEntry */
 /** @typedef {import("./options.js").MenuSubject} MenuSubject */
 /** @typedef {import("./options.js").MessageType} MessageType */
+/** @typedef {import("./options.js").PartProps} PartProps */
 /** @typedef {import("./options.js").Options} Options */
 /** @typedef {import("./options.js").Problem} Problem */
 /** @typedef {import("./options.js").Status} Status */

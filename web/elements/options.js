@@ -3,6 +3,7 @@
 import { COMPOSER_FEATURES } from "./tertulia-client/views/index.js";
 
 /** @typedef {import("./tertulia-client/index.js").Conversation} Conversation */
+/** @typedef {import("./tertulia-client/views/index.js").AnswerPart} AnswerPart */
 /** @typedef {import("./tertulia-client/views/index.js").MessageRow} MessageRow */
 
 /** @typedef {Partial<Pick<import("./elements/base.js").TertuliaElement, OptionName>>} Options */
@@ -32,6 +33,13 @@ import { COMPOSER_FEATURES } from "./tertulia-client/views/index.js";
  * @property {(props: { message: MessageRow, data: any }) => Node | string} Body Draws the inside of the bubble. If it throws, the message's text is shown.
  * @property {(data: any, message?: { text?: string }) => string} preview One line for the list, quotes and screen readers.
  * @property {boolean} [fromUsers] Takes the data from `payload` or `custom`, where any member can write anything. By default only the back end's `app_data` counts.
+ */
+
+/**
+ * @typedef {object} PartProps
+ * @property {AnswerPart} part As in the AI SDK's `UIMessage`. A model may have written any of its fields.
+ * @property {MessageRow} message The answer.
+ * @property {Node} [previous] The last result for this part. Update and return it to keep its focus and state.
  */
 
 /**
@@ -77,6 +85,7 @@ export const SHARED_TYPES = {
   texts: ["object"],
   markup: ["boolean"],
   messageTypes: ["object"],
+  partTypes: ["object"],
 };
 
 /** What each option may be, besides `null` and `undefined`: a type, or a quoted value. */
@@ -92,6 +101,7 @@ export const OPTION_TYPES = {
   linkPreview: ["function"],
   placePicture: ["function"],
   reactions: ["array"],
+  suggestions: ["array"],
   onSignIn: ["function"],
   inviteLink: ["function"],
 };
@@ -121,6 +131,10 @@ export function invalidOption(/** @type {Options} */ options) {
   for (const [name, type] of Object.entries(options.messageTypes ?? {})) {
     if (typeof type?.Body !== "function" || typeof type.preview !== "function")
       return `\`messageTypes.${name}\` needs the functions \`Body\` and \`preview\`.`;
+  }
+  for (const [name, type] of Object.entries(options.partTypes ?? {})) {
+    if (!/^(tool|data)-/.test(name)) return `\`partTypes\` has "${name}". Its keys begin with "tool-" or "data-".`;
+    if (typeof type !== "function") return `\`partTypes.${name}\` must be a function.`;
   }
   return undefined;
 }

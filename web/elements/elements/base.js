@@ -14,6 +14,7 @@ import { currentLocale, textLanguage } from "../words/texts.js";
 /** @typedef {import("../options.js").MenuSubject} MenuSubject */
 /** @typedef {import("../options.js").MessageType} MessageType */
 /** @typedef {import("../options.js").Options} Options */
+/** @typedef {import("../options.js").PartProps} PartProps */
 /** @typedef {import("../options.js").Status} Status */
 /** @typedef {import("../options.js").Translation} Translation */
 /** @typedef {import("../tertulia-client/index.js").Client} Client */
@@ -52,6 +53,10 @@ const Base = globalThis.HTMLElement ?? Object;
  * @cssprop --tertulia-bad - Errors and dangerous actions.
  * @cssprop --tertulia-marked - Mentions of the user, search hits and the connection banner.
  * @cssprop --tertulia-marked-line - The offline mark.
+ * @cssprop --tertulia-code-keyword - Keywords in code.
+ * @cssprop --tertulia-code-string - Strings in code.
+ * @cssprop --tertulia-code-type - Types and numbers in code.
+ * @cssprop --tertulia-code-property - Properties in code.
  * @cssprop --tertulia-font - The font family.
  * @cssprop --tertulia-code-font - The font family of code.
  * @cssprop --tertulia-text-scale - Multiplies the browser's text size, and the spacing with it.
@@ -107,7 +112,7 @@ export class TertuliaElement extends Base {
    */
   texts;
   /**
-   * With `false`, stars and other marks are shown as typed. Links and mentions stay. Shared by the page.
+   * With `false`, stars and other marks are shown as typed. Links, mentions and the back end's Markdown stay. Shared by the page.
    * @type {boolean | undefined}
    */
   markup;
@@ -116,6 +121,11 @@ export class TertuliaElement extends Base {
    * @type {Record<string, MessageType> | undefined}
    */
   messageTypes;
+  /**
+   * Draws an answer's `tool-NAME` or `data-NAME` part, whenever it changes. After `null` or an error, a tool call is drawn as usual. Shared by the page.
+   * @type {Record<string, (props: PartProps) => Node | string | null> | undefined}
+   */
+  partTypes;
   /**
    * By default the user's setting, or else the system's.
    * @attr scheme
@@ -171,6 +181,11 @@ export class TertuliaElement extends Base {
    * @type {string[] | undefined}
    */
   reactions;
+  /**
+   * Up to six prompts above the composer, until the user has written in the conversation. A click sends one.
+   * @type {string[] | undefined}
+   */
+  suggestions;
   /**
    * Leads to the app's sign-in. With it, guests get a button, and the settings offer to sign out.
    * @type {(() => void) | undefined}

@@ -31,6 +31,12 @@ import { TertuliaElement } from "./base.js";
  * @csspart message - A message with its sender and reactions.
  * @csspart bubble - A message's bubble. It is also the part `mine` or `theirs`.
  * @csspart link-card - A link's card.
+ * @csspart code-block - Code in the back end's Markdown.
+ * @csspart tool - A tool call in an answer.
+ * @csspart reasoning - An answer's reasoning.
+ * @csspart sources - An answer's sources.
+ * @csspart suggestion - A suggested prompt.
+ * @csspart stop - The composer's button that stops an answer.
  * @csspart composer - Where messages are written.
  * @csspart send - The send button.
  * @csspart follow - The button that follows a room.

@@ -185,12 +185,12 @@ class Provider {
   }
 
   async #applyWording() {
-    const { locale, texts, markup, messageTypes } = this.options;
+    const { locale, texts, markup, messageTypes, partTypes } = this.options;
     const [ofPage, ofBrowser] = [document.documentElement.lang, navigator.language].map(validLocale);
     // On a page in "en", a browser in "en-GB" keeps its 24-hour clock.
     const chosen = validLocale(locale) ?? (ofPage && !ofBrowser?.startsWith(`${ofPage}-`) ? ofPage : ofBrowser) ?? "en";
-    const wording = JSON.stringify([chosen, texts, markup, Object.keys(messageTypes ?? {})]);
-    Object.assign(contentRules, { markup: markup ?? true, messageTypes });
+    const wording = JSON.stringify([chosen, texts, markup, Object.keys({ ...messageTypes, ...partTypes })]);
+    Object.assign(contentRules, { markup: markup ?? true, messageTypes, partTypes });
     if (wording !== this.wording) await setLanguage(chosen, texts);
     this.wording = wording;
   }

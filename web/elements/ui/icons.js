@@ -30,6 +30,8 @@ export const send = () => directed("M4 12l16-8-6 16-3-6.5z", "M11 13.5L20 4");
 export const close = () => icon("M6 6l12 12", "M18 6L6 18");
 export const signOut = () => directed("M10 4H5v16h5", "M14 8l4 4-4 4", "M18 12H9");
 export const refresh = () => icon("M19 8a8 8 0 1 0 1 4", "M19.5 3.5v5h-5");
+export const stop = () => icon("M7.5 7.5h9v9h-9z");
+export const spinner = () => icon("M12 3.5a8.5 8.5 0 1 0 8.5 8.5");
 export const down = () => icon("M6 10l6 6 6-6");
 export const clock = () => icon(CIRCLE, "M12 8v4.5l3 1.5");
 export const timer = () => icon("M12 6a7.5 7.5 0 1 0 0 15 7.5 7.5 0 0 0 0-15z", "M12 13.5l3-3", "M9.5 2.5h5");

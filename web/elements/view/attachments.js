@@ -23,13 +23,19 @@ const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
  * @param {MessageItem} item
  */
 export function attachmentsView(client, item) {
-  const owner = { client, item };
-  const views = filesOf(item).map((it) => {
-    const kind = kindOf(it);
-    if (kind === "voice") return voiceView(it, () => urlOf(owner, it));
-    return kind === "photo" || it.thumbnail ? picture(owner, it) : file(owner, it);
-  });
-  return [...views, item.link && linkCard(owner, item.link)];
+  const views = filesOf(item).map((it) => attachmentView(client, item, it));
+  return [...views, item.link && linkCard({ client, item }, item.link)];
+}
+
+/**
+ * @param {Client} client
+ * @param {MessageItem} item
+ * @param {ShownFile} shown
+ */
+export function attachmentView(client, item, shown) {
+  const [owner, kind] = [{ client, item }, kindOf(shown)];
+  if (kind === "voice") return voiceView(shown, () => urlOf(owner, shown));
+  return kind === "photo" || shown.thumbnail ? picture(owner, shown) : file(owner, shown);
 }
 
 /**

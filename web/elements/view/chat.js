@@ -6,6 +6,7 @@ import { announce, attempt, toast } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
 import { composes, h } from "../ui/dom.js";
 import { nameOf } from "../words/names.js";
+import { answerEnding } from "../words/summaries.js";
 import { t, words } from "../words/texts.js";
 import { ConnectionBanner } from "./connection.js";
 import { ConversationView } from "./conversation.js";
@@ -151,7 +152,11 @@ export class ChatView {
     const { client, encryption } = this.#app;
     if (conversation !== this.conversation || client.blocks.has(message.sender_id)) return;
     await encryption?.decrypt(message).catch(() => {});
+    if (message.answer?.status === "continued" && !message.content) return;
     announce(`${nameOf(client, message.sender_id)}: ${summaryOfEvent(client, words, message)}`);
+    // Without a text, the summary already says how it ended.
+    const ending = message.content && answerEnding(message);
+    if (ending) announce(ending);
   }
 
   #click(/** @type {MouseEvent} */ event) {

@@ -12,6 +12,7 @@ import {
   isolated,
   messageActions,
   roomNoticeOf,
+  suggestedPrompts,
   summaryOf,
   webHostOf,
 } from "../tertulia-client/views/index.js";
@@ -46,6 +47,14 @@ export class Composer {
   /** @type {LinkDraft<import("../options.js").LinkPreview>} */
   #linkDraft = new LinkDraft(() => this.#drawDraft());
   #card = h("div", { class: "about", testid: "link-draft", hidden: true });
+  #prompts = h("div", { class: "prompts", role: "group", "aria-label": t.answer.suggestions, hidden: true });
+  #stop = iconButton(t.answer.stop, icons.stop, {
+    class: "icon-button stop-answer",
+    part: "stop",
+    hidden: true,
+    // It replaces the send button, and may get the second half of a double click.
+    onclick: (event) => event.detail < 2 && this.#view.actions.stop(),
+  });
   #recorder = h("div", { class: "recorder-area", hidden: true });
   /** @type {AbortController | undefined} */
   #recording;
@@ -61,7 +70,7 @@ export class Composer {
   /**
    * @param {App} app
    * @param {Conversation} conversation
-   * @param {{ thread?: string, sent: () => void, rows: () => Row[] }} options
+   * @param {{ thread?: string, sent: () => void, rows: () => Row[], messages?: () => Parameters<typeof suggestedPrompts>[1] }} options
    */
   constructor(app, conversation, options) {
     this.#app = app;
@@ -126,6 +135,7 @@ export class Composer {
       input,
       !options.thread && slot("composer-buttons"),
       emoji,
+      this.#stop,
       microphone,
       send,
     );
@@ -142,6 +152,7 @@ export class Composer {
     this.#form = h(
       "form",
       { onsubmit: (event) => this.#submit(event) },
+      this.#prompts,
       this.#error,
       this.#pace,
       this.#lock,
@@ -208,11 +219,22 @@ export class Composer {
     this.#form.hidden = reason !== "";
     if (reason) this.#recording?.abort();
     this.#drawDraft();
+    this.#drawPrompts();
+  }
+
+  #drawPrompts() {
+    const [{ client, options }, messages] = [this.#app, this.#options.messages?.()];
+    const prompts = messages ? suggestedPrompts(infoOf(client, this.#conversation), messages, options.suggestions) : [];
+    const sending = (/** @type {string} */ content) => (/** @type {MouseEvent} */ event) =>
+      event.detail < 2 && attempt(this.#sendApart({ content }));
+    redraw(this.#prompts, prompts, () => prompts.map((it) => button({ part: "suggestion", onclick: sending(it) }, it)));
   }
 
   #drawDraft() {
     if (this.#end.signal.aborted) return;
-    const { text, files, editing, replyTo, error } = this.#view.getSnapshot();
+    const { text, files, editing, replyTo, error, answering } = this.#view.getSnapshot();
+    this.#stop.hidden = !answering;
+    this.#stop.disabled = answering === "stopping";
     this.#field.show(text);
     this.#mentions.render();
     this.#tray.render();

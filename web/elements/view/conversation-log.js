@@ -49,6 +49,10 @@ export class ConversationLog {
     return this.#list.rows;
   }
 
+  get messages() {
+    return this.#view.getSnapshot();
+  }
+
   render() {
     const conversation = this.#conversation;
     if (this.#list.hasLeftEnd) this.#follows = false;
@@ -139,7 +143,8 @@ export class ConversationLog {
 
   #follow() {
     const conversation = this.#conversation;
-    const isUnread = (/** @type {Row} */ row) => (eventOfRow(row)?.message_no ?? 0) > conversation.readNo;
+    const isUnread = (/** @type {Row} */ row) =>
+      (eventOfRow(row)?.message_no ?? 0) > conversation.readNo && !(row.type === "message" && row.wasWatched);
     const firstUnread = conversation.unread > 0 && !this.#lacksUnread ? this.#list.rows.find(isUnread) : undefined;
     const state = { isWatched: isWatched(this.#app, this.#list), hasUnread: conversation.unread > 0 };
     this.#list.scrollToEndOr(this.#following.stopAt(firstUnread, state));

@@ -52,6 +52,7 @@ export class ConversationView {
     this.#composer = new Composer(app, conversation, {
       sent: () => this.#log.toLatest(),
       rows: () => this.#log.rows,
+      messages: () => this.#log.messages,
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });

@@ -2,7 +2,7 @@
 // Only the rows around those in view are drawn.
 // The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
-import { eventOfRow, rowsAround } from "../tertulia-client/views/index.js";
+import { eventOfRow, rowsAround, showsMessage } from "../tertulia-client/views/index.js";
 import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, focusNear, h } from "../ui/dom.js";
@@ -67,7 +67,7 @@ export class MessageList {
     };
     this.element = h(
       "div",
-      { class: "scroller", role: "group", "aria-label": label, testid: "scroller", onscroll },
+      { class: "scroller", role: "group", "aria-label": label, testid: "scroller", onscroll, onfold: onscroll },
       this.column,
     );
     new ResizeObserver(() => this.#keepPlace()).observe(this.element);
@@ -133,8 +133,9 @@ export class MessageList {
 
   /** Returns whether the message is in the list. */
   reveal(/** @type {string} */ id) {
-    this.#reach(this.rows.find((row) => row.type === "message" && row.event?.id === id));
-    const element = this.#stops().find((it) => it.dataset.id === id);
+    const row = this.rows.find((it) => showsMessage(it, id));
+    this.#reach(row);
+    const element = row && this.#views.elementOf(row);
     if (!element) return false;
     this.element.scrollTop = element.offsetTop - this.element.clientHeight / 3;
     this.#keepPlace();
@@ -187,7 +188,7 @@ export class MessageList {
       this.#list.querySelectorAll(':is([tabindex], a, button, input, audio, video):not([tabindex="-1"])')
     );
     for (const control of controls) if (!stop?.contains(control)) control.tabIndex = -1;
-    for (const control of stop ? [stop, ...stop.querySelectorAll("a, button, input, audio, video")] : [])
+    for (const control of stop ? [stop, ...stop.querySelectorAll("a, button, input, audio, video, .scroll-box")] : [])
       control.setAttribute("tabindex", "0");
   }
 

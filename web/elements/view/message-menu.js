@@ -33,7 +33,7 @@ const QUICK_REACTIONS = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 export function openMessageMenu(surroundings, item, anchor) {
   const { app, conversation, isThread } = surroundings;
   const { client } = app;
-  const { event, text = "" } = item;
+  const { event, answer, text = "" } = item;
   if (item.isDeleted || item.isStreaming) return;
   const composer = surroundings.composer?.focusTarget() ? surroundings.composer : undefined;
   const pin = () => togglePin(client, conversation, item);
@@ -65,6 +65,13 @@ export function openMessageMenu(surroundings, item, anchor) {
     !surroundings.composer &&
       menuEntry("showInChat", "eye", () => app.go(conversation, { view: "at", seq: event.seq })),
     copy,
+    may.regenerate &&
+      answer && {
+        id: "regenerate",
+        label: t.answer.regenerate,
+        icon: "refresh",
+        run: () => client.answers.retry(conversation, answer),
+      },
     may.whoReacted && menuEntry("whoReacted", "smile", () => showReactors(event)),
     may.forward && menuEntry("forward", "forward", () => forward(event)),
     may.pin && menuEntry(item.isPinned ? "unpin" : "pin", "pin", pin),

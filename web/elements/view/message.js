@@ -2,9 +2,11 @@
 
 import { bodyOf } from "../model/content.js";
 import { infoOf } from "../model/rights.js";
+import { TextParser, hasMarkdown, loadMarkdown } from "../model/text-parser.js";
 import { isLive } from "../options.js";
-import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
+import { isLoneEmoji } from "../tertulia-client/text/index.js";
 import {
+  eventsOfRow,
   hasRightToLeft,
   isolated,
   mayReact,
@@ -21,11 +23,13 @@ import { avatar, hueOf } from "../ui/avatar.js";
 import { button, h, iconButton, redraw, spoken } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
+import { patch } from "../ui/patch.js";
 import { nameOf, pictureOf } from "../words/names.js";
 import { contentRules, format, t, words } from "../words/texts.js";
+import { AnswerView } from "./answer/answer.js";
 import { attachmentsView } from "./attachments.js";
 import { delayLine, failureLine, unreadableByLine } from "./lines.js";
-import { markupView } from "./markup.js";
+import { markupShapes } from "./markup.js";
 import { openMessageMenu, openReactionMenu } from "./message-menu.js";
 import { placeView } from "./place.js";
 import { PollView } from "./poll.js";
@@ -34,11 +38,14 @@ import { tick } from "./tick.js";
 /** What is drawn of a blocked person's message until the user asks for it. */
 const NO_CONTENT = {
   ...{ text: undefined, custom: undefined, payload: undefined, appData: undefined, link: undefined },
-  ...{ quote: null, quoted: null },
+  ...{ quote: null, quoted: null, shownAnswer: undefined, isMarkdown: false },
   ...{ attachments: [], files: [], reactions: [], mentionsMe: false, poll: undefined, place: undefined },
 };
 
 let count = 0;
+
+const usesMarkdown = (/** @type {MessageRow} */ item) => Boolean(item.isMarkdown || item.shownAnswer);
+const mentionedIn = (/** @type {MessageRow} */ item) => eventsOfRow(item).flatMap((it) => it.mentions ?? []);
 
 export class MessageView {
   #in;
@@ -51,7 +58,7 @@ export class MessageView {
   #origin = h("div", { class: "origin" });
   #files = h("div", { class: "files" });
   #text = h("div", { class: "text", testid: "message-text" });
-  #meta = h("span", { class: "meta" });
+  #meta = h("span", { class: "meta", id: `${this.#id}-meta` });
   #bubble = h("div", { class: "bubble", id: this.#id }, this.#origin, this.#files, this.#text, this.#meta);
   #actions = h("div", { class: "actions" });
   #reactions = h("div", { class: "reactions", testid: "reactions" });
@@ -62,6 +69,10 @@ export class MessageView {
   #isUnfolded = false;
   /** @type {PollView | undefined} */
   #poll;
+  /** @type {AnswerView | undefined} */
+  #answer;
+  /** @type {TextParser | undefined} set while the bubble shows the message's text */
+  #parser;
 
   /**
    * @param {Surroundings} surroundings
@@ -87,15 +98,8 @@ export class MessageView {
       part: "message",
       class: `message ${item.fromApp ? "from-app" : item.mine ? "mine" : "theirs"}`,
       tabindex: -1,
-      testid: item.isStreaming ? "stream" : "message",
-      "aria-busy": item.isStreaming && "true",
     };
-    this.element = h(
-      "article",
-      { ...properties, "aria-labelledby": `${this.#id}-sender ${this.#id}` },
-      this.#avatar,
-      stack,
-    );
+    this.element = h("article", properties, this.#avatar, stack);
     const menu = () => openMessageMenu(surroundings, this.#item, this.#bubble);
     onLongPress(this.element, menu);
     this.element.addEventListener("keydown", (event) => {
@@ -108,9 +112,11 @@ export class MessageView {
   update(/** @type {MessageRow} */ item) {
     const { app, conversation, unreadReplies } = this.#in;
     const { event, quote } = item;
-    const people = [item.sender, quote?.event?.sender_id, event?.forwarded_from?.sender_id, ...(event?.mentions ?? [])];
+    const people = [item.sender, quote?.event?.sender_id, event?.forwarded_from?.sender_id, ...mentionedIn(item)];
+    people.push(...(item.answer?.approvals.flatMap((it) => it.approvers) ?? []));
     const state = [
       item,
+      usesMarkdown(item) && hasMarkdown(),
       this.#isUnfolded,
       item.delayed?.delayedUntilMs,
       conversation.isGroup,
@@ -163,6 +169,10 @@ export class MessageView {
     classList.toggle("named", isNamed);
     classList.toggle("mentions-me", mentionsMe);
     Object.assign(dataset, { state }, event && { id: event.id, seq: event.seq });
+    dataset.testid = item.isStreaming ? "stream" : "message";
+    this.element.ariaBusy = item.isStreaming ? "true" : null;
+    // Screen readers repeat the name of the focused element whenever it changes.
+    this.element.setAttribute("aria-labelledby", `${this.#id}-sender ${item.isStreaming ? this.#meta.id : this.#id}`);
     // Screen readers always hear who wrote it; the eye needs that once for each run in a group.
     const isShown = (isNamed || fromApp) && startsGroup;
     const picture = pictureOf(app.client, sender);
@@ -217,24 +227,25 @@ export class MessageView {
       this.#isUnfolded = true;
       this.update(this.#item);
     };
-    const typed = typeOf(contentRules, item);
-    const mentioned = [
-      ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
-      ...(event?.mentions_all ? ["all"] : []),
-    ];
-    redraw(this.#text, [placeholder, text, mentioned, !poll, !place, typed && [typed.data, event?.id, poll]], () => {
+    const typed = !item.shownAnswer && typeOf(contentRules, item);
+    const ofType = typed && [typed.data, event?.id, poll];
+    redraw(this.#text, [placeholder, (typed || place) && text, !poll, !place, !item.shownAnswer, ofType], () => {
+      this.#answer = this.#parser = undefined;
       if (placeholder)
         return [
           h("i", {}, placeholder),
           isFolded && " ",
           isFolded && button({ class: "link", onclick: unfold }, t.show),
         ];
+      if (item.shownAnswer) return [(this.#answer = new AnswerView(this.#in)).element];
       const body = bodyOf(item);
       if (body) return [h("div", { class: "custom" }, body)];
       if (poll) return [this.#poll?.element];
       if (place) return [placeView(place, app.options)];
-      return markupView(parse(text ?? "", { mentions: mentioned, markup: contentRules.markup }));
+      this.#parser = new TextParser();
+      return [];
     });
+    this.#drawText(item);
     redraw(
       this.#files,
       [event?.id, decryptState, attachments.map(({ key }) => key), uploads?.map(({ uri }) => uri), item.link],
@@ -244,6 +255,19 @@ export class MessageView {
     this.#bubble.classList.toggle("lone-emoji", Boolean(isAlone && text && isLoneEmoji(text)));
     const endsInProse = this.#text.lastChild?.nodeName === "P" && !hasRightToLeft(text ?? "");
     this.#bubble.classList.toggle("tucked", endsInProse && !this.#isFlat && !this.#bubble.matches(".lone-emoji"));
+  }
+
+  /** In place, because it may be growing. */
+  #drawText(/** @type {MessageRow} */ item) {
+    const { app } = this.#in;
+    const { text = "", answer, shownAnswer: shown, isMarkdown, isStreaming: isUnfinished } = item;
+    const mentions = mentionedIn(item).map((id) => nameOf(app.client, id));
+    if (eventsOfRow(item).some((it) => it.mentions_all)) mentions.push("all");
+    if (usesMarkdown(item)) loadMarkdown(app.changed);
+    if (answer && shown) this.#answer?.update({ message: item, answer, shown, mentions });
+    if (this.#parser) patch(this.#text, markupShapes(this.#parser.parse(text, { isMarkdown, mentions, isUnfinished })));
+    this.#text.classList.toggle("markdown", usesMarkdown(item) && Boolean(this.#answer ?? this.#parser));
+    this.#text.hidden = !this.#text.hasChildNodes();
   }
 
   #drawUnreadableBy(/** @type {MessageRow} */ item) {
@@ -272,16 +296,21 @@ export class MessageView {
     const { event, atMs, progress, isEdited, isDeleted, isStreaming, lacksEncryption, isPinned: pinned } = item;
     const timer =
       event?.timer && format(t.web.disappearsAfter, { duration: words.format.duration(event.timer.after_s) });
-    redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned, timer, lacksEncryption], () => [
-      lacksEncryption && h("span", {}, t.notEncrypted),
-      timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
-      pinned && h("span", { role: "img", "aria-label": t.pinned, title: t.pinned }, icons.pin()),
-      isEdited && !isDeleted && !typeOf(contentRules, item) && h("span", {}, t.edited),
-      isStreaming
-        ? h("span", { class: "accent" }, t.writing)
-        : h("time", { title: words.format.exact(atMs) }, words.format.clock(atMs)),
-      progress && tick(progress),
-    ]);
+    const hasStatus = Boolean(item.shownAnswer?.status);
+    redraw(
+      this.#meta,
+      [atMs, progress, isEdited, isDeleted, isStreaming, hasStatus, pinned, timer, lacksEncryption],
+      () => [
+        lacksEncryption && h("span", {}, t.notEncrypted),
+        timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
+        pinned && h("span", { role: "img", "aria-label": t.pinned, title: t.pinned }, icons.pin()),
+        isEdited && !isDeleted && !typeOf(contentRules, item) && h("span", {}, t.edited),
+        isStreaming
+          ? !hasStatus && h("span", { class: "accent" }, t.writing)
+          : h("time", { title: words.format.exact(atMs) }, words.format.clock(atMs)),
+        progress && tick(progress),
+      ],
+    );
     // The last line of the text leaves room for it: see `.tucked`.
     const { style } = this.#bubble;
     style.setProperty("--meta-text", JSON.stringify(this.#meta.textContent));

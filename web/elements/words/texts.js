@@ -5,7 +5,7 @@ import { wordsOf } from "../tertulia-client/texts/index.js";
 
 /** @typedef {import("../options.js").Options} Options */
 
-/** @type {Pick<Options, "markup" | "messageTypes">} */
+/** @type {Pick<Options, "markup" | "messageTypes" | "partTypes">} */
 export const contentRules = {};
 /** As `tertulia-client/views` takes them, with the formats of times and sizes. */
 export let words = wordsOf(english, { language: "en", content: contentRules });

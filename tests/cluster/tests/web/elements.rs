@@ -34,6 +34,11 @@ async fn groups_have_polls_places_pins_and_both_layouts() {
 }
 
 #[tokio::test]
+async fn an_agents_answer_is_drawn_stopped_and_approved() {
+    run("answers.test.mjs", "router.allowed_origins").await;
+}
+
+#[tokio::test]
 async fn the_npm_package_works_in_react_and_vue() {
     run("package.test.mjs", "router.allowed_origins").await;
 }
