@@ -206,6 +206,7 @@ test("the reference's prompts and renderer work while it streams, beside a rende
   chunks.write(order("shipped"));
   await button(page, "Order 7: shipped").waitFor();
   await button(page, "Track Running").waitFor();
+  chunks.write(result("track", "on its way"));
   chunks.end(FINISH);
   await Promise.all([stored, ended(page)]);
   await page.keyboard.press("Enter");
@@ -221,12 +222,14 @@ test("a long answer is one bubble, with its picture and a large result that load
   await page.locator("[data-status=done] .picture img[src]").waitFor();
   assert.deepEqual([await page.getByTestId("answer").count(), await isAtEnd(page)], [1, true]);
   await page.route("**/attachments/*", (route) => route.fulfill({ status: 404 }));
-  await button(page, "Search").click();
+  await button(page, "Search Done").click();
   await shown(page, "This part did not load").waitFor();
   await page.unrouteAll();
   await page.locator(".tool .link").click();
   await shown(page, "found found").waitFor();
-  await choose(page, "Many words", "Delete");
-  await button(page.locator("dialog"), "Delete").click();
-  await page.getByTestId("answer").waitFor({ state: "detached" });
+  await button(page, "Search Done").click();
+  await page.getByTestId("jump-latest").waitFor({ state: "hidden" });
+  await button(page, "Search Done").click();
+  await page.getByTestId("jump-latest").waitFor();
+  assert.ok(!(await isAtEnd(page)), "the list stays at the fold that was opened");
 });

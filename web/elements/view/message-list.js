@@ -107,6 +107,8 @@ export class MessageList {
     this.#views.show(this.#drawn);
     this.head.style.visibility = this.#drawn[0] === this.rows[0] ? "" : "hidden";
     this.#restorePlace();
+    // A scroll bar may have appeared, which must not undo the next scrolling.
+    this.#place.width = this.element.clientWidth;
     const stops = this.#stops();
     const bottom = this.element.scrollTop + this.element.clientHeight;
     this.#makeStop(
