@@ -45,13 +45,17 @@ function colors(side) {
     return hexOf(Number(lightness), Number(chroma), Number(hue));
   };
   return {
-    ...table(/--([\w-]+): (?:var\([\w-]+, )*light-dark\((#\w+), (#\w+)\)/g, (values) => values[side]),
+    ...table(/--(?!code-)([\w-]+): (?:var\([\w-]+, )*light-dark\((#\w+), (#\w+)\)/g, (values) => values[side]),
     people: [...css.matchAll(/--hue: (\d+)/g)].map(([, hue]) => ({
       text: person("text", hue),
       ground: person("ground", hue),
     })),
   };
 }
+
+/** Apart from the theme's colours, because an app that defines all of those would break with each new one. */
+const codeColors = (side) =>
+  table(/--code-(\w+): (?:var\([\w-]+, )*light-dark\((#\w+), (#\w+)\)/g, (values) => values[side]);
 
 function icons() {
   const source = read("ui/icons.js");
@@ -61,6 +65,8 @@ function icons() {
     source.slice(source.indexOf("const CIRCLE")).replace(/export const (\w+) = \(\) =>/g, "all.$1 ="),
     scope,
   );
+  // The phone draws these itself. Apps map every `IconName`, so a new one would break them.
+  for (const name of ["spinner", "stop"]) delete scope.all[name];
   return scope.all;
 }
 
@@ -68,6 +74,7 @@ function icons() {
 const pixels = ([rem]) => rem * 16;
 module.exports = {
   COLORS: { light: colors(0), dark: colors(1) },
+  CODE_COLORS: { light: codeColors(0), dark: codeColors(1) },
   SIZES: table(/--size-([\w-]+): ([\d.]+)rem/g, pixels),
   MEASURES: table(/--(radius[\w-]*|control|bar|bubble|picture): ([\d.]+)rem/g, pixels),
   ICONS: icons(),

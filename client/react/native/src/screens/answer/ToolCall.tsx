@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import { View } from "react-native";
+import { ScrollView, View } from "react-native";
 import { approvalText, toolDetails, type ShownApproval, type ToolBlock } from "tertulia-client/views";
 import { useClientValue } from "tertulia-react";
 
@@ -55,9 +55,11 @@ function Details({ block }: { block: ToolBlock }) {
       <Text size="tiny" tone="quiet">
         {t.answer[label]}
       </Text>
-      <Text selectable size="small" tone={label === "error" ? "bad" : "text"} style={styles.value}>
-        {text}
-      </Text>
+      <ScrollView nestedScrollEnabled alwaysBounceVertical={false} style={!block.staysOpen && styles.limited}>
+        <Text selectable size="small" tone={label === "error" ? "bad" : "text"} style={styles.value}>
+          {text}
+        </Text>
+      </ScrollView>
     </View>
   ));
 }
@@ -98,6 +100,7 @@ const useStyles = themed((theme) => ({
     borderRadius: MEASURES.radius,
     backgroundColor: theme.colors.panel,
   },
+  limited: { maxHeight: 240 },
   asking: { borderColor: theme.colors.markedLine },
   value: { fontFamily: theme.codeFont, textAlign: alignment(theme, false), writingDirection: "ltr" },
   approval: { gap: 8, paddingBottom: 10 },

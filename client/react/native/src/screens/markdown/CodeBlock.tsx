@@ -3,7 +3,7 @@ import type { Markdown, MarkdownNode, TokenKind } from "tertulia-client/markdown
 
 import { useNative } from "../../provider/context";
 import { textIn } from "../message/spans";
-import { COLORS, MEASURES } from "../style/design";
+import { CODE_COLORS, MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
 import { Touch } from "../ui/buttons";
 import { Icon } from "../ui/Icon";
@@ -52,10 +52,15 @@ export function CodeBlock({ node: { value: language, code = "", children } }: { 
 }
 
 const useStyles = themed(({ colors, codeFont, scheme }) => {
-  // The built-in colours of people's names are legible on every surface.
-  const [red, orange, green, , cyan, blue, violet] = COLORS[scheme].people.map(({ text }) => ({ color: text }));
+  const { keyword, string, type, property } = CODE_COLORS[scheme];
   return {
-    ...{ keyword: violet, string: green, number: orange, type: cyan, property: blue, inserted: green, deleted: red },
+    keyword: { color: keyword },
+    string: { color: string },
+    number: { color: type },
+    type: { color: type },
+    property: { color: property },
+    inserted: { color: string },
+    deleted: { color: colors.bad },
     comment: { color: colors.quiet, fontStyle: "italic" },
     frame: {
       borderWidth: 1,

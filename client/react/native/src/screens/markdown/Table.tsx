@@ -3,7 +3,7 @@ import type { MarkdownNode } from "tertulia-client/markdown";
 
 import { textIn } from "../message/spans";
 import { MEASURES } from "../style/design";
-import { themed } from "../style/theme";
+import { themed, useTheme } from "../style/theme";
 import { useTextScale } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { nodesOf, Prose } from "./Prose";
@@ -25,6 +25,7 @@ function widthsOf(rows: MarkdownNode[][], scale: number) {
 
 export function Table({ node }: { node: MarkdownNode }) {
   const [t, styles, rows] = [useTexts(), useStyles(), nodesOf(node).map(nodesOf)];
+  const start = useTheme().isRtl ? "right" : "left";
   const widths = widthsOf(rows, useTextScale());
   return (
     <ScrollView horizontal style={styles.frame} contentContainerStyle={styles.grow}>
@@ -37,7 +38,7 @@ export function Table({ node }: { node: MarkdownNode }) {
                 role={at === 0 ? "columnheader" : "cell"}
                 style={[styles.cell, { width: widths[column] }]}
               >
-                <Prose size="small" bold={at === 0} align={value} nodes={children} />
+                <Prose size="small" bold={at === 0} align={value ?? start} nodes={children} />
               </View>
             ))}
           </View>

@@ -103,7 +103,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
     [
       message.lacksEncryption && t.notEncrypted,
       message.isEdited && !isDeleted && !typed && t.edited,
-      message.isStreaming ? t.writing : !isLive && t.format.clock(message.atMs),
+      message.isStreaming ? t.writing : !isLive && !answer?.isFolded && t.format.clock(message.atMs),
     ],
     " ",
   );

@@ -65,6 +65,11 @@ export const COLORS = {
   },
 };
 
+export const CODE_COLORS = {
+  light: { keyword: "#8a2bb8", string: "#1a6e3c", type: "#9a4a00", property: "#0b5cad" },
+  dark: { keyword: "#d7a6ff", string: "#8fd9a8", type: "#ffbe7a", property: "#86c5ff" },
+};
+
 export const SIZES = { tiny: 12, small: 13, body: 16, title: 17, display: 26, emoji: 22, loneEmoji: 44 };
 
 export const MEASURES = {
