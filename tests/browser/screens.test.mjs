@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 
+import * as answers from "./screens/answers.mjs";
 import * as chatting from "./screens/chatting.mjs";
 import * as encrypting from "./screens/encrypting.mjs";
 import * as groups from "./screens/groups.mjs";
@@ -17,7 +18,14 @@ const browser = await launch(MICROPHONE);
 after(() => browser.close());
 const [photos, video] = await Promise.all([samplePhotos(browser), sampleVideo(browser)]);
 
-const scenes = { ...chatting.scenes, ...groups.scenes, ...managing.scenes, ...media.scenes, ...encrypting.scenes };
+const scenes = {
+  ...chatting.scenes,
+  ...groups.scenes,
+  ...managing.scenes,
+  ...media.scenes,
+  ...encrypting.scenes,
+  ...answers.scenes,
+};
 for (const [name, scene] of Object.entries(scenes)) {
   test(name, { timeout: 240_000 }, async (t) => {
     const people = await samplePeople();

@@ -103,7 +103,8 @@ test("a retry that the back end ignores is offered again", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   const stateOf = ({ shownAnswer }) => [shownAnswer.status, shownAnswer.canRetry];
   agent.store([], { status: "failed", retried_by: ME }, { edited_at_ms: Date.now() });
-  assert.deepEqual(stateOf(await last()), ["thinking", false]);
+  await last();
+  assert.deepEqual(stateOf(view.getSnapshot().items.at(-1)), ["thinking", false]);
   t.mock.timers.tick(15_000);
   assert.deepEqual(stateOf(view.getSnapshot().items.at(-1)), ["unanswered", true]);
 });
