@@ -97,6 +97,7 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> AttemptOutcome
             | Refusal::ConditionFailed { .. }
             | Refusal::StreamGap
             | Refusal::NeedsPeople
+            | Refusal::AlreadyDecided
             | Refusal::NotAllowed(_)
             | Refusal::NoChange(_)
             | Refusal::LimitReached(_)

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, Seq, SessionId, UserId};
 
-pub use self::action::{Action, HandOver};
+pub use self::action::{Action, AnswerResponse, HandOver};
 pub use self::open_direct::{OPENED, OpenDirect};
 pub use self::people::Person;
 use crate::{

@@ -2,16 +2,21 @@
 //!
 //! To add a field, add a line to `stored`, and follow "Add a field" in `CONTRIBUTING.md`.
 
+mod answer;
 mod media;
 mod parts;
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, UserId};
 
-pub(crate) use self::media::check_media;
 pub use self::{
+    answer::{AnswerInfo, AnswerStatus, Approval, ApprovalDecision, answer_temp_id},
     media::{Link, Media},
     parts::{Attachment, Encrypted, FileAttachment, ForwardedFrom},
+};
+pub(crate) use self::{
+    answer::{check_after, check_answer, check_parts},
+    media::check_media,
 };
 use crate::{
     Custom,
@@ -70,6 +75,12 @@ macro_rules! content_fields {
                 link: Option<Box<crate::content::Link>> = "u", since MEDIA, in "v0_4";
                 /// Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it.
                 locked: bool = "k", since crate::level::APP_OWNERSHIP, in "v0_5";
+                /// Whether `content` is full Markdown, as a model writes it. Only the back end sets it.
+                markdown: bool = "w", since crate::level::ANSWERS, in "v0_5";
+                /// An answer's tool calls, sources and other data, as up to 32,768 bytes of JSON lines. The server does not read them.
+                parts: Option<String> = "j", since crate::level::ANSWERS, in "v0_5";
+                /// Set in an agent's answer, which needs no `content`. Only the back end sends it. An edit removes it, and `parts`.
+                answer: Option<Box<crate::content::AnswerInfo>> = "n", since crate::level::ANSWERS, in "v0_5";
             }
         }
     };

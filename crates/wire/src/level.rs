@@ -21,7 +21,8 @@ use tertulia_shard_map::Level;
 /// - 15: [`REQUIRED_ENCRYPTION`].
 /// - 16: [`WRITE_BEHIND`].
 /// - 17: [`CROWDS`].
-/// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`], [`ENCRYPTION_POLICY`], [`APP_OWNERSHIP`] and [`TEAMS`].
+/// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`], [`ENCRYPTION_POLICY`], [`APP_OWNERSHIP`], [`TEAMS`], [`ROOMS`] and
+///   [`ANSWERS`].
 pub const LEVEL: Level = RECOVERY_DEVICES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
@@ -104,3 +105,6 @@ pub const TEAMS: Level = Level::new(18);
 
 /// The level of rooms: groups with an audience.
 pub const ROOMS: Level = Level::new(18);
+
+/// The level of agents' answers.
+pub const ANSWERS: Level = Level::new(18);

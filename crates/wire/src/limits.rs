@@ -103,10 +103,18 @@ client_limits! {
     SIGNAL_USERS_MAX: usize = 50;
     /// How long a stream lasts after its last `stream:append`, in milliseconds.
     STREAM_EXPIRES_MS: u64 = 15_000;
-    /// Most open streams of users in one conversation. The back end may have as many.
+    /// Most open streams of users in one conversation. The back end may have as many, and as many answers.
     STREAMS_MAX: usize = 16;
     /// Most open streams of one user in one conversation.
     STREAMS_PER_USER_MAX: usize = 4;
+    /// Longest `parts` of one message of an answer, in bytes.
+    PARTS_BYTES: usize = 32 * 1024;
+    /// Most approvals that an answer waits for at once.
+    APPROVALS_MAX: usize = 16;
+    /// Most users who may decide one approval.
+    APPROVERS_MAX: usize = 50;
+    /// Longest id of an approval, in bytes.
+    APPROVAL_ID_BYTES: usize = 128;
     /// Longest URL of an avatar, in bytes.
     AVATAR_URL_BYTES: usize = 2048;
     /// A team's id.

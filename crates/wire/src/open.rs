@@ -16,6 +16,21 @@ use crate::encoding::{BodyError, decode, encode};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Open<T>(Option<Arc<(T, Bytes)>>);
 
+/// For `#[serde(with)]`: encodes a value that is always present in the same way.
+pub(crate) mod named {
+    use serde::de::Error as _;
+
+    use super::{Bytes, Deserialize, DeserializeOwned, Deserializer, Serialize, Serializer, decode, encode};
+
+    pub fn serialize<T: Serialize, S: Serializer>(value: &T, serializer: S) -> Result<S::Ok, S::Error> {
+        encode(value, 256).serialize(serializer)
+    }
+
+    pub fn deserialize<'de, T: DeserializeOwned, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
+        decode(&Bytes::deserialize(deserializer)?).map_err(D::Error::custom)
+    }
+}
+
 impl<T> Open<T> {
     pub const fn is_empty(&self) -> bool {
         self.0.is_none()

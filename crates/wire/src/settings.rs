@@ -121,6 +121,17 @@ fields! {
     writers_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
     /// Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it.
     mentioned_follow: bool = false, since crate::level::ROOMS, in "v0_5", omitted if "is_default";
+    /// The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes
+    /// it. An id of 26 zeros means nobody. Only the back end sets it.
+    belongs_to: UserId = NOBODY, since crate::level::ANSWERS, in "v0_5", omitted if "is_nobody";
+}
+
+#[cfg(feature = "v0_5")]
+const NOBODY: UserId = UserId::from_u128(0);
+
+#[cfg(feature = "v0_5")]
+fn is_nobody(user: &UserId) -> bool {
+    *user == NOBODY
 }
 
 /// Whether messages may be, or must be, end-to-end encrypted.
@@ -177,6 +188,12 @@ impl ConversationSettings {
     #[cfg(feature = "v0_5")]
     pub fn is_room(&self) -> bool {
         self.audience != RoomAudience::Nobody
+    }
+
+    /// The user in `belongs_to`, if there is one.
+    #[cfg(feature = "v0_5")]
+    pub fn data_subject(&self) -> Option<UserId> {
+        Some(self.belongs_to).filter(|user| !is_nobody(user))
     }
 
     /// The timer of new messages, if they disappear.
@@ -252,6 +269,8 @@ impl SettingsChange {
                 writers_follow: _,
             #[cfg(feature = "v0_5")]
                 mentioned_follow: _,
+            #[cfg(feature = "v0_5")]
+                belongs_to: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -271,7 +290,12 @@ impl SettingsChange {
             return true;
         }
         #[cfg(feature = "v0_5")]
-        if self.encryption.is_some() || self.app_owned.is_some() || self.team.is_some() || self.has_audience() {
+        if self.encryption.is_some()
+            || self.app_owned.is_some()
+            || self.team.is_some()
+            || self.belongs_to.is_some()
+            || self.has_audience()
+        {
             return true;
         }
         self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()

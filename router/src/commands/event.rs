@@ -7,13 +7,14 @@ use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_gr
 use tertulia_wire::{
     MessageBody, Open,
     client::{
-        Ack, BlockQuery, ClientEventKind, Command, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
-        ErrorCode, ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation,
-        LeaveConversation, MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange, SendMessage,
-        SendTarget, UpdateConversation, ValidSend,
+        Ack, BlockQuery, ClientEventKind, Command, ConversationChange, CreateConversation, DecideApproval,
+        DeleteMessage, EditMessage, ErrorCode, ErrorReply, Event, EventHead, JoinConversation, KeepConversation,
+        KeptConversation, LeaveConversation, MembersChange, ReactToMessage, RenameConversation, Reply, RetryAnswer,
+        RoleChange, SendMessage, SendTarget, UpdateConversation, ValidSend, answer_temp_id,
     },
     cluster::{
-        APP_RULES, Action, Answer, Append, Appended, Authority, Block, BlockChange, Call, Keep, OPEN_FIELDS, Terms,
+        APP_RULES, Action, Answer, AnswerResponse, Append, Appended, Authority, Block, BlockChange, Call, Keep,
+        OPEN_FIELDS, Terms,
     },
     decode_message, encode_message,
 };
@@ -161,8 +162,18 @@ pub(super) fn message(
     if silent && caller.authority != Authority::App {
         return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end sends `silent` messages"));
     }
-    allow_app_fields(caller, command.app_data.is_some() || command.locked)?;
+    allow_app_fields(
+        caller,
+        &[
+            ("app_data", command.app_data.is_some()),
+            ("locked", command.locked),
+            ("markdown", command.markdown),
+            ("answer", command.answer.is_some()),
+            ("parts", command.parts.is_some()),
+        ],
+    )?;
     let valid = validate(caller, receipts, command)?;
+    check_new_answer(&valid)?;
     let mut terms = terms(&valid.body, valid.thread);
     if silent || if_last_message_no.is_some() {
         let level = valid.body.level().max(APP_RULES);
@@ -179,7 +190,13 @@ pub(super) fn message(
 
 pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {
     let EditMessage { conversation_id, message_id: message, .. } = command;
-    allow_app_fields(caller, command.app_data.is_some() || command.locked)?;
+    allow_app_fields(
+        caller,
+        &[("app_data", command.app_data.is_some()), ("locked", command.locked), ("markdown", command.markdown)],
+    )?;
+    if command.answer.is_some() || command.parts.is_some() {
+        return Err(ErrorReply::new(ErrorCode::Forbidden, "an edit cannot have `answer` or `parts`"));
+    }
     let ValidSend { body, temp_id, .. } = match (caller.authority, receipts) {
         // The app may edit any sender's message, so check each file against its uploader's receipt.
         (Authority::App, Some(receipts)) => validate_seen(receipts, command.into_message())?,
@@ -190,11 +207,40 @@ pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMe
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
-fn allow_app_fields(caller: &Caller, has_any: bool) -> Result<(), ErrorReply> {
-    if has_any && caller.authority != Authority::App {
-        return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end writes `app_data` and `locked`"));
+/// Each of the `fields` is a name, and whether the command sets it.
+pub(super) fn allow_app_fields(caller: &Caller, fields: &[(&str, bool)]) -> Result<(), ErrorReply> {
+    match fields.iter().find(|(_, is_set)| *is_set) {
+        Some((field, _)) if caller.authority != Authority::App => {
+            Err(ErrorReply::new(ErrorCode::Forbidden, format!("only the app's back end writes `{field}`")))
+        }
+        _ => Ok(()),
     }
-    Ok(())
+}
+
+fn check_new_answer(message: &ValidSend) -> Result<(), ErrorReply> {
+    let Some((answer, question)) = message.body.answer.as_ref().zip(message.body.reply_to) else { return Ok(()) };
+    let temp_id = answer_temp_id(question, answer.index);
+    let why = if message.temp_id != temp_id {
+        format!("`data.temp_id`: expected `{temp_id}` for this answer")
+    } else if answer.responders().next().is_some() {
+        "`data.answer`: only the server sets `decision` and `retried_by`".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(ErrorReply::new(ErrorCode::BadRequest, why))
+}
+
+pub(super) fn decide(caller: &Caller, command: DecideApproval) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    let response = AnswerResponse::Decide { approval: command.approval_id, approved: command.approved };
+    let action = Action::Respond { message: command.message_id, response };
+    Ok(event(caller, command.conversation_id, command.temp_id, action))
+}
+
+pub(super) fn retry(caller: &Caller, command: RetryAnswer) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    let action = Action::Respond { message: command.message_id, response: AnswerResponse::Retry };
+    Ok(event(caller, command.conversation_id, command.temp_id, action))
 }
 
 /// Validates a message. It may attach only files that its sender uploaded, unless it is forwarded: then it may attach

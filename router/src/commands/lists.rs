@@ -249,7 +249,8 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
     let PreviewFields { title, hidden_until_message, encrypted, encryption, encryption_on } = fields.value();
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
-        shown(&message)
+        // A list shows only the text, and a page has limited room for previews.
+        tertulia_wire::client::Event { parts: None, ..shown(&message) }
     });
     ConversationPreview {
         last_message,

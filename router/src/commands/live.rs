@@ -3,11 +3,11 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::{
-    client::{AppendStream, CancelStream, ConversationQuery, ErrorReply, SendSignal},
+    client::{AppendStream, CancelStream, ConversationQuery, ErrorReply, SendSignal, StopAnswer},
     cluster::{Call, LiveAction, LiveCall, StreamPart},
 };
 
-use super::{Caller, Planned, ReplyContext, query};
+use super::{Caller, Planned, ReplyContext, event::allow_app_fields, query};
 
 pub(super) fn signal(caller: &Caller, command: SendSignal) -> Result<Planned, ErrorReply> {
     command.validate()?;
@@ -17,14 +17,19 @@ pub(super) fn signal(caller: &Caller, command: SendSignal) -> Result<Planned, Er
 
 pub(super) fn append(caller: &Caller, command: AppendStream) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let AppendStream { conversation_id, temp_id, offset, text, thread, if_last_message_no } = command;
-    let part = StreamPart { temp_id, offset, text, thread, if_last_message_no };
+    let AppendStream { conversation_id, temp_id, offset, text, thread, if_last_message_no, markdown } = command;
+    allow_app_fields(caller, &[("markdown", markdown)])?;
+    let part = StreamPart { temp_id, offset, text, thread, if_last_message_no, markdown };
     Ok(call(caller, conversation_id, LiveAction::Append(part)))
 }
 
 pub(super) fn cancel(caller: &Caller, command: CancelStream) -> Result<Planned, ErrorReply> {
     command.validate()?;
     Ok(call(caller, command.conversation_id, LiveAction::Cancel { temp_id: command.temp_id }))
+}
+
+pub(super) fn stop(caller: &Caller, command: &StopAnswer) -> Planned {
+    call(caller, command.conversation_id, LiveAction::Stop { question: command.question_id, sender: command.sender_id })
 }
 
 pub(super) fn list(caller: &Caller, command: &ConversationQuery) -> Planned {

@@ -26,6 +26,7 @@ fn refused(refusal: Refusal) -> ErrorReply {
     let message = match &refusal {
         Refusal::NotFound => "no such conversation or message, or you are not a member",
         Refusal::Conflict => "this id was already used with a different payload or for another group",
+        Refusal::AlreadyDecided => "the approval is already decided",
         Refusal::Blocked => "one of the two users has blocked the other",
         Refusal::Withheld => "this action is currently not allowed",
         Refusal::StreamGap => "the server lacks the text before `offset`; send the whole text at offset 0",

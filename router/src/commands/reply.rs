@@ -62,7 +62,9 @@ impl ReplyContext {
             }
             (Self::NoPresence, Answer::UnwatchPresence) => Reply::Ok,
             (Self::Live | Self::WatchRoom, Answer::Live) => Reply::Ok,
-            (Self::Streams, Answer::Streams(streams)) => Reply::Streams(StreamList { streams }),
+            (Self::Streams, Answer::Streams(streams) | Answer::NamedStreams(streams)) => {
+                Reply::Streams(StreamList { streams })
+            }
             (Self::Conversation { conversation, reader }, Answer::Conversation(record)) => {
                 Reply::Conversation(conversation_info(conversation, reader, record))
             }

@@ -58,7 +58,10 @@ impl Restraints {
     /// The accounts that were merged into the user's, if the action may be about a message or a ban of theirs.
     pub(super) fn former_ids(&self, action: &Action) -> &[UserId] {
         match (action, &self.0) {
-            (Action::Edit { .. } | Action::Delete { .. } | Action::Join { .. }, Some(read)) => &read.former_ids,
+            (
+                Action::Edit { .. } | Action::Delete { .. } | Action::Join { .. } | Action::Respond { .. },
+                Some(read),
+            ) => &read.former_ids,
             _ => &[],
         }
     }

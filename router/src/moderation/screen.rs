@@ -161,6 +161,7 @@ impl Screen<'_> {
                 | Action::HandOver(_)
                 | Action::OpenDirect(_)
                 | Action::SetAppData { .. }
+                | Action::Respond { .. }
                 | Action::DeleteConversation,
                 _,
             ) => {}

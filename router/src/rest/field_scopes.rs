@@ -35,7 +35,10 @@ impl AsApp {
 
     pub(super) fn allow_command(&self, command: &Command) -> Result<(), Problem> {
         let (app_data, locked) = match command {
-            Command::Send(it) => (&it.app_data, it.locked),
+            Command::Send(it) => {
+                self.allow(Resource::Answers, &[("answer", it.answer.is_some()), ("parts", it.parts.is_some())])?;
+                (&it.app_data, it.locked)
+            }
             Command::Edit(it) => (&it.app_data, it.locked),
             Command::Create(it) => return it.settings.iter().try_for_each(|it| self.allow_settings(it)),
             Command::Update(it) => {
@@ -68,7 +71,8 @@ impl AsApp {
         ];
         self.allow(Resource::AppData, &app_data)?;
         self.allow(Resource::Encryption, &encryption)?;
-        self.allow(Resource::Ownership, &[("app_owned", change.app_owned.is_some())])?;
+        let ownership = [("app_owned", change.app_owned.is_some()), ("belongs_to", change.belongs_to.is_some())];
+        self.allow(Resource::Ownership, &ownership)?;
         let rooms = [
             ("audience", change.audience.is_some()),
             ("audience_may", change.audience_may.is_some()),

@@ -182,11 +182,16 @@ pub fn message() -> OneOf {
     let files = form("AttachmentsMessage")
         .property("attachments", attachments().schema_type(Type::Array).min_items(Some(1)))
         .required("attachments");
+    let answer = form("AnswerWithoutText")
+        .property("attachments", attachments().max_items(Some(0)))
+        .property("answer", utoipa::openapi::Ref::from_schema_name("AnswerInfo"))
+        .required("answer");
     OneOfBuilder::new()
         .item(plain)
         .item(encrypted)
         .item(files)
-        .description(Some("A message: plain text, or encrypted, or attachments."))
+        .item(answer)
+        .description(Some("A message: plain text, or encrypted, or attachments, or an answer without them."))
         .build()
 }
 
@@ -224,6 +229,10 @@ pub fn signal_data() -> ObjectBuilder {
 
 pub fn signal_users() -> ArrayBuilder {
     list_or_null(users(limits::SIGNAL_USERS_MAX)).description(Some("Only these members receive it."))
+}
+
+pub fn approval_id() -> ObjectBuilder {
+    line(limits::APPROVAL_ID_BYTES)
 }
 
 pub fn stream_offset() -> ObjectBuilder {

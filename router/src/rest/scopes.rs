@@ -20,6 +20,7 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
         ["reports", ..] | ["users", _, "sanctions" | "removals", ..] => Resource::Moderation,
         ["users", _, "exports" | "erasure" | "merge", ..] => Resource::PersonalData,
         ["conversations", _, "signals" | "streams", ..] => Resource::Messages,
+        ["conversations", _, "answers", ..] => Resource::Answers,
         ["conversations", _, "bans", ..] => Resource::Bans,
         ["conversations", _, "grants" | "followers", ..] => Resource::Rooms,
         ["directory", _] => Resource::Directory,

@@ -117,7 +117,7 @@ fn push_of(item: &PushItem, receipts: Option<&Receipts>) -> Push {
         PushItem::Presence(presence) => Push::Presence(presence_state(*presence)),
         PushItem::Live(push) => match &**push {
             LivePush::Signal(signal) => Push::Signal(signal.clone()),
-            LivePush::Delta(delta) => Push::StreamDelta(delta.clone()),
+            LivePush::Delta(delta) | LivePush::NamedDelta(delta) => Push::StreamDelta(delta.clone()),
         },
         PushItem::Following => Push::Resync(Resync { reason: ResyncReason::Following }),
         PushItem::KeysWaiting(device) => Push::KeysWaiting(KeysWaiting { device_id: *device }),

@@ -368,7 +368,7 @@ fn body_of(append: &Append) -> bytes::Bytes {
     };
     match &append.action {
         Action::Message { body } | Action::Edit { body, .. } => body.clone(),
-        Action::Delete { .. } | Action::SetAppData { .. } => bytes::Bytes::new(),
+        Action::Delete { .. } | Action::SetAppData { .. } | Action::Respond { .. } => bytes::Bytes::new(),
         Action::React { emoji, change, .. } => encode_reaction(&ReactionBody { emoji: emoji.clone(), change: *change }),
         Action::Create { name, users } => group(Some(name), users, Role::Member),
         Action::Rename { name } => group(Some(name), &[], Role::Member),

@@ -104,12 +104,14 @@ impl StreamWriter {
         }
         let (sent, unsent) = self.text.split_at(self.sent_bytes);
         let append = AppendStream {
-            conversation_id: self.conversation,
-            temp_id: self.message.temp_id.clone(),
-            offset: sent.chars().count() as u32,
-            text: unsent.to_owned(),
             thread: self.message.thread,
             if_last_message_no: self.message.if_last_message_no,
+            ..AppendStream::new(
+                self.conversation,
+                self.message.temp_id.clone(),
+                sent.chars().count() as u32,
+                unsent.to_owned(),
+            )
         };
         append.validate().map_err(ClientError::Refused)?;
         self.is_open = true;

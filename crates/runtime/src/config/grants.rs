@@ -25,6 +25,7 @@ pub enum Resource {
     Ownership,
     Teams,
     Rooms,
+    Answers,
 }
 
 /// Writing does not include reading.
@@ -65,11 +66,14 @@ impl Scope {
             Ownership,
             Teams,
             Rooms,
+            Answers,
         ]
         .into_iter()
         .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
         .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
-        .filter(|scope| !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams, Access::Read)))
+        .filter(|scope| {
+            !matches!((scope.resource, scope.access), (Encryption | Ownership | Teams | Answers, Access::Read))
+        })
     }
 }
 
@@ -91,6 +95,7 @@ impl fmt::Display for Scope {
             Resource::Ownership => "ownership",
             Resource::Teams => "teams",
             Resource::Rooms => "rooms",
+            Resource::Answers => "answers",
         };
         let access = match self.access {
             Access::Read => "read",

@@ -6,7 +6,7 @@ use tertulia_shard_map::{EventId, Level, Seq, UserId};
 
 use crate::{
     Custom, EventKind, Open, ReactionChange, Role,
-    level::{APP_DATA, APP_RULES, BANS, MERGES, OPEN_FIELDS},
+    level::{ANSWERS, APP_DATA, APP_RULES, BANS, MERGES, OPEN_FIELDS},
     settings::ConversationChange,
 };
 
@@ -70,6 +70,17 @@ pub enum Action {
         message: EventId,
         app_data: Custom,
     },
+    /// An edit that repeats an answer's content, with the sender's response in its `answer`.
+    Respond {
+        message: EventId,
+        response: AnswerResponse,
+    },
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AnswerResponse {
+    Decide { approval: String, approved: bool },
+    Retry,
 }
 
 impl Action {
@@ -94,6 +105,8 @@ impl Action {
             Self::Ban { .. } => ("conversation:ban", EventKind::Left, BANS),
             Self::Unban { .. } => ("conversation:unban", EventKind::Updated, BANS),
             Self::SetAppData { .. } => ("app_data:set", EventKind::Edit, APP_DATA),
+            Self::Respond { response: AnswerResponse::Retry, .. } => ("answer:retry", EventKind::Edit, ANSWERS),
+            Self::Respond { .. } => ("answer:decide", EventKind::Edit, ANSWERS),
         }
     }
 
@@ -133,6 +146,7 @@ impl Action {
             Self::Edit { message, .. }
             | Self::Delete { message }
             | Self::React { message, .. }
+            | Self::Respond { message, .. }
             | Self::SetAppData { message, .. } => Some(*message),
             Self::Update(change) => change.get()?.pin,
             _ => None,
@@ -165,6 +179,13 @@ impl Action {
             Self::OpenDirect(it) => take(it.settings.bytes().unwrap_or_default()),
             Self::Ban { .. } | Self::Unban { .. } => take(self.command().as_bytes()),
             Self::SetAppData { app_data, .. } => take(app_data.as_json().as_bytes()),
+            Self::Respond { response, .. } => {
+                take(self.command().as_bytes());
+                if let AnswerResponse::Decide { approval, approved } = response {
+                    take(&[u8::from(*approved)]);
+                    take(approval.as_bytes());
+                }
+            }
             Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave | Self::DeleteConversation => {}
         }
     }
@@ -210,6 +231,11 @@ mod tests {
             (Action::Unban { users: vec![user] }, format!("{u}conversation:unban")),
             (Action::Join { code: Some("c".into()) }, "c".to_owned()),
             (Action::SetAppData { message, app_data: Custom::default() }, format!("{m}{{}}")),
+            (Action::Respond { message, response: AnswerResponse::Retry }, format!("{m}answer:retry")),
+            (
+                Action::Respond { message, response: AnswerResponse::Decide { approval: "a".into(), approved: true } },
+                format!("{m}answer:decide\x01a"),
+            ),
         ] {
             let mut payload = Vec::new();
             action.payload(|piece| payload.extend_from_slice(piece));

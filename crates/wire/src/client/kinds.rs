@@ -280,6 +280,12 @@ commands! {
         UnwatchRoom(ConversationQuery) = "room:unwatch" in "v0_5",
         /// → `ok`
         Heart(ConversationQuery) = "room:heart" in "v0_5",
+        /// → `ok`
+        StopAnswer(StopAnswer) = "answer:stop" in "v0_5",
+        /// → `dm:ack`
+        Decide(DecideApproval) = "answer:decide" in "v0_5" once by temp_id about message_id,
+        /// → `dm:ack`
+        RetryAnswer(RetryAnswer) = "answer:retry" in "v0_5" once by temp_id about message_id,
     }
     relayed {
         SearchMessages = "search:messages" -> SearchPage {

@@ -56,6 +56,10 @@ pub struct AppendStream {
     /// As in `dm:send`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub if_last_message_no: Option<MessageNo>,
+    /// As in `dm:send`. The append that opens the stream sets it.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub markdown: bool,
 }
 
 /// `stream:cancel`: ends a stream without a message.
@@ -83,6 +87,14 @@ pub struct StreamDelta {
     /// The first message of the thread that the message will reply in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
+    /// As in the message.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub markdown: bool,
+    /// Set in an agent's answer.
+    #[cfg(feature = "v0_5")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub answer: Option<Box<super::AnswerDelta>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -112,6 +124,19 @@ impl SendSignal {
 }
 
 impl AppendStream {
+    pub const fn new(conversation_id: ConversationId, temp_id: String, offset: u32, text: String) -> Self {
+        Self {
+            conversation_id,
+            temp_id,
+            offset,
+            text,
+            thread: None,
+            if_last_message_no: None,
+            #[cfg(feature = "v0_5")]
+            markdown: false,
+        }
+    }
+
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
         if self.offset as usize > CONTENT_BYTES {

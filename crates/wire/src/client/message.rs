@@ -198,6 +198,10 @@ impl Command {
             Self::Edit(it) => &mut it.seen_seq,
             Self::Delete(it) => &mut it.seen_seq,
             Self::React(it) => &mut it.seen_seq,
+            #[cfg(feature = "v0_5")]
+            Self::Decide(it) => &mut it.seen_seq,
+            #[cfg(feature = "v0_5")]
+            Self::RetryAnswer(it) => &mut it.seen_seq,
             Self::Rename(it) => &mut it.seen_seq,
             Self::Update(it) => &mut it.seen_seq,
             Self::SetRole(it) => &mut it.seen_seq,

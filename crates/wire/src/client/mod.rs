@@ -4,6 +4,7 @@
 //! The same names and payloads are spoken as JSON text frames and as MessagePack binary frames (maps with the same
 //! field names; ids are strings in both).
 
+mod answers;
 mod codec;
 mod conversation;
 mod envelope;
@@ -33,6 +34,7 @@ mod threads;
 mod validate;
 mod version;
 
+pub use answers::*;
 pub use codec::{
     DecodedCommand, Format, FrameError, Outbound, decode_commands, decode_outbound, encode_commands, encode_outbound,
     encode_push, encode_reply, encode_without_reply,
@@ -69,7 +71,10 @@ pub use version::{ClientVersion, InvalidVersion};
 pub use crate::{
     audience::{AudienceRight, RoomAudience},
     checks::is_blank,
-    content::{FileAttachment, ForwardedFrom, HasContent, Link, Media, MessageContent},
+    content::{
+        AnswerInfo, AnswerStatus, Approval, ApprovalDecision, FileAttachment, ForwardedFrom, HasContent, Link, Media,
+        MessageContent, answer_temp_id,
+    },
     errors::*,
     event::Replies,
     role::RoleName,

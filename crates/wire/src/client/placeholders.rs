@@ -10,7 +10,7 @@ use crate::{
     MessageBody,
     checks::{bad, check_bytes},
     content::HasContent,
-    level::{MEDIA, MOBILE, SEEN_POSITION},
+    level::{ANSWERS, MEDIA, MOBILE, SEEN_POSITION},
     limits::{ATTACHMENTS_MAX, PLACEHOLDER_BYTES},
 };
 
@@ -44,11 +44,13 @@ impl Command {
     /// Drops optional fields that a cluster at this level does not support.
     #[must_use]
     pub fn lowered_to(mut self, level: Level) -> Self {
-        if level < MEDIA {
+        if level < ANSWERS {
             match &mut self {
                 Self::Send(it) => lower(it, level),
                 Self::Edit(it) => lower(it, level),
                 Self::SetSchedule(it) => lower(&mut it.message, level),
+                #[cfg(feature = "v0_5")]
+                Self::AppendStream(it) => it.markdown = false,
                 _ => {}
             }
         }
@@ -58,7 +60,10 @@ impl Command {
 
 fn lower(message: &mut impl HasContent, level: Level) {
     let mut content = message.take_content();
-    (content.media, content.link) = (Vec::new(), None);
+    content.markdown = false;
+    if level < MEDIA {
+        (content.media, content.link) = (Vec::new(), None);
+    }
     if level < MOBILE {
         content.placeholders.clear();
     }

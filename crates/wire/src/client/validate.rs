@@ -14,7 +14,7 @@ use crate::{
     checks::{
         bad, check_bytes, check_custom, check_limit, check_name, check_shown, check_temp_id, check_text, check_url,
     },
-    content::{HasContent, MessageContent, check_media},
+    content::{HasContent, MessageContent, check_answer, check_media},
     limits::{
         ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, BLOCKS_PAGE_DEFAULT,
         BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES, CRYPTO_FIELD_BYTES,
@@ -201,7 +201,7 @@ fn message_body(mut given: MessageContent) -> Result<MessageBody, ErrorReply> {
         (true, true) => {
             return Err(bad("`data`: expected either `content` or the five fields of an encrypted message, not both"));
         }
-        (false, false) if attachments.is_empty() => {
+        (false, false) if attachments.is_empty() && stored.answer.is_none() => {
             return Err(bad("`data`: expected `content`, the five fields of an encrypted message, or `attachments`"));
         }
         _ => {}
@@ -218,6 +218,7 @@ fn message_body(mut given: MessageContent) -> Result<MessageBody, ErrorReply> {
     let mut body = MessageBody { content, encrypted, reply_to, attachments, ..stored };
     placeholders::assign(&mut body, placeholders)?;
     check_media(&mut body)?;
+    check_answer(&body)?;
     Ok(body)
 }
 

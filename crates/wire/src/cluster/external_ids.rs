@@ -25,12 +25,26 @@ impl Append {
             (Action::OpenDirect(it), None) => users.extend(mapped([it.pair.lo(), it.pair.hi()])),
             _ => {}
         }
+        #[cfg(feature = "v0_5")]
+        users.extend(mapped(self.new_data_subject()));
         users
+    }
+
+    /// The value to which the append sets `belongs_to`.
+    #[cfg(feature = "v0_5")]
+    fn new_data_subject(&self) -> Option<UserId> {
+        match &self.action {
+            Action::Create { .. } => self.first_settings()?.belongs_to,
+            Action::OpenDirect(it) => it.settings.get()?.belongs_to,
+            Action::Update(change) => change.get()?.settings.as_ref()?.belongs_to,
+            _ => None,
+        }
     }
 }
 
 fn named_in(body: &MessageBody) -> impl Iterator<Item = UserId> {
-    body.mentions.iter().copied().chain(body.forwarded_from.iter().map(|from| from.sender_id))
+    let in_answer = body.answer.iter().flat_map(|it| it.users());
+    body.mentions.iter().copied().chain(body.forwarded_from.iter().map(|from| from.sender_id)).chain(in_answer)
 }
 
 pub(super) fn mapped(users: impl IntoIterator<Item = UserId>) -> Vec<UserId> {

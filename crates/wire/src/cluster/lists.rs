@@ -35,6 +35,11 @@ pub struct ConversationLabel {
     pub created_by: UserId,
     pub team: String,
     pub is_deleted: bool,
+    /// Whether events from before a deletion still have their content.
+    pub is_being_emptied: bool,
+    /// A deletion clears this and `belongs_to`.
+    pub r#type: String,
+    pub belongs_to: Option<UserId>,
 }
 
 /// The part of a conversation's log that an inbox row counts as unread.

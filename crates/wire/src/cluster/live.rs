@@ -1,12 +1,14 @@
 //! Signals and streamed messages between processes. Since level 8.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, MessageNo, SessionId, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, SessionId, UserId};
 
+use super::AnswerWrite;
 use crate::{
     Custom,
     append::Authority,
     client::{Signal, StreamDelta},
+    level::{ANSWERS, APP_RULES},
 };
 
 /// A signal or a stream operation, sent by a router to the owner of the conversation's slot.
@@ -28,6 +30,8 @@ pub enum LiveAction {
     Append(StreamPart),
     Cancel { temp_id: String },
     List,
+    Answer(AnswerWrite),
+    Stop { question: EventId, sender: Option<UserId> },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +42,8 @@ pub struct StreamPart {
     pub text: String,
     pub thread: Option<EventId>,
     pub if_last_message_no: Option<MessageNo>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub markdown: bool,
 }
 
 /// Forwards a signal or a stream's delta from the conversation's owner to the owners of the recipients' slots.
@@ -56,9 +62,18 @@ pub struct DeliverLive {
 pub enum LivePush {
     Signal(Signal),
     Delta(StreamDelta),
+    /// A delta with `markdown` or `answer`, whose fields are named. Since level 18.
+    NamedDelta(#[serde(with = "crate::open::named")] StreamDelta),
 }
 
 impl LiveAction {
+    pub const fn level(&self) -> Level {
+        match self {
+            Self::Answer(_) | Self::Stop { .. } | Self::Append(StreamPart { markdown: true, .. }) => ANSWERS,
+            _ => APP_RULES,
+        }
+    }
+
     /// The users to whom a signal is addressed.
     pub fn users(&self) -> &[UserId] {
         if let Self::Signal { users: Some(users), .. } = self { users } else { &[] }
@@ -68,7 +83,8 @@ impl LiveAction {
         match self {
             Self::Signal { data, .. } => data.as_ref().map_or(0, |data| data.as_json().len()),
             Self::Append(part) => part.text.len(),
-            Self::Cancel { .. } | Self::List => 0,
+            Self::Answer(write) => write.text.len() + write.parts.len(),
+            Self::Cancel { .. } | Self::List | Self::Stop { .. } => 0,
         }
     }
 }
@@ -77,7 +93,9 @@ impl LivePush {
     pub fn content_bytes(&self) -> usize {
         match self {
             Self::Signal(signal) => signal.data.as_ref().map_or(0, |data| data.as_json().len()),
-            Self::Delta(delta) => delta.text.len(),
+            #[cfg(feature = "v0_5")]
+            Self::NamedDelta(StreamDelta { text, answer: Some(answer), .. }) => text.len() + answer.parts.len(),
+            Self::Delta(delta) | Self::NamedDelta(delta) => delta.text.len(),
         }
     }
 }

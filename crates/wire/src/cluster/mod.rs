@@ -4,6 +4,7 @@
 //! it is empty or the cluster's [level](LEVEL) lacks it. [`Frame::for_version`] converts a frame for a process of
 //! another release.
 
+mod answers;
 pub mod call;
 mod codec;
 mod conversation;
@@ -34,6 +35,7 @@ mod schedule;
 mod version;
 mod written_setting;
 
+pub use answers::*;
 pub use call::{
     Call, CallKind,
     audit::AuditCall,
@@ -76,6 +78,9 @@ pub use version::{ALPN, Dismissal, Introduction, Outdated, Version};
 pub use written_setting::*;
 
 pub use crate::{
-    append::{Action, Append, Authority, HandOver, OPENED, OpenDirect, Person, Terms, Treatment, server_temp_id},
+    append::{
+        Action, AnswerResponse, Append, Authority, HandOver, OPENED, OpenDirect, Person, Terms, Treatment,
+        server_temp_id,
+    },
     level::*,
 };

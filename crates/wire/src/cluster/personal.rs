@@ -16,6 +16,7 @@ pub const ERASURES_PAGE_MAX: usize = 1000;
 /// The keys in an erasure's report for data that routers remove. The other keys are names of tables.
 pub mod removed {
     pub const PROFILE: &str = "profile";
+    pub const CONVERSATIONS: &str = "conversations";
     pub const MESSAGES: &str = "messages";
     pub const REACTIONS: &str = "reactions";
     pub const MEMBERSHIPS: &str = "memberships";
@@ -141,7 +142,7 @@ pub struct ListedErasure {
 }
 
 /// Rows that no process keeps a copy of, so that an erasure can change them in the store.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ErasedRows {
     /// In the user's slot: devices, keys, scheduled messages, the export, and the text of the id.
     Own,
@@ -151,6 +152,8 @@ pub enum ErasedRows {
     Derived { conversation: ConversationId, after: Seq, up_to: Seq },
     /// The user's value of a setting, in the update at `seq`. Since level 7.
     Setting { conversation: ConversationId, seq: Seq, setting: WrittenSetting },
+    /// What this slot's reports have copied from conversations that belong to the user. Since level 18.
+    Evidence { slot: Slot, conversations: Vec<ConversationId> },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -177,6 +180,7 @@ pub enum PersonalAnswer {
 }
 
 /// A user's relation to a conversation. Even a non-member may have events there, written by the app or an import.
+/// A conversation that belongs to the user counts even without any of these.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Involvement {
     pub conversation: ConversationId,

@@ -55,6 +55,9 @@ pub enum Refusal {
     /// The decision depends on users' teams or grants. Repeat the append with `Terms::people`. Since level 18.
     #[error("the profiles of the command's users are needed")]
     NeedsPeople,
+    /// Since level 18.
+    #[error("the approval is already decided")]
+    AlreadyDecided,
 }
 
 impl Refusal {
@@ -72,7 +75,9 @@ impl Refusal {
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::NotFound => ErrorCode::NotFound,
-            Self::Conflict | Self::ConditionFailed { .. } | Self::StreamGap => ErrorCode::Conflict,
+            Self::Conflict | Self::ConditionFailed { .. } | Self::StreamGap | Self::AlreadyDecided => {
+                ErrorCode::Conflict
+            }
             Self::SlowMode { .. } => ErrorCode::RateLimited,
             Self::Blocked => ErrorCode::Blocked,
             Self::NotAllowed(_) | Self::Withheld => ErrorCode::Forbidden,

@@ -96,6 +96,9 @@ pub enum Answer {
     Notify(Box<NotifyAnswer>),
     Processes(Box<ProcessAnswer>),
     Rooms(Box<RoomAnswer>),
+    Writer(super::WriterState),
+    /// Like `Streams`, with named fields. Since level 18.
+    NamedStreams(#[serde(with = "crate::open::named")] Vec<crate::client::StreamDelta>),
 }
 
 /// The first state of a cluster whose processes join by address.

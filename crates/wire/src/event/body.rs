@@ -87,16 +87,18 @@ pub fn decode_message(bytes: &[u8]) -> Result<MessageBody, BodyError> {
     decode(bytes)
 }
 
-/// The encoded message without what an older cluster drops: `placeholders`, `media` and `link`. `None` if it has none.
+/// The encoded message without what an older cluster drops: `placeholders`, `media`, `link` and `markdown`. `None` if it
+/// has none.
 pub fn without_hints(bytes: &[u8]) -> Option<Bytes> {
     // Few bodies have the bytes of these fields' keys, and only those are decoded.
-    if !bytes.windows(2).any(|pair| matches!(pair, [0xa1, b'p' | b'v' | b'u'])) {
+    if !bytes.windows(2).any(|pair| matches!(pair, [0xa1, b'p' | b'v' | b'u' | b'w'])) {
         return None;
     }
-    let has_hints = |it: &MessageBody| it.has_placeholders() || !it.media.is_empty() || it.link.is_some();
+    let has_hints =
+        |it: &MessageBody| it.has_placeholders() || !it.media.is_empty() || it.link.is_some() || it.markdown;
     let mut body = decode_message(bytes).ok().filter(has_hints)?;
     body.attachments.iter_mut().for_each(|file| file.placeholder = None);
-    (body.media, body.link) = (Vec::new(), None);
+    (body.media, body.link, body.markdown) = (Vec::new(), None, false);
     Some(encode_message(&body))
 }
 

@@ -28,11 +28,16 @@ pub(super) struct Command {
     pub slot: Slot,
     pub request: Request,
     pub step: Step,
-    pub reply: Responder,
+    /// `None` for the lane's own commands, which do not count against its queue.
+    pub reply: Option<Responder>,
     attempts: u8,
 }
 
 impl Command {
+    pub fn without_caller(slot: Slot, append: Append) -> Self {
+        Self { slot, request: Request::Append(Box::new(append)), step: Step::default(), reply: None, attempts: 0 }
+    }
+
     pub fn append(&self) -> Option<&Append> {
         match &self.request {
             Request::Append(append) => Some(append),
@@ -55,7 +60,7 @@ impl Command {
 impl From<Queued> for Command {
     fn from(queued: Queued) -> Self {
         let Queued { slot, request, step, reply } = queued;
-        Self { slot, request, step, reply, attempts: 0 }
+        Self { slot, request, step, reply: Some(reply), attempts: 0 }
     }
 }
 

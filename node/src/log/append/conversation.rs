@@ -360,11 +360,14 @@ impl Conversation {
     }
 
     /// Caches a commit to answer its retries. Large events are skipped, as are events with settings and edits with
-    /// `app_data`: they can contain other users' text, which may be erased later. The store answers their retries.
+    /// `app_data` or `answer`: they can contain other users' text, which may be erased later. The store
+    /// answers their retries.
     pub fn remember(&mut self, recent: Recent) {
         let has_others_words = |record: &EventRecord| match record.kind {
             EventKind::Created | EventKind::Updated => true,
-            EventKind::Edit => decode_message(&record.body).is_ok_and(|body| body.app_data.is_some()),
+            EventKind::Edit => {
+                decode_message(&record.body).is_ok_and(|body| body.app_data.is_some() || body.answer.is_some())
+            }
             _ => false,
         };
         if recent.appended.record.as_ref().is_some_and(|it| it.body.len() > RECENT_BYTES_MAX || has_others_words(it)) {

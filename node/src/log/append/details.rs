@@ -64,6 +64,8 @@ pub struct Details {
     pub(super) members_ever: HashMap<ConversationId, Vec<UserId>>,
     /// The banned users of each group in which the batch adds a member or changes a ban.
     pub(super) bans: HashMap<ConversationId, crate::store::Bans>,
+    /// The keys of the answers that the batch would open, and whose messages are already stored.
+    pub(super) stored_answers: HashSet<(ConversationId, UserId, String)>,
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     bodies: HashMap<(ConversationId, EventId), Bytes>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,

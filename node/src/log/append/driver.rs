@@ -185,6 +185,9 @@ pub async fn run(
         for command in committer.marks.take_due(Instant::now()) {
             committer.enqueue(command);
         }
+        for (slot, append) in committer.log.abandoned_answers(clock::unix_ms()) {
+            committer.enqueue(Command::without_caller(slot, append));
+        }
         committer.journal.set_intake(committer.journal_intake());
         let is_journal_due = committer.journal_due().is_some_and(|at| at <= Instant::now());
         if (!committer.backlog.is_empty() || only_cursors || is_journal_due)

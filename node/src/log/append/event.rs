@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tertulia_shard_map::{EventId, UserId};
 use tertulia_wire::{
     EventKind, ReactionBody, ReactionChange, Role, Target,
-    cluster::{Action, Append, Authority, Refusal, Treatment},
+    cluster::{Action, AnswerResponse, Append, Authority, Refusal, Treatment},
     encode_reaction,
     limits::{REACTIONS_PER_MESSAGE_MAX, REACTIONS_PER_USER_MAX},
 };
@@ -19,6 +19,7 @@ use super::{
     direct::has_begun,
     followers,
     log::{CommandContext, Decision},
+    responses,
     rights::Right,
     rooms, teams,
 };
@@ -71,6 +72,16 @@ pub(super) fn decide(
             let body = app_data::replaced(context.details.body(context.id, *message), sender, app_data)?;
             edit(context, append, *message, body)?
         }
+        Action::Respond { message, response } => {
+            context.conversation.require_open()?;
+            if *response == AnswerResponse::Retry {
+                allow_writing(context, append)?;
+            }
+            let author = target(context, append, *message)?.sender;
+            let current = context.details.body(context.id, *message);
+            let body = responses::apply(current, author, append, response, context.moment.now_ms)?;
+            about(EventKind::Edit, body, *message, target(context, append, *message)?)
+        }
         Action::Delete { message } => {
             let is_admin = role(context, append.sender) >= Role::Admin && !append.is(Treatment::Shadowed);
             let may_delete_others = append.authority == Authority::App || is_admin;
@@ -109,7 +120,9 @@ pub(super) fn decide(
     if context.conversation.last_messages.is_some() && starts_wait {
         context.conversation.note_message(append.sender, context.at_ms);
     }
-    if let Action::Edit { message, .. } | Action::SetAppData { message, .. } = append.action {
+    if let Action::Edit { message, .. } | Action::SetAppData { message, .. } | Action::Respond { message, .. } =
+        append.action
+    {
         let at_ms = context.at_ms;
         let edited = target(context, append, message)?;
         if !is_shadowed {

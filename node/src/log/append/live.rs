@@ -1,13 +1,16 @@
-//! Decides signals and streamed messages: who may send them, and who receives them. Nothing is written.
+//! Decides signals, streams and open answers: who may send them, and who receives them. Nothing is written.
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     Role,
     client::{Signal, StreamDelta},
-    cluster::{Answer, Authority, DeliverLive, LiveAction, LiveCall, LivePush, Refusal, StreamPart},
+    cluster::{
+        Answer, AnswerWrite, Authority, DeliverLive, LiveAction, LiveCall, LivePush, Refusal, StreamPart, WriterState,
+    },
 };
 
 use super::{
+    answers::{OpenAnswers, Progress},
     conversation::Conversation,
     log::{CommandContext, Decision},
     rights::Right,
@@ -17,6 +20,7 @@ use super::{
 pub(super) fn decide(
     context: &CommandContext<'_, '_>,
     streams: &mut Streams,
+    answers: &mut OpenAnswers,
     call: &LiveCall,
 ) -> Result<Decision, Refusal> {
     let (conversation, now_ms) = (&*context.conversation, context.moment.now_ms);
@@ -47,7 +51,7 @@ pub(super) fn decide(
             let last = StreamDelta { text: String::new(), expires_in_ms: 0, ..stream.delta(context.id, 0, now_ms) };
             Ok(deliver(
                 call,
-                LivePush::Delta(last),
+                push_of(last),
                 readers(conversation, &stream),
                 room(context, call).filter(|_| !stream.is_private),
             ))
@@ -57,9 +61,51 @@ pub(super) fn decide(
                 (!it.is_private || it.sender == call.user || call.authority == Authority::App)
                     && allow_writing(conversation, it.sender, it.authority).is_ok()
             });
-            Ok(Decision::Known(Answer::Streams(shown.map(|it| it.delta(context.id, 0, now_ms)).collect())))
+            // Nobody gets the deltas of a large group, unless it is a room.
+            let shows_answers = call.authority == Authority::App || !conversation.is_large() || conversation.is_room();
+            let answers = answers.list(context.id).filter(|_| shows_answers);
+            let all = Vec::from_iter(shown.map(|it| it.delta(context.id, 0, now_ms)).chain(answers));
+            let is_named = all.iter().any(needs_names);
+            Ok(Decision::Known(if is_named { Answer::NamedStreams(all) } else { Answer::Streams(all) }))
+        }
+        LiveAction::Answer(write) => write_answer(context, answers, call, write),
+        LiveAction::Stop { question, sender } => {
+            allow_writing(conversation, call.user, call.authority)?;
+            if !call.is_private {
+                answers.stop(context.id, *question, *sender);
+            }
+            Ok(Decision::Known(Answer::Live))
         }
     }
+}
+
+fn write_answer(
+    context: &CommandContext<'_, '_>,
+    answers: &mut OpenAnswers,
+    call: &LiveCall,
+    write: &AnswerWrite,
+) -> Result<Decision, Refusal> {
+    if call.authority != Authority::App {
+        return Err(Refusal::NotAllowed("only the app's back end writes answers".into()));
+    }
+    if context.details.stored_answers.contains(&(context.id, call.user, write.temp_id())) {
+        return Ok(Decision::Known(Answer::Writer(WriterState::Taken)));
+    }
+    context.conversation.require_open()?;
+    context.allow_plain_text(call.user)?;
+    Ok(match answers.write(context.slot, call, write, context.moment.now_ms)? {
+        Progress::Delta(delta) => deliver(call, push_of(delta), members(context.conversation), room(context, call)),
+        Progress::State(state) => Decision::Known(Answer::Writer(state)),
+    })
+}
+
+/// Whether the delta has a field that a positional frame cannot carry.
+const fn needs_names(delta: &StreamDelta) -> bool {
+    delta.markdown || delta.answer.is_some()
+}
+
+fn push_of(delta: StreamDelta) -> LivePush {
+    if needs_names(&delta) { LivePush::NamedDelta(delta) } else { LivePush::Delta(delta) }
 }
 
 fn append(
@@ -81,7 +127,7 @@ fn append(
     let (stream, delta) = streams.append(context.slot, call, part, context.moment.now_ms)?;
     let room = room(context, call);
     stream.is_private |= call.is_private || conversation.is_large() && room.is_none() || is_slowed(conversation, call);
-    Ok(deliver(call, LivePush::Delta(delta), readers(conversation, stream), room.filter(|_| !stream.is_private)))
+    Ok(deliver(call, push_of(delta), readers(conversation, stream), room.filter(|_| !stream.is_private)))
 }
 
 /// Applies the same permission checks as for a message from this sender.

@@ -18,7 +18,9 @@ use tertulia_wire::{
 };
 
 use super::{
-    Request, bans,
+    Request,
+    answers::OpenAnswers,
+    bans,
     conversation::{Conversation, Existence, Kind, Recent},
     deletion,
     details::Details,
@@ -80,6 +82,7 @@ pub struct Log {
     has_keyed: bool,
     config: ConversationsConfig,
     streams: Streams,
+    answers: OpenAnswers,
 }
 
 /// The current time and a random number generator, supplied by the driver.
@@ -128,6 +131,7 @@ impl Log {
             has_keyed: false,
             config: ConversationsConfig::default(),
             streams: Streams::default(),
+            answers: OpenAnswers::default(),
         }
     }
 
@@ -139,6 +143,7 @@ impl Log {
 
     pub fn open_slot(&mut self, taken: &TakenSlot) {
         self.close_slot(taken.slot);
+        self.answers.open_slot(taken.slot, taken.last_entry);
         self.slots.insert(
             taken.slot,
             OwnedSlot { epoch: taken.epoch, last_entry: taken.last_entry, committed: taken.last_entry },
@@ -150,7 +155,13 @@ impl Log {
         if self.slots.remove(&slot).is_some() {
             self.conversations.retain(|_, conversation| conversation.slot != slot);
             self.streams.close_slot(slot);
+            self.answers.close_slot(slot);
         }
+    }
+
+    /// Call this at least twice a second: see [`OpenAnswers::abandoned`].
+    pub(super) fn abandoned_answers(&mut self, now_ms: i64) -> Vec<(Slot, Append)> {
+        self.answers.abandoned(now_ms)
     }
 
     pub fn epoch(&self, slot: Slot) -> Option<Epoch> {
@@ -285,7 +296,7 @@ impl Log {
             Request::Block(block) => standing::block(&mut context, block),
             Request::Follow(change) => followers::decide(&mut context, change),
             Request::Typing(typing) => Ok(standing::typing(&mut context, typing)),
-            Request::Live(call) => live::decide(&context, &mut self.streams, call),
+            Request::Live(call) => live::decide(&context, &mut self.streams, &mut self.answers, call),
             Request::Import(_) => Err(Refusal::Internal),
         };
         // Drop the provisional conversation if the command did not create it.
@@ -316,6 +327,7 @@ impl Log {
                 self.has_keyed |= conversation.keyed_pair().is_some();
                 if conversation.is_deleted() {
                     self.streams.end_all(written.id);
+                    self.answers.end_all(written.id);
                 }
             }
             self.conversations.reweigh(&written.id, Conversation::weight);
@@ -325,6 +337,7 @@ impl Log {
         }
         for event in &batch.events {
             self.streams.end(event.record.conversation, event.record.sender, &event.record.temp_id);
+            self.answers.end(&event.record);
             let Some(conversation) = self.conversations.get_mut(&event.record.conversation) else { continue };
             conversation.trim();
             let answer = if self.masked.contains(&event.record.id) { appended_whole } else { appended };

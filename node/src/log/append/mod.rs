@@ -7,6 +7,7 @@
 //! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks that a busy lane has
 //! committed to its [`journal`].
 
+mod answers;
 mod app_data;
 mod backlog;
 mod bans;
@@ -33,6 +34,7 @@ mod live;
 mod log;
 mod parked;
 mod past;
+mod responses;
 mod rights;
 mod rooms;
 mod settle;

@@ -66,9 +66,11 @@ impl Settler {
 }
 
 fn answer(queued_bytes: &AtomicUsize, mut command: Command, result: Result<Answer, Refusal>) {
-    queued_bytes.fetch_sub(command.request.cost(), Ordering::Relaxed);
     note(&mut command, &result);
-    command.reply.send(result.unwrap_or_else(Answer::Refused));
+    if let Some(reply) = command.reply {
+        queued_bytes.fetch_sub(command.request.cost(), Ordering::Relaxed);
+        reply.send(result.unwrap_or_else(Answer::Refused));
+    }
 }
 
 /// Records a command's result in the log and in its trace.

@@ -32,6 +32,7 @@ pub(super) struct Stream {
     slot: Slot,
     temp_id: String,
     thread: Option<EventId>,
+    markdown: bool,
     text: String,
     appended_at_ms: i64,
 }
@@ -56,6 +57,8 @@ impl Stream {
             text: text.to_owned(),
             expires_in_ms: self.expires_in_ms(now_ms),
             thread: self.thread,
+            markdown: self.markdown,
+            answer: None,
         }
     }
 }
@@ -77,7 +80,8 @@ impl Streams {
         let open = self.open.entry(call.conversation).or_default();
         open.retain(|it| it.expires_in_ms(now_ms) > 0);
         let index = open.iter().position(|it| it.is(call.user, &part.temp_id));
-        let new = new_text(index.map_or("", |index| open[index].text.as_str()), part)?;
+        let held = index.map_or("", |index| open[index].text.as_str());
+        let new = new_text("text", held, part.offset, &part.text, CONTENT_BYTES)?;
         let bytes = new.len() + if index.is_none() { STREAM_BYTES } else { 0 };
         let bytes_max = if call.authority == Authority::App { LANE_BYTES_MAX } else { LANE_BYTES_MAX / 2 };
         if self.bytes + bytes > bytes_max {
@@ -92,6 +96,7 @@ impl Streams {
                 slot,
                 temp_id: part.temp_id.clone(),
                 thread: part.thread,
+                markdown: part.markdown,
                 text: String::new(),
                 appended_at_ms: now_ms,
             });
@@ -134,17 +139,27 @@ impl Streams {
     }
 }
 
-/// The end of `part` that `text` lacks. A retry, or a late copy of one, adds nothing.
-fn new_text<'a>(text: &str, part: &'a StreamPart) -> Result<&'a str, Refusal> {
-    let mut boundaries = text.char_indices().map(|(at, _)| at).chain([text.len()]);
-    let known = &text[boundaries.nth(part.offset as usize).ok_or(Refusal::StreamGap)?..];
-    let new = part.text.strip_prefix(known).or_else(|| known.starts_with(part.text.as_str()).then_some(""));
-    let new =
-        new.ok_or_else(|| Refusal::Invalid("`data.text`: differs from the stream's text at this offset".into()))?;
-    let bytes = text.len() + new.len();
-    if bytes > CONTENT_BYTES {
+/// The end of `sent`, which begins at the code point `offset`, that `held` lacks. A retry, or a late copy of one, adds
+/// nothing.
+pub(super) fn new_text<'a>(
+    field: &str,
+    held: &str,
+    offset: u32,
+    sent: &'a str,
+    bytes_max: usize,
+) -> Result<&'a str, Refusal> {
+    let mut known = held.chars();
+    if offset > 0 {
+        known.nth(offset as usize - 1).ok_or(Refusal::StreamGap)?;
+    }
+    let known = known.as_str();
+    let new = sent.strip_prefix(known).or_else(|| known.starts_with(sent).then_some(""));
+    let new = new
+        .ok_or_else(|| Refusal::Invalid(format!("`data.{field}`: differs from the stream's {field} at this offset")))?;
+    let bytes = held.len() + new.len();
+    if bytes > bytes_max {
         return Err(Refusal::LimitReached(format!(
-            "the stream would have {bytes} bytes, at most {CONTENT_BYTES} are allowed"
+            "the stream would have {bytes} bytes, at most {bytes_max} are allowed"
         )));
     }
     Ok(new)

@@ -90,7 +90,7 @@ fn allow_settings(conversation: &Conversation, append: &Append, change: &Setting
     if append.authority == Authority::Member && change.needs_back_end() {
         return Err(Refusal::NotAllowed(
             "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked`, \
-             `hidden_until_message`, `encryption`, `app_owned`, `team` and a room's settings, \
+             `hidden_until_message`, `encryption`, `app_owned`, `team`, `belongs_to` and a room's settings, \
              and `encrypted` after a group's creation"
                 .into(),
         ));
@@ -114,7 +114,7 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
         (others.retention_days, others.retention_messages) = (None, None);
         (others.r#type, others.closed, others.closed_reason) = (None, None, None);
         (others.title, others.picture_url, others.app_data) = (None, None, None);
-        (others.locked, others.hidden_until_message) = (None, None);
+        (others.locked, others.hidden_until_message, others.belongs_to) = (None, None, None);
         (others.encrypted, others.encryption, others.team) = (None, None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {

@@ -1,5 +1,6 @@
 //! The routes under `/v1/app`, for the app's back end with an API key. They bypass membership, roles and blocks.
 
+pub mod answers;
 pub mod app_data;
 pub mod attachments;
 pub mod audit;

@@ -44,6 +44,10 @@ pub struct NewDelta {
     thread: Option<EventId>,
     /// Fails with `conflict` unless this is the conversation's newest `message_no`.
     if_last_message_no: Option<MessageNo>,
+    /// Whether the text is full Markdown. Only for the back end.
+    #[serde(default)]
+    #[schema(nullable)]
+    markdown: bool,
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -63,8 +67,16 @@ impl NewSignal {
 
 impl NewDelta {
     pub fn command(self, conversation_id: ConversationId) -> Command {
-        let Self { temp_id, offset, text, thread, if_last_message_no } = self;
-        Command::AppendStream(AppendStream { conversation_id, temp_id, offset, text, thread, if_last_message_no })
+        let Self { temp_id, offset, text, thread, if_last_message_no, markdown } = self;
+        Command::AppendStream(AppendStream {
+            conversation_id,
+            temp_id,
+            offset,
+            text,
+            thread,
+            if_last_message_no,
+            markdown,
+        })
     }
 }
 

@@ -1,5 +1,6 @@
 //! The routes for users: everything under `/v1` except `/v1/app`. Each handler is one protocol command or one page.
 
+pub mod answers;
 pub mod attachments;
 pub mod blocks;
 pub mod conversations;

@@ -185,7 +185,7 @@ impl Driver {
         for push in live {
             match push {
                 LivePush::Signal(signal) => update.signals.push(signal),
-                LivePush::Delta(delta) => update.deltas.push(delta),
+                LivePush::Delta(delta) | LivePush::NamedDelta(delta) => update.deltas.push(delta),
             }
         }
         self.viewers.push_update(Broadcast::new(&self.shared, rules, Push::RoomUpdate(update), events).await).await;

@@ -253,7 +253,11 @@ pub mod personal {
                 => { from: ROUTERS, level: SAFETY, rate: None, users: [] }
             EraseRows { user: UserId, rows: ErasedRows } -> PersonalAnswer::Removed(BTreeMap<String, u64>) => {
                 from: ROUTERS,
-                level: if matches!(rows, ErasedRows::Setting { .. }) { ON_BEHALF } else { SAFETY },
+                level: match rows {
+                    ErasedRows::Evidence { .. } => crate::level::ANSWERS,
+                    ErasedRows::Setting { .. } => ON_BEHALF,
+                    _ => SAFETY,
+                },
                 rate: None,
                 users: [],
             }

@@ -228,9 +228,9 @@ calls! {
         Strangers(read: StrangersRead) -> Answer::Strangers(Vec<UserId>) as "strangers"
             => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
         List(call: Box<ListCall>) as "list" => family
-        /// A signal or a stream, to the owner of the conversation's slot. Answered by `Live`, or by `Streams` for a list.
+        /// A signal or a stream, to the owner of the conversation's slot. Answered by `Live`, `Writer`, or a list of streams.
         Live(live: Box<LiveCall>) -> Answer as "live"
-            => { from: ROUTERS, level: APP_RULES, rate: rate::of_live(live), users: [live.user] }
+            => { from: ROUTERS, level: live.action.level(), rate: rate::of_live(live), users: [live.user] }
         /// Like `DeliverTyping`. Since level 8.
         DeliverLive(live: Box<DeliverLive>) -> Answer::Live as "deliver_live"
             => { from: NODES, level: ANY, rate: None, users: [] }

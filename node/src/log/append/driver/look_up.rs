@@ -10,7 +10,7 @@ use super::Committer;
 use crate::{
     errors,
     log::append::{Details, Log, Lookups, Request, backlog::Command, import::Past},
-    store::{ConversationKey, StoreError, StoredConversation, StoredMember, StoredTarget},
+    store::{ConversationKey, DuplicateKey, StoreError, StoredConversation, StoredMember, StoredTarget},
 };
 
 /// The result of loading conversations for parked commands.
@@ -106,6 +106,17 @@ impl Committer {
                 details.set_body(key.conversation, key.message, body.unwrap_or_default());
             }
             self.note(wanted, targets, members, positions, &mut details);
+        }
+        let answers = self.log.wanted_answers(pairs.iter().copied());
+        if !answers.is_empty() {
+            let keys = Vec::from_iter(answers.iter().map(|(slot, call, temp_id)| DuplicateKey {
+                slot: *slot,
+                conversation: call.conversation,
+                sender: call.user,
+                temp_id,
+            }));
+            let stored = self.lane.store().find_duplicates(&keys).await?.into_iter().flatten().map(|it| it.record);
+            details.stored_answers.extend(stored.map(|it| (it.conversation, it.sender, it.temp_id)));
         }
         let with_bans = Log::wanted_bans(pairs.iter().copied());
         if !with_bans.is_empty() {

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 use tertulia_wire::{
     EventKind, Role,
-    cluster::{Action, Append, Authority},
+    cluster::{Action, Append, Authority, LiveAction, LiveCall},
 };
 
 use super::Log;
@@ -56,7 +56,12 @@ impl Log {
                     for message in pinned.chain(append.action.message().or(append.thread())) {
                         wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
                     }
-                    if let (Action::Edit { message, .. } | Action::SetAppData { message, .. }, _)
+                    if let (
+                        Action::Edit { message, .. }
+                        | Action::SetAppData { message, .. }
+                        | Action::Respond { message, .. },
+                        _,
+                    )
                     | (Action::Delete { message }, Authority::Member) = (&append.action, append.authority)
                     {
                         let message = *message;
@@ -71,6 +76,19 @@ impl Log {
         }
         wanted.dedup();
         wanted
+    }
+
+    /// The writes that would open an answer, each with the `temp_id` to look up.
+    pub fn wanted_answers<'a>(
+        &self,
+        commands: impl Iterator<Item = (Slot, &'a Request)>,
+    ) -> Vec<(Slot, &'a LiveCall, String)> {
+        let wanted = |(slot, request): (Slot, &'a Request)| {
+            let Request::Live(call) = request else { return None };
+            let LiveAction::Answer(write) = &call.action else { return None };
+            (!self.answers.has(call, write)).then(|| (slot, &**call, write.temp_id()))
+        };
+        commands.filter_map(wanted).collect()
     }
 
     /// Caches the store's answer about a user of a large group.

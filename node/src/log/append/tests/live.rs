@@ -35,7 +35,14 @@ fn signal(user: UserId, users: Option<Vec<UserId>>) -> LiveCall {
 }
 
 fn part(temp_id: &str, offset: u32, text: &str) -> StreamPart {
-    StreamPart { temp_id: temp_id.into(), offset, text: text.into(), thread: None, if_last_message_no: None }
+    StreamPart {
+        temp_id: temp_id.into(),
+        offset,
+        text: text.into(),
+        thread: None,
+        if_last_message_no: None,
+        markdown: false,
+    }
 }
 
 fn write(user: UserId, offset: u32, text: &str) -> LiveCall {

@@ -1,5 +1,6 @@
 //! Tests of a lane's decisions. There is no store: each test supplies the results of look-ups.
 
+mod answers;
 mod direct;
 mod encryption;
 mod followers;

@@ -1,0 +1,149 @@
+//! Agents' answers: claims, stops, interruptions and approvals.
+
+use serde_json::json;
+use tertulia_wire::{
+    MessageBody,
+    client::AnswerStatus,
+    cluster::{AnswerResponse, AnswerWrite, LiveAction, LiveCall, WriterState},
+    decode_message, encode_message,
+    limits::{PARTS_BYTES, STREAMS_MAX},
+};
+
+use super::*;
+
+const BOT: UserId = UserId::from_u128(9);
+const QUESTION: EventId = EventId::from_u128(500);
+const ANSWER: EventId = EventId::from_u128(501);
+
+fn group() -> Lane {
+    let mut lane = Lane::new();
+    lane.made(append(GROUP, ANA, "create", Action::Create { name: "us".into(), users: vec![BEA] }));
+    lane
+}
+
+fn claim(writer: &str) -> AnswerWrite {
+    AnswerWrite {
+        question_id: QUESTION,
+        index: 0,
+        after: None,
+        asked_at_ms: NOW_MS,
+        thread: None,
+        writer: writer.into(),
+        claim: true,
+        offset: 0,
+        text: String::new(),
+        parts_offset: 0,
+        parts: String::new(),
+    }
+}
+
+fn more(text: &str, parts: &str) -> AnswerWrite {
+    AnswerWrite { claim: false, text: text.into(), parts: parts.into(), ..claim("first") }
+}
+
+fn live(lane: &mut Lane, user: UserId, action: LiveAction) -> Result<WriterState, Refusal> {
+    let authority = if user == BOT { Authority::App } else { Authority::Member };
+    let call = LiveCall { conversation: GROUP, user, authority, origin: None, is_private: false, action };
+    let (mut decisions, draft) = lane.commit(vec![Request::Live(Box::new(call))]);
+    assert!(draft.batch.is_empty());
+    match decisions.remove(0) {
+        Decision::Deliver(_) | Decision::Known(Answer::Live) => Ok(WriterState::Writing),
+        Decision::Known(Answer::Writer(state)) => Ok(state),
+        Decision::Refuse(refusal) => Err(refusal),
+        other => panic!("{other:?}"),
+    }
+}
+
+fn write(lane: &mut Lane, write: AnswerWrite) -> Result<WriterState, Refusal> {
+    live(lane, BOT, LiveAction::Answer(write))
+}
+
+fn pass(lane: &mut Lane, seconds: std::ops::Range<i64>) -> Vec<Append> {
+    seconds.flat_map(|second| lane.log.abandoned_answers(NOW_MS + 1000 * second)).map(|(_, it)| it).collect()
+}
+
+#[test]
+fn only_the_first_writer_gets_a_question_and_none_a_stored_one() {
+    let lane = &mut group();
+    let states = ["first", "second", "first"].map(|writer| write(lane, claim(writer)).unwrap());
+    assert_eq!(states, [WriterState::Writing, WriterState::Taken, WriterState::Writing]);
+    let next = AnswerWrite { index: 1, ..claim("second") };
+    lane.details.stored_answers.insert((GROUP, BOT, next.temp_id()));
+    assert_eq!(write(lane, next), Ok(WriterState::Taken));
+    assert!(matches!(live(lane, ANA, LiveAction::Answer(claim("ana"))), Err(Refusal::NotAllowed(_))));
+}
+
+#[test]
+fn after_a_take_over_a_running_writer_goes_before_a_claim() {
+    let mut lane = Lane::new();
+    let mailbox_cursor = QUESTION;
+    lane.log.open_slot(&TakenSlot { slot: SLOT, epoch: Epoch::new(8), last_entry: QUESTION, mailbox_cursor });
+    lane.made(append(GROUP, ANA, "create", Action::Create { name: "us".into(), users: vec![] }));
+    let lane = &mut lane;
+    pass(lane, 0..3);
+    assert!(matches!(write(lane, claim("second")), Err(Refusal::Overloaded { .. })));
+    assert_eq!(write(lane, AnswerWrite { offset: 2, ..more("c", "") }), Err(Refusal::StreamGap));
+    assert_eq!(write(lane, claim("second")), Ok(WriterState::Taken));
+    pass(lane, 3..4);
+    assert_eq!(write(lane, AnswerWrite { index: 1, ..claim("third") }), Ok(WriterState::Writing));
+}
+
+#[test]
+fn a_members_stop_reaches_the_writer_also_in_its_next_message() {
+    let lane = &mut group();
+    write(lane, claim("first")).unwrap();
+    let stop = |sender| LiveAction::Stop { question: QUESTION, sender };
+    assert_eq!(live(lane, EVE, stop(None)), Err(Refusal::NotFound));
+    live(lane, BEA, stop(Some(EVE))).unwrap();
+    assert_eq!(write(lane, more("", "")), Ok(WriterState::Writing));
+    live(lane, BEA, stop(Some(BOT))).unwrap();
+    assert_eq!(write(lane, more("", "")), Ok(WriterState::Stopping));
+    assert_eq!(write(lane, AnswerWrite { index: 1, ..more("", "") }), Ok(WriterState::Stopping));
+}
+
+#[test]
+fn a_silent_writers_answer_is_committed_as_interrupted_but_not_for_a_stalled_lane() {
+    let lane = &mut group();
+    write(lane, more("Hal", "{}\n{\"d")).unwrap();
+    assert_eq!([pass(lane, 0..1), pass(lane, 600..612)], [[], []]);
+    let abandoned = pass(lane, 612..613).pop().unwrap();
+    assert_eq!(write(lane, more("Half", "")), Ok(WriterState::Taken));
+    let body = decode_message(&event_of(&lane.made(abandoned)).body).unwrap();
+    assert_eq!((body.content.as_deref(), body.parts.as_deref()), (Some("Hal"), Some("{}\n{\"d")));
+    assert_eq!((body.reply_to, body.answer.unwrap().status), (Some(QUESTION), AnswerStatus::Interrupted));
+    assert_eq!(pass(lane, 613..620), []);
+}
+
+#[test]
+fn open_answers_are_bounded() {
+    let lane = &mut group();
+    write(lane, more("", &"x".repeat(PARTS_BYTES))).unwrap();
+    let beyond = AnswerWrite { parts_offset: PARTS_BYTES as u32, ..more("", "x") };
+    assert!(matches!(write(lane, beyond), Err(Refusal::LimitReached(_))));
+    let claimed = (1..40).filter(|&index| write(lane, AnswerWrite { index, ..claim("other") }).is_ok()).count();
+    assert_eq!(claimed, STREAMS_MAX - 1);
+}
+
+#[test]
+fn the_first_decision_of_an_approver_wins_until_it_expires() {
+    let mut lane = group();
+    let approvals = json!([
+        { "id": "open", "approvers": [BEA], "expires_at_ms": NOW_MS + 1 },
+        { "id": "late", "approvers": [BEA], "expires_at_ms": NOW_MS },
+    ]);
+    let answer = json!({ "index": 0, "asked_at_ms": NOW_MS, "status": "waiting", "approvals": approvals });
+    let body = MessageBody { answer: serde_json::from_value(answer).unwrap(), ..MessageBody::default() };
+    lane.knows_message(GROUP, ANSWER, BEA, BOT, 1);
+    lane.details.set_body(GROUP, ANSWER, encode_message(&body));
+    let respond = |user, temp_id, response| append(GROUP, user, temp_id, Action::Respond { message: ANSWER, response });
+    let decide = |approval: &str, approved| AnswerResponse::Decide { approval: approval.into(), approved };
+    for (user, response) in [(ANA, decide("open", true)), (BEA, decide("late", true)), (ANA, AnswerResponse::Retry)] {
+        assert!(matches!(lane.refusal(respond(user, "refused", response)), Refusal::NotAllowed(_)));
+    }
+    let both = [respond(BEA, "phone", decide("open", false)), respond(BEA, "desk", decide("open", true))];
+    let (decisions, _) = lane.commit(both.map(|it| Request::Append(Box::new(it))).into());
+    assert_eq!(decisions, [Decision::Commit(Due::Event(0)), Decision::Refuse(Refusal::AlreadyDecided)]);
+    let retried = lane.made(respond(ANA, "retry", AnswerResponse::Retry));
+    let answer = decode_message(&event_of(&retried).body).unwrap().answer.unwrap();
+    assert_eq!((answer.approvals[0].decision.map(|it| it.approved), answer.retried_by), (Some(false), Some(ANA)));
+}
