@@ -43,6 +43,7 @@ export type Settings = import("./protocol.js").Settings;
 export type Signal = import("./protocol.js").Signal;
 export type AsyncStorageLike = import("./storage/storage.js").AsyncStorageLike;
 export type KeyValueStorage = import("./storage/storage.js").KeyValueStorage;
+export type Answer = import("./answers/merge.js").Answer;
 export { CommandError, OutboxFull, StorageError } from "./errors.js";
 export { Conversation, isGroupEvent } from "./model/conversation.js";
 export { APP_ID, directConversationId, internalUserId, isDirectBetween, newUlid } from "./model/ids.js";

@@ -1,3 +1,5 @@
+export type AnswerInfo = schemas.AnswerInfo;
+export type Approval = schemas.Approval;
 export type Custom = schemas.Custom;
 export type EncryptionPolicy = schemas.EncryptionPolicy;
 export type ErrorCode = schemas.ErrorCode;

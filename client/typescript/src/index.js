@@ -52,3 +52,4 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./protocol.js").Signal} Signal */
 /** @typedef {import("./storage/storage.js").AsyncStorageLike} AsyncStorageLike */
 /** @typedef {import("./storage/storage.js").KeyValueStorage} KeyValueStorage */
+/** @typedef {import("./answers/merge.js").Answer} Answer */

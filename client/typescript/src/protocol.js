@@ -2,6 +2,8 @@
 
 /** @import * as schemas from "./schemas.generated.js" */
 
+/** @typedef {schemas.AnswerInfo} AnswerInfo */
+/** @typedef {schemas.Approval} Approval */
 /** @typedef {schemas.Custom} Custom */
 /** @typedef {schemas.EncryptionPolicy} EncryptionPolicy */
 /** @typedef {schemas.ErrorCode} ErrorCode */

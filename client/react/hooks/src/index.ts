@@ -10,6 +10,7 @@ export { type MemberRow, type Members, useMembers, usePresence, useProfile } fro
 export { type RoomControls, useRoom } from "./rooms.ts";
 export { type SearchResult, usePeopleSearch, useSearch } from "./search.ts";
 export { type Composer, useComposer, useComposerActions } from "./use-composer.ts";
+export { type ChatHelpers, type ChatHistory, useSyncedChat } from "./use-synced-chat.ts";
 export { type Connection, useClientValue, useConnection } from "./values.ts";
 
 export type { Conversation, FoundMessage, MessageItem, Profile } from "tertulia-client";

@@ -39,6 +39,8 @@ export class Client extends ClientBase {
     signals: Signals;
     /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
     streams: import("./streams.js").Streams;
+    /** Agents' answers: `answers.stop`, `.retry` and `.decide`. */
+    answers: Answers;
     /** @type {import("../files/files.js").ClientFiles | undefined} the files of messages, with the option `files` */
     files: import("../files/files.js").ClientFiles | undefined;
     /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */
@@ -103,7 +105,7 @@ export class Client extends ClientBase {
         dayOf?: (ms: number) => number;
     }): import("../model/timeline.js").TimelineItem[];
     /** The newest message or line, sent or not, as an item of the timeline. */
-    preview(conversation: Conversation): import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
+    preview(conversation: Conversation): import("../model/timeline.js").MessageItem | import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
     get unreadTotal(): number;
     /** Unread messages without muted conversations, and without those that were deleted or have expired. */
@@ -296,3 +298,4 @@ import { ClientBase } from "./client-base.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { Signals } from "./signals.js";
+import { Answers } from "../answers/answers.js";

@@ -25,6 +25,12 @@ export class Rest {
      * @returns {Promise<any>}
      */
     request(method: string, path: string, body?: object, signal?: Cancellation): Promise<any>;
+    /**
+     * The text of a file in the bucket.
+     * @param {string} url
+     * @returns {Promise<string>}
+     */
+    download(url: string): Promise<string>;
     #private;
 }
 /**

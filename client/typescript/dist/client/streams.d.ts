@@ -8,6 +8,13 @@ export class Streams {
      * @returns {import("../model/timeline.js").MessageItem[]}
      */
     in(conversation: Conversation, thread?: string): import("../model/timeline.js").MessageItem[];
+    /** The answers that are being written in a conversation and its threads. */
+    answersIn(conversationId: string): {
+        sender_id: string;
+        reply_to: string;
+        parts?: string;
+        answer: Omit<import("../protocol.js").AnswerInfo, "asked_at_ms">;
+    }[];
     /**
      * Shows a text to the members as it comes, and then sends it as a message. A text beyond 16 KiB goes on in further
      * messages; the result is the first. If `chunks` throws or the server refuses, it takes the unsent text back and rejects.
@@ -18,13 +25,23 @@ export class Streams {
      */
     write(conversation: Conversation, chunks: import("./stream-writer.js").Chunks, options?: import("./stream-writer.js").StreamOptions): Promise<import("./outbox.js").Outgoing>;
     apply(delta: StreamDelta): void;
+    /** Removes the expired answers to a question that is asked again. */
+    dropExpired(questionId: string): void;
     end(name: StreamName): void;
     /** @param {string} [conversationId] all if left out */
     clear(conversationId?: string): void;
-    /** Fetches the texts so far, if the conversation is shown. */
+    /** Fetches the texts so far, if the conversation is shown or has a view. */
     load(conversation: Conversation | null): Promise<void>;
     #private;
 }
 export type Conversation = import("../model/conversation.js").Conversation;
 export type StreamDelta = import("../protocol.js").StreamDelta;
 export type StreamName = Pick<StreamDelta, "conversation_id" | "sender_id" | "temp_id">;
+/**
+ * With its whole text. An answer stays after it has expired, as interrupted.
+ */
+export type Stream = StreamDelta & {
+    atMs: number;
+    afterSeq: number;
+    isExpired?: boolean;
+};

@@ -29,6 +29,9 @@ export class Uploader {
         app_data?: import("../schemas.generated.js").Custom | undefined;
         media?: (import("../schemas.generated.js").Media | null)[] | undefined;
         locked?: boolean | undefined;
+        markdown?: boolean | undefined;
+        parts?: string | undefined;
+        answer?: import("../schemas.generated.js").AnswerInfo | undefined;
         thread?: string | undefined;
         payload?: import("../protocol.js").Custom;
         temp_id: string;

@@ -122,6 +122,18 @@ export type MessageItem = {
      */
     isStreaming?: boolean | undefined;
     /**
+     * the back end has written its text as full Markdown
+     */
+    isMarkdown?: boolean | undefined;
+    /**
+     * in the stream of an agent's answer
+     */
+    openAnswer?: import("../answers/merge.js").AnswerMessage | undefined;
+    /**
+     * set by `client.answers.merge`
+     */
+    answer?: import("../answers/merge.js").Answer | undefined;
+    /**
      * its outbox item, while slow mode holds it back
      */
     delayed?: import("../client/outbox.js").Outgoing | undefined;

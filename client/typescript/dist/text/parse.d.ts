@@ -4,11 +4,13 @@
  * @param {object} [options]
  * @param {boolean} [options.markup] with `false` there are only paragraphs, links and mentions
  * @param {string[]} [options.mentions] the names that the message mentions, with "all" for everybody
+ * @param {boolean} [options.isUnfinished] more text may follow, so a code block needs no closing fence
  * @returns {Markup[]}
  */
-export function parse(text: string, { markup, mentions }?: {
+export function parse(text: string, { markup, mentions, isUnfinished }?: {
     markup?: boolean | undefined;
     mentions?: string[] | undefined;
+    isUnfinished?: boolean | undefined;
 }): Markup[];
 /**
  * The text as it is read, on one line: for a preview, a quote or a notification.

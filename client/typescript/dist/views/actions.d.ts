@@ -10,6 +10,7 @@ export function messageActions(client: Client, chat: ConversationInfo, message: 
 }, options?: ContentRules & {
     canWrite?: boolean;
 }): {
+    regenerate?: boolean;
     block?: boolean;
     ban?: boolean;
     reply: boolean;
@@ -25,7 +26,7 @@ export function messageActions(client: Client, chat: ConversationInfo, message: 
     report: boolean;
 };
 /**
- * Deletes a message for everybody, whether it is sent or not.
+ * Deletes a message for everybody, whether it is sent or not. An answer goes with all of its messages.
  * @param {Client} client
  * @param {Conversation} conversation
  * @param {MessageItem} message

@@ -4,14 +4,17 @@
  * @param {number} index of the first row in view
  */
 export function rowsAround(rows: Row[], index: number): Row[];
+/** A row's own events, the oldest first. An answer can have several, also while it is being written. */
+export function eventsOfRow(row: Row | import("../index.js").MessageItem): import("../protocol.js").Event[];
 /** @import { Client } from "../index.js" */
 /** @import { Row } from "./rows.js" */
 /** So many rows are drawn at once. */
 export const ROWS_MAX: 300;
 export function eventOfRow(row: Row): import("../protocol.js").Event | null;
+export function showsMessage(row: Row, messageId: string): boolean;
 /**
  * A user who is watching, and has seen all before, follows however many messages arrive. Otherwise the list stops at the first
- * unread one: when it opens, and after the user or the connection was away.
+ * unread one: when it opens, and after the user or the connection was away. It never goes back to one that `wasWatched`.
  */
 export class Following {
     constructor(client: Client);

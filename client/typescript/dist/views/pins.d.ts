@@ -4,7 +4,7 @@
  * @param {Conversation} conversation
  * @param {import("./rows.js").MessageRow} message
  */
-export function togglePin(client: Client, conversation: Conversation, { event, isPinned }: import("./rows.js").MessageRow): Promise<void>;
+export function togglePin(client: Client, conversation: Conversation, message: import("./rows.js").MessageRow): Promise<void>;
 /**
  * The pinned message to show above a chat; `null` without any. `next` moves on to the one that was pinned before it, as after a tap.
  * @param {Client} client

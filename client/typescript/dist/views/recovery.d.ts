@@ -20,7 +20,7 @@ export function signOutAdvice(recovery: RecoveryState): RecoveryAdvice<"signOutH
  * @param {unknown} error
  */
 export function encryptionErrorOf(error: unknown): "limit_reached" | "removed" | "wrong_recovery_key" | "keyReplaced" | "backupExists" | "mismatch" | undefined;
-export function isSecretSupplied(recovery: RecoveryState): recovery is "supplied" | "awaited";
+export function isSecretSupplied(recovery: RecoveryState): recovery is "awaited" | "supplied";
 /**
  * its button opens the recovery dialog
  */

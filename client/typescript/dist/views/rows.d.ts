@@ -45,7 +45,7 @@ export function foldThreads(all: Row[]): Row[];
 export function localDayOf(ms: number): number;
 export type MessageItem = import("../model/timeline.js").MessageItem;
 export type TimelineItem = import("../model/timeline.js").TimelineItem;
-export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "payload" | "appData" | "link" | "files" | "decryptState"> & Blocked;
+export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "payload" | "appData" | "link" | "files" | "decryptState" | "isMarkdown"> & Blocked;
 /**
  * `isBlocked`: it is in a group, and the user has blocked its sender
  */
@@ -63,7 +63,14 @@ export type UnreadableRun = {
     count: number;
     isMine: boolean;
 };
-export type MessageRow = MessageItem & Blocked & BuiltInTypes & {
+/**
+ * `wasWatched`: the user saw it being written.
+ */
+export type Streamed = {
+    shownAnswer?: import("./answers.js").ShownAnswer;
+    wasWatched?: boolean;
+};
+export type MessageRow = MessageItem & Blocked & Streamed & BuiltInTypes & {
     unreadable?: UnreadableRun;
 } & {
     quoted: Quoted | null;

@@ -1,5 +1,6 @@
 // What an app asks of the client. No DOM.
 
+import { Answers } from "../answers/answers.js";
 import { APP_ID, checkedUser, directConversationId, isDirectBetween, userKey, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
@@ -101,6 +102,8 @@ export class Client extends ClientBase {
     this.signals = new Signals(core);
     /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
     this.streams = core.streams;
+    /** Agents' answers: `answers.stop`, `.retry` and `.decide`. */
+    this.answers = new Answers(core);
     /** @type {import("../files/files.js").ClientFiles | undefined} the files of messages, with the option `files` */
     this.files = core.files;
     /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */

@@ -66,6 +66,22 @@ export class Rest {
   }
 
   /**
+   * The text of a file in the bucket.
+   * @param {string} url
+   * @returns {Promise<string>}
+   */
+  download(url) {
+    return new Promise((resolve, reject) => {
+      const fetch = this.#options.fetch ?? globalFetch();
+      if (!fetch) throw lost();
+      fetch(url, { method: "GET", headers: {} })
+        .then(async (response) => (response.ok ? resolve(await response.text()) : reject(errorOf(response.status, ""))))
+        .catch(() => reject(lost()))
+        .finally(deadline(TIMEOUT_MS, () => reject(lost())));
+    });
+  }
+
+  /**
    * @param {string} path
    * @param {{ method: string, body?: string }} init
    * @param {string | null} refused

@@ -1,6 +1,7 @@
 // Messages that are still being written. They are in memory only, until their message arrives or they expire.
 
 import { asError } from "../errors.js";
+import { withDelta } from "../model/deltas.js";
 import { unsentItem } from "../model/timeline.js";
 import { patiently, report } from "./patience.js";
 import { writeStream } from "./stream-writer.js";
@@ -9,19 +10,25 @@ import { Timers } from "./timers.js";
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").StreamDelta} StreamDelta */
 /** @typedef {Pick<StreamDelta, "conversation_id" | "sender_id" | "temp_id">} StreamName */
+/**
+ * With its whole text. An answer stays after it has expired, as interrupted.
+ * @typedef {StreamDelta & { atMs: number, afterSeq: number, isExpired?: boolean }} Stream
+ */
 
 /** The most streams shown at once. Further ones appear only as finished messages. */
 const STREAMS_MAX = 100;
+/** The most deltas that are kept while the beginning of their streams is fetched. */
+const EARLY_DELTAS_MAX = 200;
 
 const keyOf = (/** @type {StreamName} */ it) => JSON.stringify([it.conversation_id, it.sender_id, it.temp_id]);
 
 export class Streams {
   #core;
-  /** @type {Map<string, StreamDelta & { atMs: number }>} each with its whole text */
+  /** @type {Map<string, Stream>} */
   #open = new Map();
   #timers = new Timers();
-  /** @type {Set<Conversation>} */
-  #loading = new Set();
+  /** @type {Map<Conversation, StreamDelta[]>} with the deltas that have come meanwhile */
+  #loading = new Map();
 
   /** @param {import("./core.js").Core} core */
   constructor(core) {
@@ -36,17 +43,25 @@ export class Streams {
    */
   in(conversation, thread) {
     const items = [...this.#open]
-      .filter(
-        ([, it]) => conversation.isMember && it.conversation_id === conversation.id && it.thread === thread && it.text,
-      )
-      .map(([key, { sender_id: sender, temp_id, text: content, atMs }]) => ({
+      .filter(([, it]) => conversation.isMember && it.conversation_id === conversation.id && it.thread === thread)
+      .filter(([, it]) => (it.answer ? isAwaited(it, conversation) : it.text))
+      .map(([key, { sender_id: sender, temp_id, text: content, atMs, markdown, answer, isExpired }]) => ({
         ...unsentItem({ temp_id, content, thread }, sender, atMs),
+        ...(markdown && { isMarkdown: true }),
+        ...(answer && { openAnswer: messageOf(answer, isExpired) }),
         key,
         mine: sender === this.#core.userId,
         isStreaming: true,
       }));
     this.#core.encryption?.reveal(conversation, items);
     return items;
+  }
+
+  /** The answers that are being written in a conversation and its threads. */
+  answersIn(/** @type {string} */ conversationId) {
+    return [...this.#open.values()].flatMap(({ conversation_id, sender_id, answer, isExpired }) =>
+      answer && conversation_id === conversationId ? { ...messageOf(answer, isExpired), sender_id } : [],
+    );
   }
 
   /**
@@ -63,19 +78,35 @@ export class Streams {
 
   apply(/** @type {StreamDelta} */ delta) {
     const conversation = this.#core.conversations.get(delta.conversation_id);
-    const isItsMessage = (/** @type {StreamName} */ it) =>
-      it.temp_id === delta.temp_id && it.sender_id === delta.sender_id;
-    if (!conversation || delta.expires_in_ms === 0 || conversation.log.events.some(isItsMessage))
-      return this.end(delta);
+    if (!conversation || delta.expires_in_ms === 0 || isStored(delta, conversation)) return this.end(delta);
     const key = keyOf(delta);
-    const { text: held = "", atMs = Date.now() } = this.#open.get(key) ?? {};
-    const points = [...held];
-    if (delta.offset > points.length) return void this.load(conversation);
-    if (!this.#open.has(key) && this.#open.size >= STREAMS_MAX) return;
-    const text = points.slice(0, delta.offset).join("") + delta.text;
-    // A fetched list of streams may be older than the last delta, and must not shorten the text.
-    this.#open.set(key, { ...delta, text: held.startsWith(text) ? held : text, atMs });
-    this.#timers.set(key, delta.expires_in_ms, () => this.end(delta));
+    const held = this.#open.get(key);
+    const stream = withDelta(held?.isExpired ? undefined : held, delta);
+    if (!stream) {
+      const early = this.#loading.get(conversation);
+      if (early && early.length < EARLY_DELTAS_MAX) early.push(delta);
+      return void this.load(conversation);
+    }
+    if (!held && this.#open.size >= STREAMS_MAX) return;
+    this.#open.set(key, { ...stream, atMs: held?.atMs ?? Date.now(), afterSeq: conversation.log.knownSeq });
+    this.#expire(key, delta.expires_in_ms);
+  }
+
+  #expire(/** @type {string} */ key, /** @type {number} */ delayMs) {
+    this.#timers.set(key, delayMs, () => {
+      const stream = this.#open.get(key);
+      if (!stream) return;
+      if (!stream.answer || stream.conversation_id !== this.#core.shown?.id) return this.end(stream);
+      // Without a connection, silence says nothing about the writer.
+      if (!this.#core.connection.isOnline) return this.#expire(key, delayMs);
+      stream.isExpired = true;
+      this.#core.changed();
+    });
+  }
+
+  /** Removes the expired answers to a question that is asked again. */
+  dropExpired(/** @type {string} */ questionId) {
+    for (const it of this.#open.values()) if (it.isExpired && it.answer?.question_id === questionId) this.end(it);
   }
 
   end(/** @type {StreamName} */ name) {
@@ -89,14 +120,15 @@ export class Streams {
     for (const it of this.#open.values()) if (!conversationId || it.conversation_id === conversationId) this.end(it);
   }
 
-  /** Fetches the texts so far, if the conversation is shown. */
+  /** Fetches the texts so far, if the conversation is shown or has a view. */
   async load(/** @type {Conversation | null} */ conversation) {
     const { connection, features, shown } = this.#core;
-    if (!conversation?.exists || !conversation.isMember || conversation.follows || conversation !== shown) return;
+    if (!conversation?.exists || !conversation.isMember || conversation.follows) return;
+    if (conversation !== shown && conversation.viewers === 0) return;
     if (!features.hasAppRules || this.#loading.has(conversation)) return;
-    this.#loading.add(conversation);
-    const onReply = (/** @type {{ streams?: StreamDelta[] }} */ { streams }) =>
-      streams?.forEach((it) => this.apply(it));
+    this.#loading.set(conversation, []);
+    const onReply = (/** @type {{ streams?: StreamDelta[] }} */ { streams = [] }) =>
+      [...streams, ...(this.#loading.get(conversation) ?? [])].forEach((it) => this.apply(it));
     try {
       await patiently(() => connection.request("stream:list", { conversation_id: conversation.id }, onReply));
       this.#core.changed();
@@ -107,3 +139,20 @@ export class Streams {
     }
   }
 }
+
+const isStored = (/** @type {StreamName} */ { sender_id, temp_id }, /** @type {Conversation} */ { log }) =>
+  log.events.some((it) => it.temp_id === temp_id && it.sender_id === sender_id);
+
+/** The message of an expired answer may be among the events that the window has skipped. */
+const isAwaited = (/** @type {Stream} */ stream, /** @type {Conversation} */ conversation) =>
+  !isStored(stream, conversation) && !(stream.isExpired && conversation.log.firstSeq > stream.afterSeq + 1);
+
+/**
+ * @param {NonNullable<StreamDelta["answer"]>} delta
+ * @returns {import("../answers/merge.js").AnswerMessage}
+ */
+const messageOf = ({ question_id, index, after, parts }, isExpired = false) => ({
+  reply_to: question_id,
+  parts,
+  answer: { index, after, status: isExpired ? "interrupted" : "continued" },
+});

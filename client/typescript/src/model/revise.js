@@ -15,7 +15,7 @@ const TEXT = ["content", "ciphertext", "nonce", "tag", "key_version", "algorithm
 /** The content that only the back end writes. An edit keeps it. */
 const BACK_END_FIELDS = ["app_data", "locked"];
 /** Spread over a copy of a message's content, which the server would refuse with those fields. */
-export const WITHOUT_BACK_END_FIELDS = Object.fromEntries(BACK_END_FIELDS.map((name) => [name, undefined]));
+export const WITHOUT_BACK_END_FIELDS = Object.fromEntries([...BACK_END_FIELDS, "markdown", "parts", "answer"].map((name) => [name, undefined]));
 
 /** The earlier message that an event is about; `null` for none. */
 export function targetOf(/** @type {Event} */ event) {

@@ -27,6 +27,9 @@ import { changeReactions } from "./revise.js";
  * @property {boolean} [fromApp] the app itself has sent it, which no user can forge
  * @property {boolean} [isSilent]
  * @property {boolean} [isStreaming] it is still being written, and has no event
+ * @property {boolean} [isMarkdown] the back end has written its text as full Markdown
+ * @property {import("../answers/merge.js").AnswerMessage} [openAnswer] in the stream of an agent's answer
+ * @property {import("../answers/merge.js").Answer} [answer] set by `client.answers.merge`
  * @property {Outgoing} [delayed] its outbox item, while slow mode holds it back
  * @property {import("../files/types.js").Upload[]} [uploads] its files, while it is in the outbox
  * @property {Outgoing} [outgoing] with `uploads`: `client.discard` cancels it
@@ -233,12 +236,13 @@ function messageItem(event, conversation, later, me, formerIds = []) {
     isSilent: event.silent === true,
     ...contentOf(event),
     appData: event.app_data,
+    ...(event.markdown && { isMarkdown: true }),
     atMs: event.created_at_ms,
     seq: event.seq,
     state: "sent",
     progress: mine ? conversation.progress(event.seq) : null,
     isDeleted: event.deleted_at_ms !== undefined,
-    isEdited: event.edited_at_ms !== undefined && event.deleted_at_ms === undefined,
+    isEdited: event.edited_at_ms !== undefined && event.deleted_at_ms === undefined && !event.answer,
     reactions: event.reactions ?? [],
     quote: quoteOf(event.reply_to, conversation.log),
     thread: event.thread,

@@ -21,4 +21,7 @@ export const CONTENT_SHAPE = {
   media: checks.optional(checks.listOf(checks.nullable(checks.shaped({waveform: checks.optional(checks.isText), thumbnail_of: checks.optional(checks.isCount)})))),
   link: checks.optional(checks.shaped({url: checks.isText, title: checks.isText, description: checks.optional(checks.isText), picture: checks.optional(checks.isCount)})),
   locked: checks.optional(checks.isFlag),
+  markdown: checks.optional(checks.isFlag),
+  parts: checks.optional(checks.isText),
+  answer: checks.optional(checks.shaped({index: checks.isCount, after: checks.optional(checks.isCount), asked_at_ms: checks.isCount, status: checks.isText, approvals: checks.optional(checks.listOf(checks.shaped({id: checks.isText, approvers: checks.listOf(checks.isText), expires_at_ms: checks.isCount, decision: checks.optional(checks.shaped({user_id: checks.isText, approved: checks.isFlag}))}))), retried_by: checks.optional(checks.isText)})),
 };

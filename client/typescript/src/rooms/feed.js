@@ -1,5 +1,6 @@
 // What a room's pushes make of its messages, and of the names, files and streams that belong to them.
 
+import { withDelta } from "../model/deltas.js";
 import { patiently, report } from "../client/patience.js";
 import { Emitter } from "../events.js";
 import { timed } from "../model/disappear.js";
@@ -136,10 +137,8 @@ export class RoomFeed {
 
   /** A stream whose beginning was missed shows only as its finished message. */
   #applyDelta(/** @type {StreamDelta} */ delta) {
-    const before = [...(this.streams.get(streamKey(delta))?.text ?? "")];
-    if (delta.offset > before.length) return;
-    const text = before.slice(0, delta.offset).join("") + delta.text;
-    this.streams.set(streamKey(delta), { ...delta, offset: 0, text, expiresAtMs: Date.now() + delta.expires_in_ms });
+    const stream = withDelta(this.streams.get(streamKey(delta)), delta);
+    if (stream) this.streams.set(streamKey(delta), { ...stream, expiresAtMs: Date.now() + delta.expires_in_ms });
   }
 
   /** Keeps only the names and links that the window needs. */

@@ -25,6 +25,8 @@ export interface ComposerState {
     files: ComposerFile[];
     suggestions: Suggestion[];
     canSend: boolean;
+    /** Set while an agent answers the user. The composer then has a Stop button, which is disabled while `stopping`. */
+    answering?: "writing" | "stopping";
     error: ComposerError | null;
 }
 export interface ComposerExtras {
@@ -55,4 +57,6 @@ export interface ComposerActions {
     send(): Promise<boolean>;
     /** Sends other content, such as a voice message, with the draft's reply and thread. The text and the files stay. */
     sendApart(content: NewMessage): Promise<boolean>;
+    /** Stops the answers that are being written to the user. A refusal sets `error`. */
+    stop(): Promise<void>;
 }

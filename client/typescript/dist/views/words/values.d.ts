@@ -72,6 +72,10 @@ export namespace TEXT_VALUES {
     export { actor as timerOff };
     export { actor as encryptionOn };
     export { actor as merged };
+    export { people as awaitsApproval };
+    export { actor as approvedBy };
+    export { actor as deniedBy };
+    export { count as sources };
     export function blockTitle(name: string): {
         name: string;
     };
@@ -96,6 +100,7 @@ export type Words = Sentences & Record<Label, string> & {
     errors: Record<string, string | undefined> & {
         refused: string;
     };
+    answer: Record<"title" | "thinking" | "stopped" | "failed" | "interrupted" | "approvalRequest" | "needsYourApproval" | "approvalExpired", string>;
     readOnly: {
         not_opened: string;
     };

@@ -1,0 +1,1 @@
+export { TertuliaTransport } from "./transport.js";

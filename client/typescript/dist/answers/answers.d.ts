@@ -1,0 +1,54 @@
+export class Answers {
+    /** @param {import("../client/core.js").Core} core */
+    constructor(core: import("../client/core.js").Core);
+    /**
+     * Joins each answer's messages and streams into one item with `answer`, at the place of the last.
+     * @param {Conversation} conversation
+     * @param {TimelineItem[]} items
+     */
+    merge(conversation: Conversation, items: TimelineItem[]): TimelineItem[];
+    /**
+     * The chunks of an answer's stored messages, and of the one that is being written.
+     * @param {Event[]} messages
+     * @param {AnswerMessage} [open]
+     */
+    chunksOf(messages: Event[], open?: AnswerMessage): Chunk[];
+    /**
+     * Fetches the tool results and other values that were too large for their message.
+     * @param {Conversation} conversation
+     * @param {Pick<Answer, "messages">} answer
+     */
+    load(conversation: Conversation, { messages }: Pick<Answer, "messages">): Promise<void>;
+    /**
+     * Stops the answer to a question, also one that is about to begin. Resolves once the server has the request.
+     * @param {Conversation} conversation
+     * @param {{ questionId: string, sender?: string }} answer
+     */
+    stop(conversation: Conversation, { questionId, sender }: {
+        questionId: string;
+        sender?: string;
+    }): Promise<void>;
+    /**
+     * Asks the back end for another attempt. What was approved or denied stays so.
+     * @param {Conversation} conversation
+     * @param {Answer} answer
+     */
+    retry(conversation: Conversation, { questionId, sender }: Answer): Promise<void>;
+    /**
+     * Approves or denies a tool call. It needs a connection. Rejects with `conflict` if somebody has decided first.
+     * @param {Conversation} conversation
+     * @param {{ id: string, messageId: string }} approval
+     * @param {boolean} approved
+     */
+    decide(conversation: Conversation, { id, messageId }: {
+        id: string;
+        messageId: string;
+    }, approved: boolean): Promise<void>;
+    #private;
+}
+import type { Conversation } from "../model/conversation.js";
+import type { TimelineItem } from "../model/timeline.js";
+import type { Event } from "../protocol.js";
+import type { AnswerMessage } from "./merge.js";
+import type { Chunk } from "./chunks.js";
+import type { Answer } from "./merge.js";

@@ -1,0 +1,20 @@
+/** @import { MessageItem } from "../../index.js" */
+/** @import { Names } from "./names.js" */
+/** @import { Words } from "./values.js" */
+/**
+ * Who must decide, who has decided, or that nobody did.
+ * @param {Names} client
+ * @param {Words} t
+ * @param {import("../answers.js").ShownApproval} approval
+ */
+export function approvalText(client: Names, t: Words, { request: { approvers, decision }, state, isAsked }: import("../answers.js").ShownApproval): string;
+/**
+ * What stands in for an answer without text; empty for any other message.
+ * @param {Words} t
+ * @param {Partial<MessageItem>} message
+ */
+export function answerPreview(t: Words, { answer, event }: Partial<MessageItem>): string;
+export function withoutLayout(markdown: string): string;
+import type { Names } from "./names.js";
+import type { Words } from "./values.js";
+import type { MessageItem } from "../../index.js";

@@ -1,0 +1,246 @@
+// The AI SDK's `ChatTransport` for one conversation.
+//
+// The SDK aborts a request for its Stop button, but also when a component unmounts or resumes twice. So an abort only ends
+// the reading here, and `stop` ends the answer.
+
+import { failure } from "../errors.js";
+import { Emitter } from "../events.js";
+import { share } from "../views/share.js";
+import { showing } from "../views/showing.js";
+import { ChunkCursor } from "./cursor.js";
+import { clientSideTool, decide, perform } from "./requests.js";
+import { UiMessages } from "./ui-messages.js";
+
+/** @import { Chunk } from "../answers/chunks.js" */
+/** @import { Awaited, ChatRequest, UiMessage } from "./requests.js" */
+/** @typedef {import("../client/rest.js").Cancellation} Signal */
+/** @typedef {{ awaited: Awaited, messageId?: string, wantsStop?: boolean }} Reading */
+
+const START_TIMEOUT_MS = 20_000;
+
+export class TertuliaTransport {
+  resumeStreamIsReplay = true;
+  #client;
+  #id;
+  #log;
+  #startTimeoutMs;
+  #emitter = /** @type {Emitter<{ change: [] }>} */ (new Emitter());
+  /** @type {Set<Reading>} */
+  #readings = new Set();
+  /** @type {Set<object>} the requests that the log does not show yet */
+  #requests = new Set();
+  /** @type {UiMessage | undefined} a question that could not enter the outbox. It stays on screen */
+  #refused;
+
+  /**
+   * @param {import("../index.js").Client} client
+   * @param {string} conversationId
+   * @param {{ startTimeoutMs?: number }} [options] how long a request waits for its answer to begin; 20,000
+   */
+  constructor(client, conversationId, { startTimeoutMs = START_TIMEOUT_MS } = {}) {
+    this.#client = client;
+    this.#id = conversationId;
+    this.#startTimeoutMs = startTimeoutMs;
+    this.#log = new UiMessages(client, conversationId, () => this.#emitter.emit("change"));
+  }
+
+  /**
+   * @param {ChatRequest & { abortSignal?: Signal }} request
+   * @returns {Promise<any>} a `ReadableStream` of chunks
+   */
+  async sendMessages(request) {
+    const [last, unsubscribe] = [request.messages.at(-1), this.subscribe(() => {})];
+    /** @type {Reading} */
+    const reading = { awaited: {} };
+    this.#requests.add(request);
+    this.#readings.add(reading);
+    try {
+      const awaited = await perform(await this.#place(), request);
+      this.#refused = undefined;
+      return this.#read(Object.assign(reading, { awaited }), awaited ? request.abortSignal : { aborted: true });
+    } catch (error) {
+      this.#readings.delete(reading);
+      if (last?.role === "user" && !this.itemOf(last.id)) this.#refused = last;
+      throw error;
+    } finally {
+      this.#requests.delete(request);
+      unsubscribe();
+    }
+  }
+
+  /**
+   * @param {{ abortSignal?: Signal }} [request]
+   * @returns {Promise<any>} the chunks of the answer that is being written, from its start; or `null`
+   */
+  async reconnectToStream({ abortSignal } = {}) {
+    const { questionId, sender } = this.#writing ?? {};
+    return questionId ? this.#read({ awaited: { questionId, sender } }, abortSignal) : null;
+  }
+
+  /** Shows the conversation, and calls the listener when `messages` may have changed. */
+  subscribe(/** @type {() => void} */ listener) {
+    let wasOnline = true;
+    const ends = [
+      showing(this.#client, this.#id),
+      this.#log.view.subscribe(listener),
+      this.#emitter.on("change", listener),
+      this.#client.on("change", () => {
+        if (wasOnline === (this.#client.state === "online")) return;
+        wasOnline = !wasOnline;
+        if (wasOnline) this.#log.retryFiles();
+        listener();
+      }),
+    ];
+    return () => ends.forEach((end) => end());
+  }
+
+  /**
+   * The conversation as `UIMessage`s. The user's own have the role `user`, and all others `assistant`.
+   * @param {any[]} [current] the SDK's. Equal messages keep their identity, and one that the SDK is reading stays as it is
+   * @returns {any[]}
+   */
+  messages(current = []) {
+    if (this.#requests.size > 0) return current;
+    const readings = [...this.#readings];
+    const messages = this.#log.items.flatMap((item) => {
+      const isRead = item.answer && readings.some((it) => this.#answerFor(it.awaited) === item);
+      return isRead ? current.filter(({ id }) => id === item.key) : [this.#log.messageOf(item)];
+    });
+    return share(current, this.#refused ? [...messages, this.#refused] : messages);
+  }
+
+  /** A message's item in the timeline, with its `sender`, and for an answer its `status` and `approvals`. */
+  itemOf(/** @type {string} */ messageId) {
+    return this.#log.items.find((it) => this.#log.idOf(it) === messageId);
+  }
+
+  /** Whether an answer is being written that the SDK is not reading. */
+  get canResume() {
+    return this.#readings.size === 0 && this.#writing !== undefined;
+  }
+
+  /** The view behind `messages`, with `isLoading`, `hasOlder` and `loadOlder`. */
+  get view() {
+    return this.#log.view;
+  }
+
+  /** Stops the answer that is being written or awaited. What it has so far stays. */
+  async stop() {
+    const [answer] = [...this.#readings].flatMap((it) => (it.messageId && this.#answerFor(it.awaited)?.answer) || []);
+    for (const reading of this.#readings) reading.wantsStop = !reading.messageId;
+    const open = this.#readings.size > 0 ? answer : this.#writing;
+    if (open) await this.#client.answers.stop((await this.#place()).conversation, open);
+  }
+
+  /** Approves or denies a tool call, by the `id` of its part's `approval`. */
+  async decide(/** @type {{ id: string, approved: boolean, reason?: string }} */ response) {
+    await decide(await this.#place(), response);
+  }
+
+  /** @returns {Promise<never>} it always rejects */
+  addToolOutput() {
+    return Promise.reject(clientSideTool());
+  }
+
+  get #writing() {
+    return this.#log.answers.findLast((it) => it.openAnswer && it.isStreaming && !it.answer.isPartial)?.answer;
+  }
+
+  async #place() {
+    const conversation = this.#client.conversation(this.#id) ?? (await this.#client.lookUp(this.#id));
+    if (!conversation) throw failure("not_found", "the user has no such conversation");
+    return { client: this.#client, conversation, log: this.#log };
+  }
+
+  #questionOf(/** @type {Awaited} */ { questionKey }) {
+    return this.#log.items.find((it) => it.key === questionKey);
+  }
+
+  #answerFor(/** @type {Awaited} */ awaited) {
+    const { questionId = this.#questionOf(awaited)?.event?.id, sender } = awaited;
+    return this.#log.answers.find((it) => it.answer.questionId === questionId && it.sender === (sender ?? it.sender));
+  }
+
+  /**
+   * @param {Reading} reading
+   * @param {Partial<Signal>} [signal]
+   */
+  #read(reading, signal) {
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    let timer;
+    let unsubscribe = () => {};
+    const cursor = new ChunkCursor();
+    const release = () => {
+      clearTimeout(timer);
+      unsubscribe();
+      return this.#readings.delete(reading);
+    };
+    const start = (/** @type {{ enqueue(chunk: Chunk): void, close(): void }} */ controller) => {
+      const end = (/** @type {string | undefined} */ errorText = undefined) => {
+        if (!release()) return;
+        if (errorText) controller.enqueue({ type: "error", errorText });
+        controller.close();
+      };
+      const update = () => {
+        if (!this.#readings.has(reading)) return;
+        const { chunks = [], hasEnded, errorText, isOverdueLater } = this.#progress(reading, cursor);
+        for (const chunk of chunks) controller.enqueue(chunk);
+        if (hasEnded) return end(errorText);
+        if (isOverdueLater) timer ??= setTimeout(() => end(errorText), this.#startTimeoutMs);
+        else timer = void clearTimeout(timer);
+      };
+      this.#readings.add(reading);
+      if (signal?.aborted) return end();
+      signal?.addEventListener?.("abort", () => end());
+      unsubscribe = this.subscribe(update);
+      update();
+    };
+    return new /** @type {any} */ (globalThis).ReadableStream({ start, cancel: release });
+  }
+
+  /**
+   * @param {Reading} reading
+   * @param {ChunkCursor} cursor
+   * @returns {{ chunks?: Chunk[], hasEnded?: boolean, isOverdueLater?: boolean, errorText?: string }}
+   */
+  #progress(reading, cursor) {
+    const { awaited } = reading;
+    const item = this.#answerFor(awaited);
+    if (reading.messageId && item?.key !== reading.messageId) return { hasEnded: true };
+    if (!item || item.answer.index <= (awaited.afterIndex ?? -1)) return this.#beforeAnswer(awaited);
+    const { answer, key: messageId } = item;
+    if (answer.isPartial) return { hasEnded: true };
+    /** @type {Chunk[]} */
+    const first = reading.messageId ? [] : [{ type: "start", messageId }];
+    if (!reading.messageId) {
+      Object.assign(reading, { messageId, awaited: { ...awaited, sender: answer.sender } });
+      const known = answer.messages.filter(({ id }) => awaited.known?.some((it) => it.id === id));
+      cursor.advance(this.#client.answers.chunksOf(known));
+      if (reading.wantsStop && answer.status === "writing") this.stop().catch(() => {});
+    }
+    const { chunks: all, isWhole } = this.#log.chunksOf(answer);
+    // The SDK stops reading at an error, so that comes last. A request for approval can be decided only once it is stored.
+    const held = answer.status === "writing" ? all.findIndex((it) => isUnstoredApproval(it, answer)) : -1;
+    const fresh = cursor.advance(held < 0 ? all : all.slice(0, held)).filter((it) => it.type !== "error");
+    const chunks = [...first, ...fresh.map((it) => (it.type === "start" ? { ...it, messageId } : it))];
+    const failed = all.findLast((it) => it.type === "error")?.errorText || "The answer has failed.";
+    const errorText = { failed, interrupted: "The answer was interrupted." }[String(answer.status)];
+    return { chunks, hasEnded: isWhole && answer.status !== "writing", errorText };
+  }
+
+  /** A question may get a person's reply, or none. Neither is an error. */
+  #beforeAnswer(/** @type {Awaited} */ awaited) {
+    if (!awaited.questionKey) return { isOverdueLater: true, errorText: "The agent has not responded." };
+    const [question, last] = [this.#questionOf(awaited), this.#log.items.at(-1)];
+    const errorText = question?.failures[0]?.reason?.message;
+    const hasReply = awaited.afterIndex === undefined && last?.event && !last.mine && !last.answer;
+    return {
+      hasEnded: Boolean(!question || errorText || hasReply),
+      isOverdueLater: Boolean(question?.event),
+      errorText,
+    };
+  }
+}
+
+const isUnstoredApproval = (/** @type {Chunk} */ chunk, /** @type {import("../index.js").Answer} */ { approvals }) =>
+  chunk.type === "tool-approval-request" && !chunk.isAutomatic && !approvals.some(({ id }) => id === chunk.approvalId);

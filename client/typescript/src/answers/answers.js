@@ -1,0 +1,191 @@
+// Agents' answers: reading them whole, and stopping, retrying and approving them.
+
+import { patiently, report, sleep } from "../client/patience.js";
+import { failure } from "../errors.js";
+import { newUlid } from "../model/ids.js";
+import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
+import { decisionChunks, readChunk, readChunks } from "./chunks.js";
+import { mergeAnswers } from "./merge.js";
+
+/** @import { Conversation } from "../model/conversation.js" */
+/** @import { TimelineItem } from "../model/timeline.js" */
+/** @import { Event } from "../protocol.js" */
+/** @import { Chunk } from "./chunks.js" */
+/** @import { Answer, AnswerMessage } from "./merge.js" */
+
+/** A stop is repeated, because the server forgets it in a failover, and ignores it before the answer has begun. */
+const STOP_INTERVAL_MS = 500;
+const STOP_TIMEOUT_MS = 20_000;
+
+export class Answers {
+  #core;
+  /** @type {WeakMap<Event, Chunk[]>} with the files that were loaded */
+  #chunks = new WeakMap();
+  /** @type {Set<{ questionId: string, sender?: string }>} */
+  #stops = new Set();
+
+  /** @param {import("../client/core.js").Core} core */
+  constructor(core) {
+    this.#core = core;
+  }
+
+  /**
+   * Joins each answer's messages and streams into one item with `answer`, at the place of the last.
+   * @param {Conversation} conversation
+   * @param {TimelineItem[]} items
+   */
+  merge(conversation, items) {
+    /** @type {ReturnType<typeof messagesIn> | undefined} */
+    let known;
+    return mergeAnswers(items, {
+      chunksOf: (messages, open) => this.chunksOf(messages, open),
+      isStopping: (id, sender) =>
+        [...this.#stops].some((it) => it.questionId === id && (it.sender ?? sender) === sender),
+      newestIndex: (id, sender) => {
+        const own = (known ??= messagesIn(this.#core, conversation)).filter((it) => answers(it, id, sender));
+        return Math.max(...own.map((it) => it.answer?.index ?? 0));
+      },
+    });
+  }
+
+  /**
+   * The chunks of an answer's stored messages, and of the one that is being written.
+   * @param {Event[]} messages
+   * @param {AnswerMessage} [open]
+   */
+  chunksOf(messages, open) {
+    // A file can be read once its message is stored. A stream can overtake the decision that has started it.
+    const { approvals = [], retried_by } = messages.at(-1)?.answer ?? {};
+    const live = retried_by || approvals.every((it) => it.decision) ? readChunks(open?.parts) : [];
+    const stored = messages.flatMap((it) => this.#read(it));
+    return [...stored, ...live.filter((it) => it.attachment === undefined).map((it) => located(it))];
+  }
+
+  #read(/** @type {Event} */ message) {
+    const chunks = this.#chunks.get(message) ?? [
+      ...readChunks(message.parts).map((it) => located(it, message)),
+      ...decisionChunks(message.answer ?? {}),
+    ];
+    this.#chunks.set(message, chunks);
+    return chunks;
+  }
+
+  /**
+   * Fetches the tool results and other values that were too large for their message.
+   * @param {Conversation} conversation
+   * @param {Pick<Answer, "messages">} answer
+   */
+  async load(conversation, { messages }) {
+    for (const message of messages) {
+      const chunks = this.#read(message);
+      for (const [place, { type, stored }] of chunks.entries()) {
+        if (!stored || type === "file") continue;
+        const path = `/v1/conversations/${conversation.id}/messages/${message.seq}/attachments/${stored.index}`;
+        const pushed = conversation.room?.linkOf(message.attachments?.[stored.index].key ?? "");
+        const url = pushed || (await this.#core.rest.request("GET", path)).url;
+        const chunk = readChunk(await this.#core.rest.download(url));
+        if (!chunk) throw failure("failed", "the file does not hold a part of an answer");
+        chunks[place] = located(chunk);
+        this.#core.changed();
+      }
+    }
+  }
+
+  /**
+   * Stops the answer to a question, also one that is about to begin. Resolves once the server has the request.
+   * @param {Conversation} conversation
+   * @param {{ questionId: string, sender?: string }} answer
+   */
+  async stop(conversation, { questionId, sender }) {
+    const [core, stop] = [this.#core, { questionId, sender }];
+    const data = { conversation_id: conversation.id, question_id: questionId, sender_id: sender };
+    const send = () => patiently(() => core.connection.request("answer:stop", data));
+    const own = () => messagesIn(core, conversation).filter((it) => answers(it, questionId, sender));
+    const countEnded = () => own().filter((it) => it.answer?.status !== "continued").length;
+    const [ended, endMs] = [countEnded(), Date.now() + STOP_TIMEOUT_MS];
+    const forget = () => this.#stops.delete(stop) && core.changed();
+    const repeat = async () => {
+      for (;;) {
+        await sleep(STOP_INTERVAL_MS);
+        if (!this.#stops.has(stop) || countEnded() > ended || Date.now() > endMs) return;
+        await send().catch((error) => report("answer:stop", error));
+      }
+    };
+    this.#stops.add(stop);
+    core.changed();
+    const first = send();
+    first.then(repeat).then(forget, forget);
+    await first;
+  }
+
+  /**
+   * Asks the back end for another attempt. What was approved or denied stays so.
+   * @param {Conversation} conversation
+   * @param {Answer} answer
+   */
+  async retry(conversation, { questionId, sender }) {
+    const core = this.#core;
+    for (const stop of this.#stops) if (stop.questionId === questionId) this.#stops.delete(stop);
+    const question = await core.history.loadUntil(conversation, { id: questionId });
+    const last = conversation.log.events.findLast((it) => it.kind === "message" && answers(it, questionId, sender));
+    if (last) await this.#respond(conversation, "answer:retry", { message_id: last.id });
+    else if (question) {
+      // The writer and the conversation's owner have both died, so nothing is stored. An edit asks the question again.
+      const { content, mentions } = question;
+      const same = { ...keptByEdit(question), content, mentions, ...WITHOUT_BACK_END_FIELDS };
+      await core.about(conversation, question, "dm:edit", same);
+    } else throw failure("not_found", "the question is too far back");
+    core.streams.dropExpired(questionId);
+  }
+
+  /**
+   * Approves or denies a tool call. It needs a connection. Rejects with `conflict` if somebody has decided first.
+   * @param {Conversation} conversation
+   * @param {{ id: string, messageId: string }} approval
+   * @param {boolean} approved
+   */
+  decide(conversation, { id, messageId }, approved) {
+    return this.#respond(conversation, "answer:decide", { message_id: messageId, approval_id: id, approved });
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {string} type
+   * @param {object} fields
+   */
+  async #respond({ id, readSeq }, type, fields) {
+    const core = this.#core;
+    const data = { conversation_id: id, temp_id: newUlid(Date.now(), core.random), seen_seq: readSeq, ...fields };
+    core.intake.take((await patiently(() => core.connection.request(type, data))).message);
+    core.changed();
+  }
+}
+
+/**
+ * The stored and the open messages of all answers that the client holds.
+ * @param {import("../client/core.js").Core} core
+ * @param {Conversation} conversation
+ * @returns {(Partial<AnswerMessage> & { sender_id: string })[]}
+ */
+const messagesIn = ({ streams }, { id, log }) => [
+  ...log.events.filter((it) => it.kind === "message" && it.answer),
+  ...streams.answersIn(id),
+];
+
+/**
+ * @param {Partial<AnswerMessage> & { sender_id: string }} message
+ * @param {string} questionId
+ */
+const answers = ({ answer, reply_to, sender_id }, questionId, sender = sender_id) =>
+  answer !== undefined && reply_to === questionId && sender_id === sender;
+
+/**
+ * Replaces a chunk's `attachment` by `stored`, which no chunk may bring along.
+ * @param {Chunk} chunk
+ * @param {Event} [event]
+ * @returns {Chunk}
+ */
+function located({ attachment: index, ...chunk }, event) {
+  delete chunk.stored;
+  return Number.isInteger(index) && event?.attachments?.[index] ? { ...chunk, stored: { event, index } } : chunk;
+}

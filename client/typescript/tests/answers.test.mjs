@@ -1,0 +1,80 @@
+// Agents' answers in the client. tests/agents has them with the real AI SDK on a real cluster.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+
+import { foldChunks, readChunks } from "../src/answers/chunks.js";
+import { messagesView } from "../src/views/index.js";
+import { DIRECT, directEvent, ok, stage } from "./support/app.mjs";
+import { ANA } from "./support/events.mjs";
+import { until } from "./support/server.mjs";
+
+const START = '{"type":"text-delta","id":"0","delta":"';
+
+async function answering(t) {
+  const scene = await stage(t, { level: 18 });
+  const { client, conversation } = await scene.showing("a question");
+  const [view, question_id] = [messagesView(client, DIRECT), conversation.log.last.id];
+  const delta = (answer, expires_in_ms = 60_000) =>
+    scene.push(client, "stream:delta", {
+      ...{ conversation_id: DIRECT, sender_id: ANA, temp_id: `a${answer.index}`, offset: 0, text: "", expires_in_ms },
+      answer: { question_id, parts_offset: 0, ...answer },
+    });
+  const store = (answer, text) => {
+    const fields = { temp_id: `a${answer.index}`, reply_to: question_id, parts: `${START}${text}"}\n`, answer };
+    return scene.push(client, "dm:new", { message: directEvent(conversation.log.lastSeq + 1, fields) });
+  };
+  const all = () => view.getSnapshot().items.flatMap((it) => it.answer ?? []);
+  const shown = () => all().map((it) => `${it.isReplaced ? "replaced" : it.status} ${it.parts[0]?.text}`);
+  return { ...scene, client, conversation, delta, store, all, shown };
+}
+
+test("chunks fold as in the AI SDK", () => {
+  const vectors = JSON.parse(readFileSync(new URL("../../vectors/answers/chunks.json", import.meta.url)));
+  assert.deepEqual(
+    vectors.map((it) => ({ role: "assistant", ...foldChunks(it.chunks) })),
+    vectors.map((it) => it.message),
+  );
+});
+
+test("lines that are no chunks are skipped, and an open one is read", () => {
+  const deep = `{"type":"data-x","data":${"[".repeat(9000)}${"]".repeat(9000)}}`;
+  const odd = ['{"type":"tool-output-available"}', '{"type":"tool-input-start","toolName":{"toString":1}}'];
+  const { parts } = foldChunks(readChunks(["null", "{", '{"type":7}', deep, ...odd, `${START}Hi`].join("\n")));
+  assert.deepEqual(parts, [{ type: "text", text: "Hi", state: "streaming" }]);
+});
+
+test("a stream waits for the message before it, and a retry replaces the attempt", async (t) => {
+  const { delta, store, shown } = await answering(t);
+  await delta({ index: 0, parts: `${START}a` });
+  await delta({ index: 1, after: 0, parts: `${START}c` });
+  assert.deepEqual(shown(), ["writing a"]);
+  await store({ index: 0, status: "continued" }, "ab");
+  assert.deepEqual(shown(), ["writing abc"]);
+  await store({ index: 1, after: 0, status: "stopped" }, "cd");
+  assert.deepEqual(shown(), ["stopped abcd"]);
+  await delta({ index: 2, parts: `${START}x` });
+  assert.deepEqual(shown(), ["replaced abcd", "writing x"]);
+});
+
+test("a stop is repeated until the answer ends", async (t) => {
+  const { server, answers, client, conversation, delta, store, all } = await answering(t);
+  answers["answer:stop"] = () => ok();
+  await delta({ index: 0, parts: START });
+  await client.answers.stop(conversation, all()[0]);
+  await until("the repeat", () => server.heardOf("answer:stop").length > 1);
+  assert.equal(all()[0].isStopping, true);
+  await store({ index: 0, status: "stopped" }, "");
+  await delta({ index: 1, parts: START });
+  await until("the end of the stop", () => !all()[1].isStopping);
+});
+
+test("an answer that the server has lost too is interrupted, and its retry asks again", async (t) => {
+  const { server, client, conversation, delta, all, shown } = await answering(t);
+  await delta({ index: 0, parts: `${START}Half` }, 1);
+  await until("its expiry", () => shown()[0] === "interrupted Half");
+  await client.answers.retry(conversation, all()[0]);
+  await until("the edit", () => server.heardOf("dm:edit")[0]?.data.content === "a question");
+  assert.deepEqual(shown(), []);
+});
