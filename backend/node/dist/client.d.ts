@@ -3,6 +3,33 @@ export class Tertulia extends ConversationCalls {
     /** @param {ClientOptions} options */
     constructor(options: ClientOptions);
     /**
+     * Answers a question with a model's UI message stream. `respond` runs only if an answer is due and nobody else is
+     * writing it. Resolves with the answer's last message, or `null`. If `respond` throws, the answer is stored as failed.
+     * @param {import("./types.js").Event} event the `data` of a `message.created` or `message.edited` webhook
+     * @param {import("./answers/answer.js").Respond} respond
+     * @param {import("./answers/answer.js").AnswerOptions} [options]
+     * @returns {Promise<import("./types.js").Event | null>}
+     */
+    answer(event: import("./types.js").Event, respond: import("./answers/answer.js").Respond, options?: import("./answers/answer.js").AnswerOptions): Promise<import("./types.js").Event | null>;
+    /**
+     * Stops the answers to a question that are being written, in any process.
+     * @param {string} conversationId
+     * @param {string} questionId
+     */
+    stopAnswer(conversationId: string, questionId: string): Promise<void>;
+    /**
+     * Approves or denies a tool call for one of its approvers. Throws `ConflictError` if somebody has decided first.
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @param {{ approval_id: string, approved: boolean, as_user: UserId, temp_id?: string }} decision
+     */
+    decide(conversationId: string, messageId: string, { as_user, temp_id, ...decision }: {
+        approval_id: string;
+        approved: boolean;
+        as_user: UserId;
+        temp_id?: string;
+    }): Promise<void>;
+    /**
      * @param {UserId} user
      * @returns {Promise<User>}
      */

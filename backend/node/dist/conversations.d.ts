@@ -29,7 +29,8 @@ export class ConversationCalls {
     }): Promise<void>;
     /**
      * Streams `chunks` to the members, then sends them as a message and returns it. An error cancels the stream. Text
-     * beyond 16 KiB continues in further messages, which inherit only `as_user`, `thread`, `silent` and `custom`.
+     * beyond 16 KiB continues in further messages, which inherit only `as_user`, `thread`, `silent`, `markdown`, `custom`
+     * and `app_data`. Without text or files, nothing is sent and the result is `undefined`.
      * @param {string} conversationId
      * @param {import("./streams.js").Chunks} chunks
      * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]

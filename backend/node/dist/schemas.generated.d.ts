@@ -1,3 +1,54 @@
+/** More of an answer's parts, and the place that its message will have. */
+export type AnswerDelta = {
+    question_id: string;
+    /** As in the message's `answer`. */
+    index: number;
+    /** As in the message's `answer`. */
+    after?: number;
+    /** The number of Unicode code points before `parts`. */
+    parts_offset: number;
+    parts: string;
+};
+/** Marks a message as an answer to the message in its `reply_to`. */
+export type AnswerInfo = {
+    /** Counts the sender's messages for this question, from 0. */
+    index: number;
+    /** The `index` of the message that this one continues. Without it, the answer begins anew. */
+    after?: number;
+    /** When the answered version of the question was written. */
+    asked_at_ms: number;
+    status: AnswerStatus;
+    /** Up to 16 decisions that the answer waits for. */
+    approvals?: Approval[];
+    /** Who has last asked for another attempt, by `answer:retry`. */
+    retried_by?: string;
+};
+/**
+ * Why a message of an answer ends.
+ */
+export type AnswerStatus = "continued" | "waiting" | "done" | "stopped" | "failed" | "interrupted";
+/** More of an answer's message. `text` and `parts` may repeat what was sent, but not change it. */
+export type AnswerWrite = {
+    question_id: string;
+    /** As in the message's `answer`. */
+    index: number;
+    /** As in the message's `answer`. */
+    after?: number;
+    /** As in the message's `answer`. */
+    asked_at_ms: number;
+    /** The first message of the thread that the message will reply in. */
+    thread?: string;
+    /** A random id of this run of the model: 1 to 64 bytes. */
+    writer: string;
+    /** True until a request of this writer has succeeded. After a failover, running writers go before new ones. */
+    claim: boolean;
+    /** The number of Unicode code points before `text`. */
+    offset: number;
+    text: string;
+    /** The number of Unicode code points before `parts`. */
+    parts_offset: number;
+    parts: string;
+};
 /** A user, as the app's back end sees them. */
 export type AppUser = {
     user_id: string;
@@ -17,6 +68,21 @@ export type AppUser = {
     team?: string;
     /** Whether the account is declared to belong to no team. */
     teamless?: boolean;
+};
+/** A request for a decision. */
+export type Approval = {
+    /** Unique in its message: 1 to 128 bytes. */
+    id: string;
+    /** The 1 to 50 users who may decide. */
+    approvers: string[];
+    /** No decision is accepted from then on. */
+    expires_at_ms: number;
+    /** Set once, by `answer:decide`. */
+    decision?: ApprovalDecision;
+};
+export type ApprovalDecision = {
+    user_id: string;
+    approved: boolean;
 };
 /**
  * What an audience may do. Each right includes those before it.
@@ -238,6 +304,8 @@ export type ConversationSettings = {
     writers_follow?: boolean;
     /** Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it. */
     mentioned_follow?: boolean;
+    /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
+    belongs_to?: string;
 };
 /** A conversation in the list of all. */
 export type ConversationSummary = {
@@ -384,6 +452,12 @@ export type Event = {
     link?: Link;
     /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
     locked?: boolean;
+    /** Whether `content` is full Markdown, as a model writes it. Only the back end sets it. */
+    markdown?: boolean;
+    /** An answer's tool calls, sources and other data, as up to 32,768 bytes of JSON lines. The server does not read them. */
+    parts?: string;
+    /** Set in an agent's answer, which needs no `content`. Only the back end sends it. An edit removes it, and `parts`. */
+    answer?: AnswerInfo;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
     /** In `history`: when the message was deleted, disappeared or expired. It has no content. */
@@ -618,6 +692,12 @@ export type MessageContent = {
     link?: Link;
     /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
     locked?: boolean;
+    /** Whether `content` is full Markdown, as a model writes it. Only the back end sets it. */
+    markdown?: boolean;
+    /** An answer's tool calls, sources and other data, as up to 32,768 bytes of JSON lines. The server does not read them. */
+    parts?: string;
+    /** Set in an agent's answer, which needs no `content`. Only the back end sends it. An edit removes it, and `parts`. */
+    answer?: AnswerInfo;
 };
 /** A new invitation. Anyone with the code may join until it expires. */
 export type NewInvitation = {
@@ -843,6 +923,12 @@ export type SendMessage = {
     link?: Link;
     /** Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it. */
     locked?: boolean;
+    /** Whether `content` is full Markdown, as a model writes it. Only the back end sets it. */
+    markdown?: boolean;
+    /** An answer's tool calls, sources and other data, as up to 32,768 bytes of JSON lines. The server does not read them. */
+    parts?: string;
+    /** Set in an agent's answer, which needs no `content`. Only the back end sends it. An edit removes it, and `parts`. */
+    answer?: AnswerInfo;
     /** The first message of the thread that this message replies in. Ignored in an edit. */
     thread?: string;
     /** Send only if this is still the newest `message_no`, 0 if there is no message; otherwise `conflict`. The retry of a send that succeeded still succeeds. Not for an edit. */
@@ -918,6 +1004,8 @@ export type SettingsChange = {
     writers_follow?: boolean;
     /** Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it. */
     mentioned_follow?: boolean;
+    /** The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it. */
+    belongs_to?: string;
 };
 /** A part of a message that is being written. */
 export type StreamDelta = {
@@ -932,6 +1020,10 @@ export type StreamDelta = {
     expires_in_ms: number;
     /** The first message of the thread that the message will reply in. */
     thread?: string;
+    /** As in the message. */
+    markdown?: boolean;
+    /** Set in an agent's answer. */
+    answer?: AnswerDelta;
 };
 /** The user has read a thread up to `read_seq`. */
 export type ThreadMark = {
@@ -987,3 +1079,7 @@ export type UserMerge = {
         [key: string]: number;
     };
 };
+/**
+ * What a writer must do next: go on, commit what it has as `stopped`, or leave the message to another writer.
+ */
+export type WriterState = "writing" | "stopping" | "taken";

@@ -3,6 +3,12 @@ export class Transport {
     constructor({ attempts, timeoutMs, deadlineMs, fetch }: ClientOptions);
     /** The body of a successful response, `null` for 204. Throws the last error once attempts or time run out. */
     request(url: string, request: Request): Promise<string>;
+    /**
+     * The bytes of a file in the bucket.
+     * @param {string} url
+     * @returns {Promise<ArrayBuffer>}
+     */
+    download(url: string): Promise<ArrayBuffer>;
     #private;
 }
 export type Request = {

@@ -6,6 +6,8 @@ export type UserId = string | number | bigint;
  * the app's own id of a team; responses have the text
  */
 export type TeamId = string | number | bigint;
+export type AnswerOptions = import("./answers/answer.js").AnswerOptions;
+export type AnswerRun = import("./answers/answer.js").AnswerRun;
 export type Attachment = schemas.FileAttachment;
 export type AuditEntry = schemas.AuditEntry;
 export type AuditPage = schemas.AuditList;

@@ -1,6 +1,7 @@
-// The client, with its calls about users, teams, moderation and files.
+// The client, with its calls about answers, users, teams, moderation and files.
 
 import { randomUUID } from "node:crypto";
+import { answer } from "./answers/answer.js";
 import { Api, acting, conversationPath, texts, userPath } from "./api.js";
 import { ConversationCalls } from "./conversations.js";
 import { segment, teamSegment, teamText, userSegment, userText } from "./ids.js";
@@ -12,6 +13,8 @@ import { eraseTeam, exportTeam } from "./teams.js";
 
 // Longer than the ten minutes that the cluster may wait before it retries an erasure.
 const PATIENCE_MS = 900_000;
+// Longer than a router holds a request during a failover, and well below the 15 s after which an answer is interrupted.
+const DELTA_TIMEOUT_MS = 6000;
 
 /** A cluster, as the app's back end sees it. Every change to a conversation returns its event. */
 export class Tertulia extends ConversationCalls {
@@ -24,6 +27,39 @@ export class Tertulia extends ConversationCalls {
     super(api);
     this.#api = api;
     this.#options = { ...options };
+  }
+
+  /**
+   * Answers a question with a model's UI message stream. `respond` runs only if an answer is due and nobody else is
+   * writing it. Resolves with the answer's last message, or `null`. If `respond` throws, the answer is stored as failed.
+   * @param {import("./types.js").Event} event the `data` of a `message.created` or `message.edited` webhook
+   * @param {import("./answers/answer.js").Respond} respond
+   * @param {import("./answers/answer.js").AnswerOptions} [options]
+   * @returns {Promise<import("./types.js").Event | null>}
+   */
+  async answer(event, respond, options = {}) {
+    const live = new Api({ ...this.#options, attempts: 1, timeoutMs: DELTA_TIMEOUT_MS });
+    return answer({ chat: this, api: this.#api, live }, event, respond, options);
+  }
+
+  /**
+   * Stops the answers to a question that are being written, in any process.
+   * @param {string} conversationId
+   * @param {string} questionId
+   */
+  async stopAnswer(conversationId, questionId) {
+    await this.#api.call("POST", `${conversationPath(conversationId)}/answers/stop`, {}, { question_id: questionId });
+  }
+
+  /**
+   * Approves or denies a tool call for one of its approvers. Throws `ConflictError` if somebody has decided first.
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @param {{ approval_id: string, approved: boolean, as_user: UserId, temp_id?: string }} decision
+   */
+  async decide(conversationId, messageId, { as_user, temp_id = randomUUID(), ...decision }) {
+    const path = `${conversationPath(conversationId)}/answers/${segment(messageId)}/decisions`;
+    await this.#api.call("POST", path, acting(as_user), { ...decision, temp_id });
   }
 
   /**

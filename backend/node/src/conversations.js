@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { acting, conversationPath, membersPath, messagePath, texts, userPath } from "./api.js";
+import { BadRequestError } from "./errors.js";
 import { readFeed } from "./feed.js";
 import { segment, userSegment } from "./ids.js";
 import { StreamWriter, tempIdOf } from "./streams.js";
@@ -59,20 +60,30 @@ export class ConversationCalls {
 
   /**
    * Streams `chunks` to the members, then sends them as a message and returns it. An error cancels the stream. Text
-   * beyond 16 KiB continues in further messages, which inherit only `as_user`, `thread`, `silent` and `custom`.
+   * beyond 16 KiB continues in further messages, which inherit only `as_user`, `thread`, `silent`, `markdown`, `custom`
+   * and `app_data`. Without text or files, nothing is sent and the result is `undefined`.
    * @param {string} conversationId
    * @param {import("./streams.js").Chunks} chunks
    * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
    */
   async stream(conversationId, chunks, options = {}) {
-    const { as_user, temp_id: firstId = randomUUID(), thread, silent, custom } = options;
+    const { as_user, temp_id: firstId = randomUUID(), thread, silent, custom, app_data } = options;
+    let markdown = (options.markdown ?? true) || undefined;
     const [path, query] = [`${conversationPath(conversationId)}/streams`, acting(as_user)];
     const tempId = () => tempIdOf(firstId, writer.part);
     /** @type {Event[]} */
     const sent = [];
-    const send = async (/** @type {string} */ content) => {
-      const fields = writer.part ? { as_user, thread, silent, custom } : options;
-      sent.push(await this.send({ ...fields, conversation_id: conversationId, temp_id: tempId(), content }));
+    /** @type {<T>(request: () => Promise<T>) => Promise<T>} routers before 0.5.0 do not know the field */
+    const withMarkdown = (request) =>
+      request().catch((error) => {
+        if (!(error instanceof BadRequestError && error.detail.includes("unknown field `markdown`"))) throw error;
+        markdown = undefined;
+        return request();
+      });
+    const send = async (/** @type {string | undefined} */ content) => {
+      const fields = writer.part ? { as_user, thread, silent, custom, app_data } : options;
+      const message = { ...fields, conversation_id: conversationId, temp_id: tempId(), content };
+      sent.push(await withMarkdown(() => this.send({ ...message, markdown })));
     };
     const cancel = async () => {
       // A `temp_id` of only dots cannot be a path segment, so its stream is left to expire.
@@ -82,11 +93,13 @@ export class ConversationCalls {
     /** @type {StreamWriter} */
     const writer = new StreamWriter((offset, text) => {
       const if_last_message_no = writer.part ? undefined : options.if_last_message_no;
-      return this.#api.call("POST", path, query, { temp_id: tempId(), thread, if_last_message_no, offset, text });
+      const delta = { temp_id: tempId(), thread, if_last_message_no, offset, text };
+      return withMarkdown(() => this.#api.call("POST", path, query, { ...delta, markdown }));
     }, send);
     try {
       const content = await writer.write(chunks);
-      await (writer.part && !content.trim() ? cancel() : send(content));
+      if (content.trim()) await send(content);
+      else await (!writer.part && options.attachments?.length ? send(undefined) : cancel());
       return sent[0];
     } catch (error) {
       await cancel();

@@ -21,11 +21,30 @@ export class Transport {
 
   /** The body of a successful response, `null` for 204. Throws the last error once attempts or time run out. */
   async request(/** @type {string} */ url, /** @type {Request} */ request) {
+    return this.#send(url, request, async (response) => (response.status === 204 ? "null" : response.text()));
+  }
+
+  /**
+   * The bytes of a file in the bucket.
+   * @param {string} url
+   * @returns {Promise<ArrayBuffer>}
+   */
+  async download(url) {
+    return await this.#send(url, { method: "GET", headers: {} }, (response) => response.arrayBuffer());
+  }
+
+  /**
+   * @template Body
+   * @param {string} url
+   * @param {Request} request
+   * @param {(response: Response) => Promise<Body>} read
+   */
+  async #send(url, request, read) {
     const { attempts, timeoutMs, deadlineMs } = this.#options;
     const deadline = performance.now() + deadlineMs;
     for (let attempt = 1, leftMs = deadlineMs; ; attempt++) {
       try {
-        return await this.#attempt(url, request, Math.min(timeoutMs, leftMs));
+        return await this.#attempt(url, request, read, Math.min(timeoutMs, leftMs));
       } catch (error) {
         if (!(error instanceof TertuliaError && error.retryable) || attempt >= attempts) throw error;
         const backoffMs = Math.min(FIRST_WAIT_MS * 2 ** (attempt - 1), LONGEST_WAIT_MS);
@@ -37,19 +56,26 @@ export class Transport {
     }
   }
 
-  async #attempt(/** @type {string} */ url, /** @type {Request} */ request, /** @type {number} */ limitMs) {
+  /**
+   * @template Body
+   * @param {string} url
+   * @param {Request} request
+   * @param {(response: Response) => Promise<Body>} read
+   * @param {number} limitMs
+   */
+  async #attempt(url, request, read, limitMs) {
     const { fetch = globalThis.fetch } = this.#options;
     const signal = AbortSignal.timeout(Math.ceil(limitMs));
     let response, body;
     try {
       // A redirect would take the API key elsewhere.
       response = await fetch(url, { ...request, redirect: "manual", signal });
+      if (response.ok) return await read(/** @type {Response} */ (response));
       body = await response.text();
     } catch (cause) {
       const reason = cause instanceof Error ? (cause.cause ?? cause) : cause;
       throw new UnavailableError(`no response: ${reason}`, { code: "unavailable", retryable: true, cause });
     }
-    if (response.ok) return response.status === 204 ? "null" : body;
     const { status, headers } = response;
     const traceId = headers.get("x-trace-id") ?? undefined;
     throw errorOf(body, { status, retryAfterMs: retryAfterMs(headers.get("retry-after") ?? ""), traceId });

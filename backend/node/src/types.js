@@ -5,6 +5,8 @@
 /** @typedef {string | number | bigint} UserId the app's own id. `42` and `"42"` are the same user; responses have the text */
 /** @typedef {string | number | bigint} TeamId the app's own id of a team; responses have the text */
 
+/** @typedef {import("./answers/answer.js").AnswerOptions} AnswerOptions */
+/** @typedef {import("./answers/answer.js").AnswerRun} AnswerRun */
 /** @typedef {schemas.FileAttachment} Attachment */
 /** @typedef {schemas.AuditEntry} AuditEntry */
 /** @typedef {schemas.AuditList} AuditPage */

@@ -61,6 +61,7 @@ test("the package has every app route of the OpenAPI document", async (t) => {
   assert.deepEqual(records.find((it) => it.data.id === sent.id).data, sent);
   await handleAReport(recorded);
   await stream(recorded);
+  await answer(recorded);
   await sanction(recorded);
   await actForAPair(recorded);
   await runARoom(recorded);
@@ -139,8 +140,22 @@ async function stream(chat) {
   const options = { as_user: "bot", if_last_message_no: message_no };
   assert.equal((await chat.stream(id, chunks(), options)).content, "Sí 😀!");
   await assert.rejects(chat.stream(id, ["Late"], options), { code: "conflict" });
-  await assert.rejects(chat.stream(id, []), { code: "bad_request" });
+  assert.equal(await chat.stream(id, []), undefined);
   assert.deepEqual(await chat.streams(id), []);
+}
+
+async function answer(chat) {
+  const question = await chat.send({ to: "agent", content: "A refund?", as_user: "asker" });
+  const [id, options] = [question.conversation_id, { as_user: "agent", approvers: ["staff"] }];
+  const chunks = [
+    { type: "tool-input-available", toolCallId: "c", toolName: "refund", input: {} },
+    { type: "tool-approval-request", toolCallId: "c", approvalId: "a" },
+  ];
+  const waiting = await chat.answer(question, () => chunks, options);
+  await chat.decide(id, waiting.id, { approval_id: "a", approved: true, as_user: "staff" });
+  const stop = () => chat.stopAnswer(id, question.id).then(() => new Promise(() => {}));
+  const { status, after } = (await chat.answer(question, stop, options)).answer;
+  assert.deepEqual([status, after], ["stopped", 0]);
 }
 
 async function manageUsers(chat) {

@@ -18,7 +18,7 @@ async function scripted(t, responses, options) {
   const [requests, waits, real] = [[], [], setTimeout];
   const url = await serve(t, (request) => responses[requests.push(request) - 1]);
   t.mock.method(globalThis, "setTimeout", (run, ms, ...rest) => {
-    if (!new Error().stack.includes("Transport.request")) return real(run, ms, ...rest);
+    if (!new Error().stack.includes("src/transport.js")) return real(run, ms, ...rest);
     waits.push(ms);
     return real(run, 0);
   });

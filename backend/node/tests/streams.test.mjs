@@ -38,7 +38,7 @@ test("a stream is sent again after a gap, kept alive and committed", { timeout: 
     await appended(5);
   }
   const message = await chat.stream("C", chunks(), { as_user: "bot", temp_id: "t", custom: { a: 1 } });
-  assert.deepEqual(message, { content: "a😀😀", temp_id: "t", custom: { a: 1 } });
+  assert.deepEqual(message, { markdown: true, content: "a😀😀", temp_id: "t", custom: { a: 1 } });
   assert.deepEqual(appends.map(String), ["0,", "0,a😀", "2,😀", "0,a😀😀", "3,"]);
   assert.deepEqual(others, ["POST /messages?as_user=bot"]);
 });
@@ -68,9 +68,10 @@ test("a long answer continues in a further message, which is streamed too", { ti
     yield `${first}\n\n${second}`;
     await appended(2);
   }
-  const message = await chat.stream("C", chunks(), { temp_id: "t", if_last_message_no: 4, custom: { a: 1 } });
-  assert.deepEqual(message, { content: first, temp_id: "t", if_last_message_no: 4, custom: { a: 1 } });
-  assert.deepEqual(messages[1], { content: second, temp_id: "e3b98a4da31a127d4bde6e43033f66ba:1", custom: { a: 1 } });
+  const inherited = { custom: { a: 1 }, app_data: { b: 2 }, markdown: true };
+  const message = await chat.stream("C", chunks(), { temp_id: "t", if_last_message_no: 4, ...inherited });
+  assert.deepEqual(message, { content: first, temp_id: "t", if_last_message_no: 4, ...inherited });
+  assert.deepEqual(messages[1], { content: second, temp_id: "e3b98a4da31a127d4bde6e43033f66ba:1", ...inherited });
   assert.deepEqual(appends[1], [0, second]);
 });
 
@@ -83,4 +84,13 @@ test("a cut loses no character and keeps code in a block, and an endless answer 
   assert.deepEqual(contents(), [`\`\`\`js\n${"x".repeat(16_000)}\n\`\`\``, `\`\`\`js\n${"y".repeat(999)}\n\`\`\``]);
   await assert.rejects(chat.stream("C", Array(200).fill("ñ".repeat(4000))), RangeError);
   assert.equal(contents().length, 64);
+});
+
+test("an older router gets no `markdown`", async (t) => {
+  const url = await serve(t, ({ path, body }) => {
+    if (path.endsWith("/streams")) return { status: 204 };
+    const problem = JSON.stringify({ code: "bad_request", detail: "`markdown`: unknown field `markdown`" });
+    return body.includes("markdown") ? { status: 400, body: problem } : { status: 201, body: `{"message":${body}}` };
+  });
+  assert.equal((await new Tertulia({ url, apiKey: "key" }).stream("C", ["a"])).content, "a");
 });

@@ -104,6 +104,8 @@ def parts_of(*messages: Event) -> list[dict[str, Any]]:
 
 
 async def as_in_the_guide(agent: Agent[AnswerRun, Any], event: Event) -> None:
+    """The program of docs/build/bots.md."""
+
     def respond(run: AnswerRun) -> AsyncIterator[Any]:
         request = SubmitMessage(id=run.question["conversation_id"], messages=run.messages)
         return VercelAIAdapter(agent, request, sdk_version=6).run_stream(deps=run)

@@ -12,6 +12,7 @@ import { typeScript } from "./typescript.mjs";
 
 const CLIENT = "client/typescript/src";
 const NODE = "backend/node/src";
+const CHUNKS = `${CLIENT}/answers/chunks.js`;
 const DESK = "web/desk";
 const PYTHON = "backend/python/src/tertulia_backend";
 
@@ -47,6 +48,7 @@ const files = {
   [`${CLIENT}/fields.generated.js`]: fields(),
   [`${CLIENT}/push/content.generated.js`]: contentChecks(),
   [`${NODE}/schemas.generated.ts`]: await typeScript(shapesFor(sourceIn(NODE), FOR_BACK_ENDS)),
+  [`${NODE}/answers/chunks.generated.js`]: `// A copy of ${CHUNKS}. Do not edit it.\n\n${readFileSync(CHUNKS, "utf8")}`,
   [`${DESK}/schemas.generated.ts`]: await typeScript(shapesFor(sourceIn(DESK), FOR_CLIENTS)),
   [`${PYTHON}/_generated.py`]: python(shapesFor(sourceIn(PYTHON), FOR_BACK_ENDS)),
 };

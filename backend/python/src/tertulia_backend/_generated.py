@@ -3,6 +3,28 @@
 from typing import Any, Literal, TypeAlias, TypedDict
 
 
+class _AnswerDelta(TypedDict):
+    question_id: str
+    index: int
+    """As in the message's `answer`."""
+    parts_offset: int
+    """The number of Unicode code points before `parts`."""
+    parts: str
+
+
+class AnswerDelta(_AnswerDelta, total=False):
+    """More of an answer's parts, and the place that its message will have."""
+
+    after: int
+    """As in the message's `answer`."""
+
+
+AnswerStatus: TypeAlias = Literal[
+    "continued", "waiting", "done", "stopped", "failed", "interrupted"
+]
+"""Why a message of an answer ends."""
+
+
 class _AppUser(TypedDict):
     user_id: str
     shares_presence: bool
@@ -26,6 +48,20 @@ class AppUser(_AppUser, total=False):
     team: str
     teamless: bool
     """Whether the account is declared to belong to no team."""
+
+
+class _Approval(TypedDict):
+    id: str
+    """Unique in its message: 1 to 128 bytes."""
+    approvers: list[str]
+    """The 1 to 50 users who may decide."""
+    expires_at_ms: int
+    """No decision is accepted from then on."""
+
+
+class ApprovalDecision(TypedDict):
+    user_id: str
+    approved: bool
 
 
 class _AttachmentLink(TypedDict):
@@ -428,6 +464,10 @@ class StreamDelta(_StreamDelta, total=False):
 
     thread: str
     """The first message of the thread that the message will reply in."""
+    markdown: bool
+    """As in the message."""
+    answer: AnswerDelta
+    """Set in an agent's answer."""
 
 
 class ThreadMark(TypedDict):
@@ -477,6 +517,25 @@ class UserReactions(TypedDict):
 
     user_id: str
     emojis: list[str]
+
+
+WriterState: TypeAlias = Literal["writing", "stopping", "taken"]
+"""What a writer must do next: go on, commit what it has as `stopped`, or leave the message to another writer."""
+
+
+class _AnswerInfo(TypedDict):
+    index: int
+    """Counts the sender's messages for this question, from 0."""
+    asked_at_ms: int
+    """When the answered version of the question was written."""
+    status: AnswerStatus
+
+
+class Approval(_Approval, total=False):
+    """A request for a decision."""
+
+    decision: ApprovalDecision
+    """Set once, by `answer:decide`."""
 
 
 class _ConversationInfo(TypedDict):
@@ -574,6 +633,8 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Whether a message makes its sender a follower of the room. Only the back end sets it."""
     mentioned_follow: bool
     """Whether a message makes followers of those whom it mentions, so that they are notified. Only the back end sets it."""
+    belongs_to: str
+    """The user whose personal data the whole conversation is: their export has its messages, and their erasure deletes it. An id of 26 zeros means nobody. Only the back end sets it."""
 
 
 class _Device(TypedDict):
@@ -736,6 +797,17 @@ class UserExport(_UserExport, total=False):
     expires_at_ms: int
 
 
+class AnswerInfo(_AnswerInfo, total=False):
+    """Marks a message as an answer to the message in its `reply_to`."""
+
+    after: int
+    """The `index` of the message that this one continues. Without it, the answer begins anew."""
+    approvals: list[Approval]
+    """Up to 16 decisions that the answer waits for."""
+    retried_by: str
+    """Who has last asked for another attempt, by `answer:retry`."""
+
+
 class ConversationInfo(_ConversationInfo, total=False):
     """A conversation as one of its members sees it."""
 
@@ -795,6 +867,12 @@ class Event(_Event, total=False):
     """A card for a link. The server never fetches the page. Not with `ciphertext`."""
     locked: bool
     """Whether users can neither edit nor delete the message. Only the back end sets it, and an edit keeps it."""
+    markdown: bool
+    """Whether `content` is full Markdown, as a model writes it. Only the back end sets it."""
+    parts: str
+    """An answer's tool calls, sources and other data, as up to 32,768 bytes of JSON lines. The server does not read them."""
+    answer: AnswerInfo
+    """Set in an agent's answer, which needs no `content`. Only the back end sends it. An edit removes it, and `parts`."""
     edited_at_ms: int
     """In `history`: when the message was last edited. It has its newest content."""
     deleted_at_ms: int
