@@ -63,7 +63,8 @@ lint_wasm_crate() { scripts/web-encryption --lint; }
 
 lint_javascript() {
     want_node && install_wanted
-    install_node_tools "$SETTINGS" tests/browser scripts/lib/generate web backend/node client/{typescript,web-encryption}
+    install_node_tools "$SETTINGS" tests/browser scripts/lib/generate web backend/node client/{typescript,web-encryption} \
+        examples/assistant
     PATH=$ROOT/$SETTINGS/node_modules/.bin:$PATH
     all_of lint_javascript_files "if_changed check_packages client/typescript client/web-encryption backend/node web tests/browser" \
         "if_changed check_react client/react client/typescript client/web-encryption examples"

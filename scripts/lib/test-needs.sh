@@ -21,7 +21,7 @@ NEEDS=(
     'pgbouncer' ' operations::joining::pooler::'
     'program pgbackrest' ' (faults::recovery::|run::backups)'
     'node_tools client/typescript' ' (clients|releases|suites|app::direct::rooms::typescript|edge::polling|encryption::lives)::'
-    'node_tools backend/node' ' web::rooms::'
+    'node_tools backend/node' ' web::(rooms|other_browsers)::| web::elements::an_agent'
     'node_tools web' ' suites::the_web_pages'
     'sqlite' ' releases::old_data::.*(client_databases|a_phones_keys)| suites::.*typescript| clients::typescript_random'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
@@ -36,6 +36,7 @@ NEEDS=(
     'phone_encryption host kotlin' ' encryption::phones::'
     'phone_encryption ios android' ' encryption::phones::the_example_app'
     'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::| suites::.*back_end'
+    'agents' ' clients::agents::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|encryption::lives|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
     'sandbox' ' operations::(dev|packages)::'
@@ -105,6 +106,16 @@ need_socketio_clients() {
 need_backend() {
     want_node && install_wanted
     install_backend_tools
+}
+
+# The AI SDK needs Node 22.
+need_agents() {
+    if ! command -v micromamba >/dev/null; then
+        say "it needs micromamba, to install Node 22"
+        return "$UNAVAILABLE"
+    fi
+    conda_tools node-22 nodejs=22
+    need_node_tools backend/node tests/agents examples/assistant
 }
 
 need_browser() {

@@ -15,9 +15,9 @@ use tokio::process::Command;
 pub const API_KEY: &str = "tertulia_test";
 /// SHA-256 of the key.
 pub const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
-const WEBHOOK_SECRET: &str = "whsec_dGhlIHNlY3JldCBvZiB0aGUgYmFjayBlbmQncyB0ZXN0cw==";
+pub const WEBHOOK_SECRET: &str = "whsec_dGhlIHNlY3JldCBvZiB0aGUgYmFjayBlbmQncyB0ZXN0cw==";
 const TOKEN_SECRET: &str = "the secret with which the back end signs tokens";
-const ISSUER: &str = "tertulia-test";
+pub const ISSUER: &str = "tertulia-test";
 /// Besides the secret, and the cluster's own key for ES256. Each is also its key's `kid`.
 const KEY_TYPES: [&str; 2] = ["rsa", "ed25519"];
 const GUIDE_OUTPUT: &str = "42 Ten o'clock?\n";
@@ -35,11 +35,11 @@ const TEAMS: [(&str, &str); 6] = [
     ),
 ];
 
-fn root() -> PathBuf {
+pub fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-fn private_key(cluster: &Cluster) -> String {
+pub fn private_key(cluster: &Cluster) -> String {
     fs::read_to_string(cluster.folder().join("pki/jwt.key.pem")).unwrap()
 }
 
@@ -154,6 +154,15 @@ async fn the_python_package_and_its_flask_example_work_against_a_cluster() {
     let report = stage.run(&python, &["-m", "pytest", "--quiet", "--tb=short", "tests/test_cluster.py"]).await;
     assert!(!report.contains("skipped"), "{report}");
     assert_eq!(stage.run(&python, &["-c", &Stage::guide_program("python")]).await, GUIDE_OUTPUT);
+    stage.cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_python_package_answers_with_pydantic_ai() {
+    let stage = Stage::start("python").await;
+    let pytest = ["-m", "pytest", "--quiet", "--tb=short", "tests/test_answers_cluster.py"];
+    let report = stage.run(&root().join("target/backend-tools/venv/bin/python3"), &pytest).await;
+    assert!(!report.contains("skipped"), "{report}");
     stage.cluster.assert_no_errors();
 }
 

@@ -1,0 +1,61 @@
+//! Agents' answers with the real AI SDK, and `examples/assistant`. The cases are in `tests/agents`.
+
+use serde_json::Value;
+use tertulia_shard_map::{ConversationId, SlotCount};
+use tertulia_test_support::{Cluster, Member, PortBlock};
+use tokio::process::Command;
+
+use super::backend::{API_KEY, API_KEY_HASH, ISSUER, WEBHOOK_SECRET, private_key, root};
+
+/// A test creates this group, and kills its owner.
+const GROUP: ConversationId = ConversationId::from_u128(7);
+
+fn owner_pid(cluster: &Cluster) -> u32 {
+    let map: Value = serde_json::from_str(&cluster.ctl_ok(&["map", "--json"])).unwrap();
+    let slot = SlotCount::try_from(4).unwrap().of_conversation(GROUP).get();
+    let owner = &map["slots"].as_array().unwrap().iter().find(|it| it["slot"] == slot).unwrap()["owner"];
+    cluster.pid(Member::Node(owner.as_u64().unwrap() as u32))
+}
+
+async fn run(files: &[&str], nodes: u32) -> Cluster {
+    let mut ports = PortBlock::reserve();
+    let (webhook_port, site_port) = (ports.take(), ports.take());
+    let cluster = (Cluster::builder().nodes(nodes).routers(1).workers(1).stores(1).slots(4).with_bucket().patient())
+        .set("auth.api_keys.test.hash", API_KEY_HASH)
+        .set("webhooks.url", format!("http://127.0.0.1:{webhook_port}/webhook"))
+        .set("webhooks.events", "message.created,message.edited")
+        .set("webhooks.secret", WEBHOOK_SECRET)
+        .start()
+        .await;
+    cluster.wait_for_level().await;
+    let mut node = Command::new(root().join("target/node-22/bin/node"));
+    node.args(["--test", "--test-reporter=spec", "--test-force-exit"]).args(files).envs([
+        ("TERTULIA_URL", cluster.router_url(1).as_str()),
+        ("TERTULIA_API_KEY", API_KEY),
+        ("TERTULIA_PRIVATE_KEY", &private_key(&cluster)),
+        ("TERTULIA_ISSUER", ISSUER),
+        ("TERTULIA_WEBHOOK_SECRET", WEBHOOK_SECRET),
+        ("WEBHOOK_PORT", &webhook_port.to_string()),
+        ("PORT", &site_port.to_string()),
+        ("GROUP", &GROUP.to_string()),
+        ("OWNER_PID", &owner_pid(&cluster).to_string()),
+    ]);
+    let status = node.current_dir(root().join("tests/agents")).kill_on_drop(true).status().await;
+    assert!(status.expect("scripts/test installs Node 22").success());
+    cluster
+}
+
+#[tokio::test]
+async fn use_chat_gets_the_same_message_as_over_http() {
+    run(&["use-chat.test.mjs"], 3).await;
+}
+
+#[tokio::test]
+async fn the_back_end_filters_stops_and_fails_answers() {
+    run(&["back-end.test.mjs", "guide.test.mjs", "random.test.mjs", "vectors.test.mjs"], 1).await.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_assistant_refunds_once_although_it_is_killed() {
+    run(&["example.test.mjs"], 1).await.assert_no_errors();
+}
