@@ -83,6 +83,36 @@ test("an approval needs approvers and the real input, and expires", async (t) =>
   assert.deepEqual([again.answer.status, again.answer.after], ["waiting", undefined]);
 });
 
+test("an approval permits one run, outlasts an edit, and ends with its question", async (t) => {
+  const [{ id, ask, user, staff }, model] = [await newGroup(), modelOf(refund())];
+  const [question, asker] = [await ask("?"), await connect(t, user)];
+  const run = async (respond) => chat.answer(await newest(id), respond, { ...agent, approvers: [staff] });
+  const approve = (it) => chat.decide(id, it.id, { approval_id: "approval", approved: true, as_user: staff });
+  const retry = (it) => asker.rest("POST", `/v1/conversations/${id}/answers/${it.id}/retries`, { temp_id: it.id });
+  await approve(await run(model));
+  await retry(await run(() => chat.stopAnswer(id, question.id).then(() => new Promise(() => {}))));
+  const again = await run(unexpected);
+  await approve(again);
+  const done = await run(model);
+  assert.deepEqual([done.content, model.calls.length], ["Decided.", 1]);
+  await chat.editMessage(id, question.id, { content: "!", as_user: user });
+  assert.equal(await run(unexpected), null);
+  await chat.deleteMessage(id, done.id);
+  await retry(again);
+  const third = await run(unexpected);
+  await chat.deleteMessage(id, question.id);
+  await approve(third);
+  assert.equal((await run(unexpected)).answer.status, "stopped");
+});
+
+test("a tool's error is stored without its text", async () => {
+  const model = modelOf([call("broken", { size: 1 }), say("Sorry.")]);
+  assert.match(
+    (await chat.answer(await (await newGroup()).ask("?"), model, agent)).parts,
+    /"errorText":"The tool has failed."/,
+  );
+});
+
 test("the model gets earlier results and the question's picture, but nothing deleted, shadowed or of a thread", async (t) => {
   const { id, ask, user, staff } = await newGroup();
   const first = await ask("First");

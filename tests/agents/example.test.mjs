@@ -50,7 +50,7 @@ test("a stop, a refund whose agent is killed, and a hand-over", async (t) => {
   const [laptop, phone, staff] = await Promise.all(["ana", "ana", "clara"].map((user) => screenOf(t, user, id)));
   const write = ({ client, conversation }, text) => client.send(conversation, text);
   const approve = async ({ client, conversation, answerWith }) =>
-    client.answers.decide(conversation, (await answerWith("waiting")).approvals[0], true);
+    client.answers.decide(conversation, (await answerWith("waiting")).approvals.at(-1), true);
 
   await write(laptop, "How do returns work?");
   await until(() => phone.rows().at(-1)?.text?.includes("Returns"));
@@ -69,6 +69,8 @@ test("a stop, a refund whose agent is killed, and a hand-over", async (t) => {
   await until(() => laptop.rows().at(-1).event?.answer.status === "interrupted");
   const reloaded = await screenOf(t, "ana", id);
   await reloaded.client.answers.retry(reloaded.conversation, await reloaded.answerWith("interrupted"));
+  await until(() => staff.rows().at(-1).shownAnswer.blocks.at(-1).approval?.isRepeated);
+  await approve(staff);
   assert.equal((await staff.answerWith("done")).parts.at(-1).text, "Your refund is on its way.");
 
   const repeatAll = () => Promise.all(webhooks.map(async (it) => assert.equal((await it.send()).status, 200)));

@@ -13,6 +13,7 @@ import { call, comparable, modelOf, overHttp, refund, rich, say } from "./models
 import { chat, connect, newGroup, until } from "./stage.mjs";
 import { openTab, textOf } from "./tab.mjs";
 
+const expected = (await overHttp(rich())).message;
 const agents = new Map();
 const receiver = createServer(async (request, response) => {
   const { data } = await json(request);
@@ -23,7 +24,7 @@ after(() => receiver.close());
 
 async function start(t, steps, groupId) {
   const [group, model, errors] = [await newGroup(groupId), modelOf(steps), []];
-  const options = { as_user: "agent", reasoning: true, approvers: [group.user] };
+  const options = { as_user: "agent", reasoning: true, toolErrors: true, approvers: [group.user] };
   const handle = (event) =>
     event.sender_id === group.user && chat.answer(event, model, options).catch((it) => errors.push(it));
   agents.set(group.id, handle);
@@ -45,7 +46,6 @@ async function bareChat(t, { user, id }) {
   return new Chat({ transport, sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses });
 }
 
-const expected = (await overHttp(rich())).message;
 const long = () => [
   call("lookUp", { size: 100_000 }),
   say(...Array(900).fill('¿Qué "tal"? 🙂 Otra línea más.\n'), "\u0001".repeat(9000), "End."),
@@ -87,9 +87,8 @@ test("after a reload in the middle, in a second tab, and with strict mode's seco
 });
 
 for (const approved of [true, false]) {
-  const { message, prompts } = await overHttp(refund(), approved);
-
   test(`with the decision ${approved} after a reload`, async (t) => {
+    const { message, prompts } = await overHttp(refund(), approved);
     const { tab, open, model } = await ask(t, refund());
     await tab.shows("I will ask.");
     await tab.close();
@@ -103,6 +102,7 @@ for (const approved of [true, false]) {
   });
 
   test(`with the decision ${approved} by sendAutomaticallyWhen`, async (t) => {
+    const { message } = await overHttp(refund(), approved);
     const bare = await bareChat(t, await start(t, refund()));
     await bare.sendMessage({ text: "Hello" });
     await bare.addToolApprovalResponse({ id: "approval", approved });
@@ -155,6 +155,18 @@ test("a stop keeps the text, also if it comes before the answer", async (t) => {
   await until(() => tab.chat.status !== "ready");
   await tab.chat.stop();
   await until(() => tab.chat.messages.length === 4 && status() === "stopped");
+});
+
+test("a stop ends all answers, and regenerating can follow at once", async (t) => {
+  const never = new Promise(() => {});
+  const { tab, ask: askElsewhere } = await ask(t, [say("One", never), say("Two", never), say("Again.")]);
+  await tab.shows("One", "streaming");
+  await askElsewhere("More");
+  await tab.shows("Two", "streaming");
+  await tab.chat.stop();
+  await tab.chat.regenerate();
+  await tab.shows("Again.");
+  assert.equal(tab.chat.messages.filter((it) => tab.transport.itemOf(it.id).answer?.status === "stopped").length, 1);
 });
 
 test("a client-side tool is refused on both sides, and the conversation goes on", async (t) => {

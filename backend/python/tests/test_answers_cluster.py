@@ -253,6 +253,31 @@ def test_a_retry_does_not_run_an_approved_tool_again() -> None:
         assert (len(desk.refunds), desk.prompt()) == (1, ["Refund?", "secret receipt"])
 
 
+def test_an_approval_permits_one_run_and_outlasts_an_edit() -> None:
+    orders = []
+
+    def refund(order: int) -> None:
+        orders.append(order)
+        if len(orders) == 1:
+            raise RuntimeError("secret")
+
+    desk = Desk([CALL], ["Done."], ["Bye."], tool=refund, needs_approval=True)
+    failed = desk.answer(desk.decide(desk.answer(), approved=True))
+    again = desk.answer(desk.retry(failed))
+    assert (summary(again), orders, "secret" in str(failed)) == (("waiting", None), [7], False)
+    assert (summary(desk.answer(desk.decide(again, approved=True))), orders) == (("done", "Done."), [7, 7])
+    edit = chat.edit_message(desk.id, desk.question["id"], "Refund!", as_user=desk.customer)
+    assert asyncio.run(desk.answering(edit)) is None
+    assert summary(desk.answer(desk.ask("Bye"))) == ("done", "Bye.")
+
+
+def test_a_decision_for_a_deleted_question_runs_nothing() -> None:
+    desk = Desk([CALL], needs_approval=True)
+    waiting = desk.answer()
+    chat.delete_message(desk.id, desk.question["id"])
+    assert (summary(desk.answer(desk.decide(waiting, approved=True))), desk.refunds) == (("stopped", None), [])
+
+
 def test_a_thread_under_an_answer_has_that_answer_as_context_and_takes_approvals() -> None:
     desk = Desk(["Which?"], [CALL], ["Done."], needs_approval=True)
     root = desk.answer()["id"]

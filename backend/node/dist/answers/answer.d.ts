@@ -38,6 +38,10 @@ export type AnswerOptions = {
      * whether readers get the model's reasoning
      */
     reasoning?: boolean | undefined;
+    /**
+     * whether they get the texts of tools' errors
+     */
+    toolErrors?: boolean | undefined;
     approvers?: readonly UserId[] | ((call: {
         toolName: string;
         input: any;

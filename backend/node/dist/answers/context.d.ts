@@ -3,7 +3,7 @@
  * @param {import("./plan.js").Plan} plan
  * @param {Event[]} later the events from the question on
  */
-export function readContext(job: Job, { question, kept, replaced }: import("./plan.js").Plan, later: Event[]): Promise<{
+export function readContext(job: Job, { question, kept, replaced, isRetry }: import("./plan.js").Plan, later: Event[]): Promise<{
     messages: {
         id: string;
         role: string;

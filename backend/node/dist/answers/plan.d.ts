@@ -5,8 +5,8 @@
  */
 export function planOf([question, ...later]: Event[], agent: string): Plan | null;
 /**
- * The chunks with which a continuation begins: approvals that have expired are denied, and an approved call keeps the
- * result of an earlier run, so that it does not run again.
+ * The chunks with which a retry begins. An approval permits one run: its call keeps the result of an earlier run, or
+ * else is put to the approvers again. An approval that has expired is denied.
  * @param {Chunk[]} kept
  * @param {Chunk[]} replaced
  * @returns {Chunk[]}
@@ -49,6 +49,7 @@ export type Plan = {
      * those of earlier runs that continued the same
      */
     replaced: AnswerMessage[];
+    isRetry?: boolean | undefined;
 };
 import type { Event } from "../types.js";
 import type { Chunk } from "./chunks.generated.js";

@@ -2,8 +2,9 @@ export class ChunkScreen {
     /**
      * @param {import("./answer.js").AnswerOptions} options
      * @param {Chunk[]} earlier the chunks that this run continues
+     * @param {Chunk[]} carried those with which it begins
      */
-    constructor(options: import("./answer.js").AnswerOptions, earlier: Chunk[]);
+    constructor(options: import("./answer.js").AnswerOptions, earlier: Chunk[], carried: Chunk[]);
     /** @type {Map<string, ToolCall>} the calls that wait, by the id of their approval */
     awaited: Map<string, ToolCall>;
     /** @type {"failed" | "stopped" | undefined} if the stream itself has reported that */

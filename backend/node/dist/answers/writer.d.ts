@@ -5,8 +5,6 @@ export class AnswerWriter {
      * @param {(error?: unknown) => void} abort ends the run, as stopped unless there is an error
      */
     constructor(job: import("./answer.js").Job, { question, index, askedAtMs, kept }: import("./plan.js").Plan, abort: (error?: unknown) => void);
-    /** Whether the server has ended the answer, or another writer has it. */
-    isLost: boolean;
     /** Whether this writer has got the question. If so, `finish` must follow. */
     claim(): Promise<boolean>;
     write(chunk: Chunk): Promise<void>;

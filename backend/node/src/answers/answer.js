@@ -28,6 +28,7 @@ import { AnswerWriter } from "./writer.js";
  * @property {UserId} [as_user] the agent
  * @property {(chunk: Chunk, about: { toolName?: string }) => Filtered | Promise<Filtered>} [filter] what readers get in place of a chunk
  * @property {boolean} [reasoning] whether readers get the model's reasoning
+ * @property {boolean} [toolErrors] whether they get the texts of tools' errors
  * @property {readonly UserId[] | ((call: { toolName: string, input: any, question: Event }) => readonly UserId[] | Promise<readonly UserId[]>)} [approvers]
  * @property {number} [approvalTimeoutMs] a day
  * @property {number} [idleTimeoutMs] the answer fails after this time without a chunk; ten minutes
@@ -43,7 +44,16 @@ import { AnswerWriter } from "./writer.js";
  * @property {AnswerOptions} options
  */
 
-const OPTIONS = ["as_user", "filter", "reasoning", "approvers", "approvalTimeoutMs", "idleTimeoutMs", "history"];
+const OPTIONS = [
+  "as_user",
+  "filter",
+  "reasoning",
+  "toolErrors",
+  "approvers",
+  "approvalTimeoutMs",
+  "idleTimeoutMs",
+  "history",
+];
 const APPROVAL_TIMEOUT_MS = 86_400_000;
 const IDLE_TIMEOUT_MS = 600_000;
 /** The edit of a message that is more events back is a correction, and no question. */
@@ -110,6 +120,8 @@ async function run(job, plan, events, respond) {
   const stopped = new DOMException("the answer was stopped", "AbortError");
   const writer = new AnswerWriter(job, plan, (error = stopped) => controller.abort(error));
   if (!(await writer.claim())) return null;
+  // The question was deleted before a decision or a retry.
+  if (!isQuestion(question, job.agent)) return writer.finish({ status: "stopped" });
 
   const idleMs = Math.min(job.options.idleTimeoutMs ?? IDLE_TIMEOUT_MS, TIMER_MS_MAX);
   const idle = setTimeout(() => controller.abort(new Error(`the model has sent nothing for ${idleMs} ms`)), idleMs);
@@ -118,9 +130,11 @@ async function run(job, plan, events, respond) {
   try {
     const { messages, earlier, carried } = await unlessAborted(signal, () => readContext(job, plan, events));
     for (const chunk of carried) await writer.write(chunk);
-    const screen = new ChunkScreen(job.options, earlier);
+    const screen = new ChunkScreen(job.options, earlier, carried);
     const idempotencyKey = (/** @type {unknown[]} */ ...values) => keyOf([question.id, job.agent, ...values]);
-    const chunks = screened(screen, () => respond({ question, messages, signal, idempotencyKey }));
+    const chunks = screened(screen, () =>
+      screen.awaited.size > 0 ? [] : respond({ question, messages, signal, idempotencyKey }),
+    );
     signal.addEventListener("abort", () => chunks.return().catch(() => {}));
     for (let next; !(next = await unlessAborted(signal, () => chunks.next())).done; idle.refresh())
       if (next.value) await writer.write(next.value);

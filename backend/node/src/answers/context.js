@@ -18,7 +18,7 @@ const MODEL_FILE_BYTES = 5 * 1024 * 1024;
  * @param {import("./plan.js").Plan} plan
  * @param {Event[]} later the events from the question on
  */
-export async function readContext(job, { question, kept, replaced }, later) {
+export async function readContext(job, { question, kept, replaced, isRetry }, later) {
   const messages = [];
   for (const turn of await readTurns(job, question, later)) {
     const isOwnAnswer = turn[0].parts && turn[0].sender_id === job.agent;
@@ -28,7 +28,7 @@ export async function readContext(job, { question, kept, replaced }, later) {
   }
   messages.push(plain(job, question, await filesOf(job, question)));
   const earlier = await chunksOf(job, kept);
-  const carried = carriedOver(earlier, await chunksOf(job, replaced));
+  const carried = isRetry ? carriedOver(earlier, await chunksOf(job, replaced)) : [];
   if (kept.length > 0) messages.push(assistant(job, kept[0], [...earlier, ...carried]));
   return { messages, earlier, carried };
 }

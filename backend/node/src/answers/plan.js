@@ -16,8 +16,10 @@ import { attemptsOf, foldChunks } from "./chunks.generated.js";
  * @property {number} askedAtMs
  * @property {AnswerMessage[]} kept the messages that it continues
  * @property {AnswerMessage[]} replaced those of earlier runs that continued the same
+ * @property {boolean} [isRetry]
  */
 
+const ASKED_AGAIN = "It was approved before, and may have run.";
 const UNFINISHED = new Map([
   ["input-available", "The call was interrupted, and its result is unknown."],
   ["approval-requested", "The call has not run, because nobody has approved it so far."],
@@ -50,7 +52,7 @@ export const answersTo = (events, questionId, agent) =>
  * @returns {Plan | null} `null` if nothing is due
  */
 export function planOf([question, ...later], agent) {
-  if (!question || !isQuestion(question, agent)) return null;
+  if (!question) return null;
   const edits = later.filter((it) => it.kind === "edit" && it.message_id === question.id);
   const askedAtMs = (edits.findLast((it) => it.sender_id === question.sender_id) ?? question).created_at_ms;
   const answers = answersTo(later, question.id, agent);
@@ -60,20 +62,27 @@ export function planOf([question, ...later], agent) {
   const keyed = later.filter((it) => it.sender_id === agent && it.temp_id.startsWith(prefix) && indexOf(it) >= 0);
   const [last] = [...answers, ...keyed].sort((a, b) => indexOf(b) - indexOf(a));
   const anew = { question, index: last ? indexOf(last) + 1 : 0, askedAtMs, kept: [], replaced: [] };
-  if (!last || askedAtMs > (last.answer?.asked_at_ms ?? last.created_at_ms)) return anew;
-  if (!last.answer?.retried_by && !last.answer?.approvals?.every((it) => it.decision)) return null;
+  const [current = []] = attemptsOf(answers);
+  // After an approval, an edit is only a correction: the model must not forget what was done.
+  const hasActed = current.some(({ answer }) => answer.approvals?.some((it) => it.decision?.approved));
+  const isAsked = !last || (askedAtMs > (last.answer?.asked_at_ms ?? last.created_at_ms) && !hasActed);
+  if (isAsked && isQuestion(question, agent)) return anew;
+  const newest = current.at(-1);
+  const isRetry = Boolean(
+    newest?.answer.retried_by && (newest === last || Number(newest.edited_at_ms) > last.created_at_ms),
+  );
+  if (!isRetry && !last?.answer?.approvals?.every((it) => it.decision)) return null;
 
-  // A retry never takes back a decision: it goes on from the last one.
-  const [current] = attemptsOf(answers);
+  // A retry goes on from the last decision.
   const base = current.findLast(({ answer }) => answer.approvals?.some((it) => it.decision));
   if (!base) return anew;
   const replaced = answers.filter((it) => it.answer.index > base.answer.index);
-  return { ...anew, kept: current.slice(0, current.indexOf(base) + 1), replaced };
+  return { ...anew, kept: current.slice(0, current.indexOf(base) + 1), replaced, isRetry };
 }
 
 /**
- * The chunks with which a continuation begins: approvals that have expired are denied, and an approved call keeps the
- * result of an earlier run, so that it does not run again.
+ * The chunks with which a retry begins. An approval permits one run: its call keeps the result of an earlier run, or
+ * else is put to the approvers again. An approval that has expired is denied.
  * @param {Chunk[]} kept
  * @param {Chunk[]} replaced
  * @returns {Chunk[]}
@@ -82,9 +91,13 @@ export function carriedOver(kept, replaced) {
   return foldChunks(kept).parts.flatMap(({ state, toolCallId, approval }) => {
     if (state === "approval-requested")
       return { type: "tool-approval-response", approvalId: approval.id, approved: false, reason: "It has expired." };
-    const results = replaced.filter((it) => it.type === "tool-output-available" && !it.preliminary);
+    if (state !== "approval-responded" || !approval.approved) return [];
+    const isOwn = (/** @type {string} */ type) => (/** @type {Chunk} */ it) =>
+      it.type === type && it.toolCallId === toolCallId && !it.preliminary;
+    const request = kept.findLast(isOwn("tool-approval-request"));
     return (
-      (state === "approval-responded" && approval.approved && results.find((it) => it.toolCallId === toolCallId)) || []
+      replaced.find(isOwn("tool-output-available")) ??
+      (request && !request.isAutomatic ? { ...request, reason: ASKED_AGAIN } : [])
     );
   });
 }

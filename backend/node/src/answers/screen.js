@@ -25,11 +25,16 @@ export class ChunkScreen {
   /**
    * @param {import("./answer.js").AnswerOptions} options
    * @param {Chunk[]} earlier the chunks that this run continues
+   * @param {Chunk[]} carried those with which it begins
    */
-  constructor(options, earlier) {
+  constructor(options, earlier, carried) {
     this.#options = options;
     for (const { type, toolCallId, toolName, input } of earlier)
       if (type === "tool-input-available") this.#calls.set(toolCallId, { toolName, input, isShown: true });
+    for (const { type, toolCallId, approvalId } of carried) {
+      const call = this.#calls.get(toolCallId);
+      if (call && type === "tool-approval-request") this.awaited.set(approvalId, call);
+    }
   }
 
   /** @returns {Promise<Chunk | null>} */
@@ -40,6 +45,8 @@ export class ChunkScreen {
     if (type === "error") this.ending = "failed";
     if (type === "abort") this.ending ??= "stopped";
     if (type.startsWith("reasoning") && !this.#options.reasoning) return null;
+    if (type === "tool-output-error" && !this.#options.toolErrors)
+      chunk = { ...chunk, errorText: "The tool has failed." };
     return type.startsWith("tool-") ? this.#passTool(chunk) : this.#filter(chunk);
   }
 

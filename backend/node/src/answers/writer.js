@@ -24,7 +24,8 @@ const RETRY_MS = 500;
 
 export class AnswerWriter {
   /** Whether the server has ended the answer, or another writer has it. */
-  isLost = false;
+  #isLost = false;
+  #isFinished = false;
   #job;
   #abort;
   #message;
@@ -54,9 +55,10 @@ export class AnswerWriter {
 
   #show(/** @type {OpenMessage} */ message) {
     const onState = (/** @type {schemas.WriterState} */ state) => {
+      if (this.#isFinished) return;
       // An earlier message is taken by this writer's own commit.
-      if (state === "taken" && message === this.#message) this.isLost = true;
-      if (state === "stopping" || this.isLost) this.#abort();
+      if (state === "taken" && message === this.#message) this.#isLost = true;
+      if (state === "stopping" || this.#isLost) this.#abort();
     };
     message.show(onState).catch(this.#abort);
   }
@@ -125,7 +127,8 @@ export class AnswerWriter {
    * @param {Pick<schemas.AnswerInfo, "status" | "approvals">} ending
    */
   async finish(ending) {
-    if (!this.isLost) return this.#commit(this.#message, ending);
+    this.#isFinished = true;
+    if (!this.#isLost) return this.#commit(this.#message, ending);
     this.#message.close();
     return null;
   }

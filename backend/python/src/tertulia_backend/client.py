@@ -51,6 +51,7 @@ class Tertulia(ConversationCalls):
         as_user: UserId | None = None,
         filter: Filter | None = None,
         reasoning: bool = False,
+        tool_errors: bool = False,
         approvers: Approvers = (),
         approval_timeout_s: float = 86_400,
         idle_timeout_s: float = 600,
@@ -63,7 +64,8 @@ class Tertulia(ConversationCalls):
         raises, or yields nothing for `idle_timeout_s`, the answer is stored as failed and this call raises.
 
         `filter(chunk, tool_name)` returns what readers get: a chunk, `True` for this one, or `None` for nothing. They
-        get the model's reasoning only with `reasoning`. `approvers` may decide on the tool calls that need approval.
+        get the model's reasoning only with `reasoning`, and the texts of tools' errors only with `tool_errors`.
+        `approvers` may decide on the tool calls that need approval.
         """
         if not callable(respond):
             raise TypeError("pass a function that starts the model, not its stream")
@@ -79,6 +81,7 @@ class Tertulia(ConversationCalls):
             as_user=as_user,
             filter=filter,
             reasoning=reasoning,
+            tool_errors=tool_errors,
             approvers=approvers if callable(approvers) else texts(approvers),
             approval_timeout_s=approval_timeout_s,
             idle_timeout_s=idle_timeout_s,

@@ -50,7 +50,7 @@ export class TertuliaTransport {
          */
         refresh: () => void;
     };
-    /** Stops the answer that is being written or awaited. What it has so far stays. */
+    /** Stops the answer that the SDK is reading, and all to the user's questions. Resolves when they have ended. */
     stop(): Promise<void>;
     /** Approves or denies a tool call, by the `id` of its part's `approval`. */
     decide(response: {

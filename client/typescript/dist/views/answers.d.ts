@@ -44,6 +44,10 @@ export type ShownApproval = {
      */
     isAsked: boolean;
     /**
+     * the call was approved before, and its result is unknown
+     */
+    isRepeated?: boolean | undefined;
+    /**
      * the buttons are enabled, because the whole input is on the device
      */
     canDecide: boolean;

@@ -56,7 +56,7 @@ export async function perform(place, { trigger, messageId, messages }) {
   if (item?.event) {
     for (const failed of item.failures) client.discard(failed);
     await client.edit(conversation, item.event, { content });
-    return { ...awaited, questionKey: item.key };
+    return answer?.approvals.some((it) => it.decision?.approved) ? null : { ...awaited, questionKey: item.key };
   }
   const [tempId, files] = [client.newTempId(), await Promise.all(message.parts.flatMap(fileOf))];
   const questionKey = `mine-${tempId}`;

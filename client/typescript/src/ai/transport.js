@@ -124,12 +124,26 @@ export class TertuliaTransport {
     return this.#log.view;
   }
 
-  /** Stops the answer that is being written or awaited. What it has so far stays. */
+  /** Stops the answer that the SDK is reading, and all to the user's questions. Resolves when they have ended. */
   async stop() {
-    const [answer] = [...this.#readings].flatMap((it) => (it.messageId && this.#answerFor(it.awaited)?.answer) || []);
     for (const reading of this.#readings) reading.wantsStop = !reading.messageId;
-    const open = this.#readings.size > 0 ? answer : this.#writing;
-    if (open) await this.#client.answers.stop((await this.#place()).conversation, open);
+    const asked = this.#log.items.flatMap((it) => (it.mine && it.event?.id) || []);
+    const open = this.#log.answers
+      .filter((it) => it.isStreaming || it.answer.requestedAtMs !== undefined)
+      .filter(
+        (it) =>
+          asked.includes(it.answer.questionId) || [...this.#readings].some(({ messageId }) => messageId === it.key),
+      );
+    const { client, conversation } = await this.#place();
+    await Promise.all(open.map((it) => client.answers.stop(conversation, it.answer)));
+    let unsubscribe = () => {};
+    await new Promise((resolve) => {
+      // In a later task, by which the SDK has read the end of its stream.
+      const check = () => this.#log.answers.some((it) => it.answer.isStopping) || setTimeout(() => resolve(null), 0);
+      unsubscribe = this.subscribe(check);
+      check();
+    });
+    unsubscribe();
   }
 
   /** Approves or denies a tool call, by the `id` of its part's `approval`. */
@@ -220,7 +234,10 @@ export class TertuliaTransport {
     }
     const { chunks: all, isWhole } = this.#log.chunksOf(answer);
     // The SDK stops reading at an error, so that comes last. A request for approval can be decided only once it is stored.
-    const held = answer.status === "writing" ? all.findIndex((it) => isUnstoredApproval(it, answer)) : -1;
+    const stored = this.#client.answers.chunksOf(answer.messages).length;
+    const held = all.findIndex(
+      (it, index) => index >= stored && it.type === "tool-approval-request" && !it.isAutomatic,
+    );
     const fresh = cursor.advance(held < 0 ? all : all.slice(0, held)).filter((it) => it.type !== "error");
     const chunks = [...first, ...fresh.map((it) => (it.type === "start" ? { ...it, messageId } : it))];
     const failed = all.findLast((it) => it.type === "error")?.errorText || "The answer has failed.";
@@ -241,6 +258,3 @@ export class TertuliaTransport {
     };
   }
 }
-
-const isUnstoredApproval = (/** @type {Chunk} */ chunk, /** @type {import("../index.js").Answer} */ { approvals }) =>
-  chunk.type === "tool-approval-request" && !chunk.isAutomatic && !approvals.some(({ id }) => id === chunk.approvalId);

@@ -119,7 +119,7 @@ export class Answers {
   }
 
   /**
-   * Asks the back end for another attempt. What was approved or denied stays so.
+   * Asks the back end for another attempt. It goes on from the last decision, if there is one.
    * @param {Conversation} conversation
    * @param {Answer} answer
    */

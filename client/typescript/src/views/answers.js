@@ -16,6 +16,7 @@ import { whyReadOnly } from "./read-only.js";
  * @property {Answer["approvals"][number]} request for `client.answers.decide`
  * @property {"open" | "approved" | "denied" | "expired"} state
  * @property {boolean} isAsked it waits for this user, who gets the two buttons
+ * @property {boolean} [isRepeated] the call was approved before, and its result is unknown
  * @property {boolean} canDecide the buttons are enabled, because the whole input is on the device
  */
 /**
@@ -66,7 +67,14 @@ export function shownAnswerOf(client, conversation, answer, expireAt) {
       const state = decided ?? (open.includes(request) ? "open" : "expired");
       const isAsked = state === "open" && mayAct && request.approvers.includes(client.userId);
       const lacksInput = part.stored || (answer.isPartial && part.input === undefined);
-      return { request, state, isAsked, canDecide: isAsked && !lacksInput };
+      const wasApproved = approvals.some((it) => it !== request && it.id === request.id && it.decision?.approved);
+      return {
+        request,
+        state,
+        isAsked,
+        ...(wasApproved && part.approval?.requestReason && { isRepeated: true }),
+        canDecide: isAsked && !lacksInput,
+      };
     },
     attachmentOf({ event, index }) {
       const own = answer.messages.filter(({ id }) => id === event.id);

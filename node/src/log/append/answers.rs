@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use tertulia_shard_map::{ConversationId, EventId, Slot, UserId};
 use tertulia_wire::{
-    EventRecord, MessageBody, Open,
+    EventKind, EventRecord, MessageBody, Open,
     client::{AnswerDelta, AnswerInfo, AnswerStatus, StreamDelta, is_blank},
     cluster::{ANSWERS, Action, AnswerWrite, Append, Authority, LiveCall, Refusal, Terms, WriterState},
     encode_message,
@@ -145,10 +145,13 @@ impl OpenAnswers {
         }
     }
 
-    /// Ends the answer whose message this is, if any.
-    pub fn end(&mut self, committed: &EventRecord) {
-        if let Some(open) = self.open.get_mut(&committed.conversation) {
-            open.retain(|it| it.sender != committed.sender || it.temp_id != committed.temp_id);
+    /// Ends the answer whose message this is, and stops those whose question it deletes or rewords.
+    pub fn committed(&mut self, event: &EventRecord) {
+        let Some(open) = self.open.get_mut(&event.conversation) else { return };
+        open.retain(|it| it.sender != event.sender || it.temp_id != event.temp_id);
+        let withdraws = event.kind == EventKind::Delete || event.kind == EventKind::Edit && event.sender != APP;
+        if let Some(question) = event.target.filter(|_| withdraws) {
+            self.stop(event.conversation, question.id, None);
         }
     }
 

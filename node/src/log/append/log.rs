@@ -337,7 +337,7 @@ impl Log {
         }
         for event in &batch.events {
             self.streams.end(event.record.conversation, event.record.sender, &event.record.temp_id);
-            self.answers.end(&event.record);
+            self.answers.committed(&event.record);
             let Some(conversation) = self.conversations.get_mut(&event.record.conversation) else { continue };
             conversation.trim();
             let answer = if self.masked.contains(&event.record.id) { appended_whole } else { appended };

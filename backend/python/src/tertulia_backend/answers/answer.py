@@ -18,7 +18,7 @@ from ..types import Event
 from .chunks import Chunk
 from .context import read_context, read_from_question
 from .job import AnswerRun, ApprovalRequest, Chunks, Job, resolved
-from .plan import Plan, plan_of
+from .plan import Plan, is_question, plan_of
 from .screen import ChunkScreen
 from .writer import AnswerWriter, Ending
 
@@ -64,7 +64,9 @@ class _Attempt:
         try:
             if not await self._thread.call(self._writer.claim):
                 return None
-            result = await self._supervise(events)
+            # The question may have been deleted before a decision or a retry.
+            is_asked = is_question(self._plan.question, self._job.agent)
+            result = await self._supervise(events) if is_asked else Ending("stopped")
             if isinstance(result, Ending):
                 return await self._thread.call(self._writer.finish, result)
             # If this fails too, the server stores the answer as interrupted.
@@ -105,8 +107,9 @@ class _Attempt:
             context = await self._thread.call(read_context, job, self._plan, events)
             for chunk in context.carried:
                 await self._write(chunk)
-            screen = ChunkScreen(job, context.earlier)
-            await self._copy(await resolved(job.respond(AnswerRun(question, context.messages, job.agent))), screen)
+            screen = ChunkScreen(job, context.earlier, context.carried)
+            if not screen.awaited:
+                await self._copy(await resolved(job.respond(AnswerRun(question, context.messages, job.agent))), screen)
             screen.finish()
             self._end(await _ending_of(job, screen, question))
         except Exception as error:

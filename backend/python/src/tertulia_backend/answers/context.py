@@ -62,7 +62,7 @@ def read_context(job: Job, plan: Plan, events: list[Event]) -> Context:
             messages.append(message)
     messages.append(_plain(job, plan.question, _files_of(job, plan.question)))
     earlier = list(_chunks_of(job, plan.kept))
-    carried = list(carried_over(earlier, list(_chunks_of(job, plan.replaced))))
+    carried = list(carried_over(earlier, list(_chunks_of(job, plan.replaced)))) if plan.is_retry else []
     if plan.kept:
         messages.append(_assistant(job, plan.kept[0], earlier + carried))
     return Context(messages, earlier, carried)
@@ -93,6 +93,7 @@ def _assistant(job: Job, first: Event, chunks: list[Chunk]) -> dict[str, Any]:
     message = fold_chunks(chunks if job.reasoning else map(_without_item_ids, chunks))
     # Pydantic AI refuses a part with a key that it does not know.
     parts = [omit(it, "transient") for it in message["parts"]]
+    parts = [it | {"approval": omit(it["approval"], "requestReason")} if "approval" in it else it for it in parts]
     return {"id": first["id"], "role": "assistant", **message, "parts": parts}
 
 

@@ -65,6 +65,7 @@ class Job:
     as_user: UserId | None
     filter: Filter | None
     reasoning: bool
+    tool_errors: bool
     approvers: Approvers
     approval_timeout_s: float
     idle_timeout_s: float

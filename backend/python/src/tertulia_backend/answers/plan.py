@@ -11,6 +11,7 @@ from ..ids import APP
 from ..types import Event
 from .chunks import Chunk, Part, fold_chunks, omit
 
+_ASKED_AGAIN = "It was approved before, and may have run."
 _UNFINISHED = {
     "input-available": "The call was interrupted, and its result is unknown.",
     "approval-requested": "The call has not run, because nobody has approved it so far.",
@@ -30,6 +31,7 @@ class Plan:
     """The messages that it continues."""
     replaced: Sequence[Event] = ()
     """Those of earlier runs that continued the same."""
+    is_retry: bool = False
 
 
 def temp_id_of(question_id: str, index: int | str) -> str:
@@ -52,7 +54,7 @@ def is_answer_by(event: Event, agent: str) -> bool:
 
 def plan_of(events: Sequence[Event], agent: str) -> Plan | None:
     """`events` are the question and all that follow it. Returns `None` if nothing is due."""
-    if not events or not is_question(events[0], agent):
+    if not events:
         return None
     question, *later = events
     edits = [it for it in later if it["kind"] == "edit" and it.get("message_id") == question["id"]]
@@ -66,20 +68,26 @@ def plan_of(events: Sequence[Event], agent: str) -> Plan | None:
             indexed.setdefault(int(index), event)
     anew = Plan(question, max(indexed, default=-1) + 1, versions[-1]["created_at_ms"])
     if not indexed:
-        return anew
-    last = indexed[max(indexed)]
+        return anew if is_question(question, agent) else None
+    last, kept = indexed[max(indexed)], _current_attempt(answers)
     info = last.get("answer")
-    if anew.asked_at_ms > (info["asked_at_ms"] if info else last["created_at_ms"]):
+    # After an approval, an edit is only a correction: the model must not forget what was done.
+    has_acted = any(decision["approved"] for it in kept for decision in decisions_of(it))
+    is_edited = anew.asked_at_ms > (info["asked_at_ms"] if info else last["created_at_ms"])
+    if is_edited and not has_acted and is_question(question, agent):
         return anew
-    if not info or not ("retried_by" in info or 0 < len(decisions_of(last)) == len(info["approvals"])):
+    is_retry = any(
+        "retried_by" in it["answer"] and (it is last or it.get("edited_at_ms", 0) > last["created_at_ms"])
+        for it in kept[-1:]
+    )
+    if not is_retry and not (info and 0 < len(decisions_of(last)) == len(info["approvals"])):
         return None
 
-    # A retry never takes back a decision: it goes on from the last one.
-    kept = _current_attempt(answers)
+    # A retry goes on from the last decision.
     while kept and not decisions_of(kept[-1]):
         kept.pop()
     replaced = [it for it in answers if kept and it["answer"]["index"] > kept[-1]["answer"]["index"]]
-    return replace(anew, kept=kept, replaced=replaced)
+    return replace(anew, kept=kept, replaced=replaced, is_retry=is_retry)
 
 
 def _answers_by_question(events: Sequence[Event], agent: str) -> defaultdict[str, list[Event]]:
@@ -109,17 +117,20 @@ def decisions_of(message: Event) -> list[Chunk]:
 
 
 def carried_over(kept: Sequence[Chunk], replaced: Sequence[Chunk]) -> Iterator[Chunk]:
-    """The chunks with which a continuation begins.
+    """The chunks with which a retry begins.
 
-    Expired approvals are denied. An approved call keeps the result of an earlier run, so that it does not run again.
+    An approval permits one run: its call keeps the result of an earlier run, or else is put to the approvers again.
+    An approval that has expired is denied.
     """
     results = [it for it in replaced if it["type"] == "tool-output-available" and not it.get("preliminary")]
+    requests = [it for it in reversed(kept) if it["type"] == "tool-approval-request" and not it.get("isAutomatic")]
+    candidates = results + [it | {"reason": _ASKED_AGAIN} for it in requests]
     for part in fold_chunks(kept)["parts"]:
         if part.get("state") == "approval-requested":
             denial = {"approved": False, "reason": "It has expired."}
             yield {"type": "tool-approval-response", "approvalId": part["approval"]["id"], **denial}
         elif part.get("state") == "approval-responded" and part["approval"].get("approved"):
-            yield from [it for it in results if it.get("toolCallId") == part["toolCallId"]][:1]
+            yield from [it for it in candidates if it.get("toolCallId") == part["toolCallId"]][:1]
 
 
 def turns_before(events: Sequence[Event], question: Event, agent: str) -> Iterator[list[Event]]:

@@ -28,8 +28,8 @@ class ToolCall:
 
 
 class ChunkScreen:
-    def __init__(self, job: Job, earlier: Iterable[Chunk]) -> None:
-        """`earlier` are the chunks that this run continues."""
+    def __init__(self, job: Job, earlier: Iterable[Chunk], carried: Iterable[Chunk]) -> None:
+        """`earlier` are the chunks that this run continues, and `carried` those with which it begins."""
         self.awaited: dict[str, ToolCall] = {}
         """The calls that wait, by the id of their approval."""
         self.status: Literal["failed", "stopped"] | None = None
@@ -37,6 +37,9 @@ class ChunkScreen:
         self._job = job
         inputs = (it for it in earlier if it["type"] == "tool-input-available")
         self._calls = {it["toolCallId"]: ToolCall(it["toolName"], it.get("input")) for it in inputs}
+        for chunk in carried:
+            if chunk["type"] == "tool-approval-request":
+                self.awaited[chunk["approvalId"]] = self._calls[chunk["toolCallId"]]
 
     async def admit(self, value: object) -> Chunk | None:
         chunk = _chunk_of(value)
@@ -45,6 +48,8 @@ class ChunkScreen:
             self.status = "failed"
         elif kind == "abort":
             self.status = self.status or "stopped"
+        elif kind == "tool-output-error" and not self._job.tool_errors:
+            chunk["errorText"] = "The tool has failed."
         # Pydantic AI's `done` stands for the end of an HTTP response.
         if kind == "done" or (kind.startswith("reasoning") and not self._job.reasoning):
             return None

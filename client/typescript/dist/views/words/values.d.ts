@@ -100,7 +100,7 @@ export type Words = Sentences & Record<Label, string> & {
     errors: Record<string, string | undefined> & {
         refused: string;
     };
-    answer: Record<"title" | "thinking" | "stopped" | "failed" | "interrupted" | "approvalRequest" | "needsYourApproval" | "approvalExpired", string>;
+    answer: Record<"title" | "thinking" | "stopped" | "failed" | "interrupted" | "approvalRequest" | "needsYourApproval" | "needsApprovalAgain" | "approvalExpired", string>;
     readOnly: {
         not_opened: string;
     };

@@ -12,8 +12,8 @@ import { isolated, nameOf, namesOf } from "./names.js";
  * @param {Words} t
  * @param {import("../answers.js").ShownApproval} approval
  */
-export function approvalText(client, t, { request: { approvers, decision }, state, isAsked }) {
-  if (isAsked) return t.answer.needsYourApproval;
+export function approvalText(client, t, { request: { approvers, decision }, state, isAsked, isRepeated }) {
+  if (isAsked) return isRepeated ? t.answer.needsApprovalAgain : t.answer.needsYourApproval;
   if (state === "open") return t.awaitsApproval(namesOf(client, t, approvers), approvers.length);
   if (!decision) return t.answer.approvalExpired;
   const who = decision.user_id === client.userId ? null : isolated(nameOf(client, t, decision.user_id));

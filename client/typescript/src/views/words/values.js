@@ -83,7 +83,7 @@ export const TEXT_VALUES = {
  * The texts of one language, with its formats and the rules for content. An interface may add the optional texts.
  * @typedef {Sentences & Record<Label, string> & {
  *   errors: Record<string, string | undefined> & { refused: string },
- *   answer: Record<"title" | "thinking" | "stopped" | "failed" | "interrupted" | "approvalRequest" | "needsYourApproval" | "approvalExpired", string>,
+ *   answer: Record<"title" | "thinking" | "stopped" | "failed" | "interrupted" | "approvalRequest" | "needsYourApproval" | "needsApprovalAgain" | "approvalExpired", string>,
  *   readOnly: { not_opened: string },
  *   format: ReturnType<typeof import("./formats.js").formatsOf>,
  *   content: import("../content.js").ContentRules,

@@ -102,6 +102,17 @@ fn a_members_stop_reaches_the_writer_also_in_its_next_message() {
 }
 
 #[test]
+fn editing_or_deleting_the_question_stops_its_answer() {
+    for action in [Action::Delete { message: QUESTION }, Action::Edit { message: QUESTION, body: "b".into() }] {
+        let lane = &mut group();
+        write(lane, claim("first")).unwrap();
+        lane.knows_message(GROUP, QUESTION, ANA, ANA, 1);
+        lane.made(append(GROUP, ANA, "change", action));
+        assert_eq!(write(lane, more("", "")), Ok(WriterState::Stopping));
+    }
+}
+
+#[test]
 fn a_silent_writers_answer_is_committed_as_interrupted_but_not_for_a_stalled_lane() {
     let lane = &mut group();
     write(lane, more("Hal", "{}\n{\"d")).unwrap();
