@@ -34,6 +34,9 @@ BEGIN
                 created_by = excluded.created_by, created_at_ms = excluded.created_at_ms, settings = excluded.settings;
         INSERT INTO typed_conversation SELECT c.slot, type_keys(c.settings), c.id FROM unnest(c_slot, c_id, c_settings) AS c (slot, id, settings)
             WHERE c.settings IS NOT NULL ON CONFLICT DO NOTHING;
+        INSERT INTO involvement SELECT c.slot, subject, c.id
+            FROM unnest(c_slot, c_id, c_settings) AS c (slot, id, settings), belongs_to(c.settings) AS subject
+            WHERE subject IS NOT NULL ON CONFLICT DO NOTHING;
     END IF;
     IF cardinality(m_slot) > 0 THEN
         INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)
@@ -59,11 +62,12 @@ BEGIN
             FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_kind, e_at, e_target_seq, e_body)
                          AS e (slot, conversation, kind, at, target, body) WHERE e.kind IN (2, 3, 4, 130, 131, 132)
             LOOP
-                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, timer_s, EXISTS (SELECT files_named(body)) AS has_files '
+                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, timer_s, body, EXISTS (SELECT files_named(body)) AS has_files '
                                'FROM event_s%s WHERE conversation_id = $1 AND seq = $2', x.slot) INTO was USING x.conversation, x.target;
-                -- Only where retention applies: elsewhere files are kept.
+                -- Files are kept, except under retention, of an answer (n), and where an erasure must leave none.
                 IF was.has_files AND x.kind NOT IN (4, 132) THEN
-                    IF was.timer_s IS NOT NULL OR is_under_retention(x.slot, x.conversation) THEN
+                    IF was.timer_s IS NOT NULL OR is_under_retention(x.slot, x.conversation) OR stored_field(was.body, 'n') IS NOT NULL
+                        OR belongs_to_somebody(x.slot, x.conversation) THEN
                         PERFORM release_files(x.slot, x.conversation, ARRAY[x.target], x.at);
                     END IF;
                 END IF;

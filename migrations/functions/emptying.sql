@@ -112,6 +112,30 @@ BEGIN
     RETURN p_at;
 END $$;
 
+-- The encoded value of a field of a body, or of stored open fields: a version byte and a map. NULL if there is none.
+CREATE OR REPLACE FUNCTION stored_field(p_bytes bytea, p_name bytea) RETURNS bytea LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+DECLARE
+    bytes  constant bytea := p_bytes || ''::bytea;
+    wanted constant bytea := set_byte('\x00', 0, 160 + length(p_name)) || p_name;
+    start  integer;
+    middle integer;
+    finish integer;
+BEGIN
+    IF position(wanted IN bytes) = 0 THEN
+        RETURN NULL;
+    END IF;
+    start := CASE get_byte(bytes, 1) WHEN 222 THEN 4 ELSE 2 END;
+    WHILE start < length(bytes) LOOP
+        middle := msgpack_end(bytes, start);
+        finish := msgpack_end(bytes, middle);
+        IF substr(bytes, start + 1, middle - start) = wanted THEN
+            RETURN substr(bytes, middle + 1, finish - middle);
+        END IF;
+        start := finish;
+    END LOOP;
+    RETURN NULL;
+END $$;
+
 -- A GroupBody of crates/wire without its name (n) and settings (s).
 CREATE OR REPLACE FUNCTION without_settings(p_body bytea) RETURNS bytea LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 DECLARE

@@ -1,6 +1,19 @@
 -- === The conversations of a user ===
--- Commits add members to `involvement`, and senders and banned users who are no members. A slot that was moved here, or written before
--- schema V27, is indexed by the first export, erasure, merge or list by type or team. That also fills typed_conversation and team_user.
+-- Commits add members to `involvement`, and senders, banned users and the user in `belongs_to` who are no members. A slot that was moved
+-- here, or written before schema V27, is indexed by the first export, erasure, merge or list by type or team.
+-- That also fills typed_conversation and team_user.
+
+-- The setting of that name, or NULL.
+CREATE OR REPLACE FUNCTION belongs_to(p_settings bytea) RETURNS uuid LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+BEGIN
+    RETURN encode(substr(stored_field(p_settings, 'belongs_to'), 3), 'hex')::uuid;
+END $$;
+
+CREATE OR REPLACE FUNCTION belongs_to_somebody(p_slot integer, p_conversation uuid) RETURNS boolean
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+BEGIN
+    RETURN (SELECT belongs_to(c.settings) FROM conversation c WHERE c.slot = p_slot AND c.id = p_conversation) IS NOT NULL;
+END $$;
 
 -- Indexes the slot's next range of ids, of conversations and of users, and
 -- returns whether all are indexed. It gives way to commits and moves.
@@ -35,7 +48,8 @@ BEGIN
             FROM sender s WHERE s.id IS NOT NULL)
     INSERT INTO involvement SELECT p_slot, s.id, s.conversation FROM sender s WHERE s.id IS NOT NULL
         UNION SELECT p_slot, m.user_id, m.conversation_id FROM member m WHERE m.slot = p_slot AND m.conversation_id = ANY (ids)
-        UNION SELECT p_slot, unnest(c.banned), c.id FROM conversation c WHERE c.slot = p_slot AND c.id = ANY (ids)
+        UNION SELECT p_slot, unnest(array_remove(c.banned || belongs_to(c.settings), NULL)), c.id
+            FROM conversation c WHERE c.slot = p_slot AND c.id = ANY (ids)
         ON CONFLICT DO NOTHING;
     INSERT INTO typed_conversation SELECT p_slot, type_keys(c.settings), c.id FROM conversation c WHERE c.slot = p_slot AND c.id = ANY (ids)
         ON CONFLICT DO NOTHING;

@@ -148,6 +148,20 @@ BEGIN
     RETURN QUERY SELECT 'report'::text, erase_from_reports(p_slot, p_user);
 END $$;
 
+-- Removes what a slot's reports have copied from these conversations. A held message is its sender's, and waits for its moderator.
+CREATE OR REPLACE FUNCTION erase_evidence(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_conversations uuid[]
+) RETURNS TABLE (place text, removed bigint) LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    place := 'report';
+    UPDATE report r SET authors = '{}', messages = '{}', particulars = CASE WHEN r.kind = 'held' THEN r.particulars END
+        WHERE r.slot = p_slot AND r.conversation_id = ANY (p_conversations)
+          AND (cardinality(r.messages) > 0 OR r.kind <> 'held' AND r.particulars IS NOT NULL);
+    GET DIAGNOSTICS removed = ROW_COUNT;
+    RETURN NEXT;
+END $$;
+
 -- Empties what deletions have left of a user's events in a stretch of a log: reactions, shadowed events (kinds 129 to 132), edits (2) that
 -- a later one has replaced, words in the search index, and the hashes of payloads, with which a guess at a short message could be confirmed.
 CREATE OR REPLACE FUNCTION erase_derived_rows(

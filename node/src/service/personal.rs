@@ -94,7 +94,7 @@ fn slot_of(map: &ShardMap, call: &PersonalCall) -> Result<Slot, Refusal> {
         | PersonalCall::Claim { slot, .. }
         | PersonalCall::Repeat { slot, .. }
         | PersonalCall::Conversations { slot, .. }
-        | PersonalCall::EraseRows { rows: ErasedRows::OfOthers(slot), .. } => {
+        | PersonalCall::EraseRows { rows: ErasedRows::OfOthers(slot) | ErasedRows::Evidence { slot, .. }, .. } => {
             map.get(slot).map_or_else(|| invalid("no such slot"), |_| Ok(slot))
         }
     }

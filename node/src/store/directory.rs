@@ -41,7 +41,8 @@ const CONVERSATIONS: &str = "SELECT want.ord, nullif(e.seq, c.deleted_seq), e.cr
      LEFT JOIN LATERAL (SELECT x.seq, x.created_at_ms FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
                         ORDER BY x.seq DESC LIMIT 1) e ON true WHERE slot_is_here($1)";
 /// Reads one slot, by primary key. A deleted conversation has no members until it begins again.
-const LABELS: &str = "SELECT want.ord, slot_is_here($1), c.id, c.created_by, c.settings, c.deleted_seq > 0 AND c.members = 0 \
+const LABELS: &str = "SELECT want.ord, slot_is_here($1), c.id, c.created_by, c.settings, c.deleted_seq > 0 AND c.members = 0, \
+            c.purged_seq IS NOT NULL \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) LEFT JOIN conversation c ON c.slot = $1 AND c.id = want.id";
 
 #[derive(Debug, Clone, Copy)]
@@ -143,8 +144,16 @@ fn label(row: &Row) -> Result<Option<ConversationLabel>, StoreError> {
         return Err(StoreError::NotOwner);
     }
     let Some(conversation) = row.try_get::<_, Option<Uuid>>(2)?.map(conversation_from) else { return Ok(None) };
-    let (created_by, team) = (user_from(row.try_get(3)?), open::<ConversationSettings>(row, 4)?.value().team);
-    Ok(Some(ConversationLabel { conversation, created_by, team, is_deleted: row.try_get(5)? }))
+    let settings = open::<ConversationSettings>(row, 4)?.value();
+    Ok(Some(ConversationLabel {
+        conversation,
+        created_by: user_from(row.try_get(3)?),
+        is_deleted: row.try_get(5)?,
+        is_being_emptied: row.try_get(6)?,
+        belongs_to: settings.data_subject(),
+        r#type: settings.r#type,
+        team: settings.team,
+    }))
 }
 
 fn conversation(row: &Row) -> Result<Option<ListedConversation>, StoreError> {

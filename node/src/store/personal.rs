@@ -45,9 +45,9 @@ macro_rules! conversations {
                       ORDER BY e.temp_id LIMIT 1), m.joined_seq, \
                  CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
                       WHEN c.direct_hi = m.user_id THEN c.direct_lo END, \
-                 c.banned_at_ms[array_position(c.banned, $5)] \
+                 c.banned_at_ms[array_position(c.banned, $5)], (belongs_to(c.settings) = $5) IS true \
              FROM (VALUES (1)) one \
-             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq, c.banned, c.banned_at_ms FROM ",
+             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq, c.banned, c.banned_at_ms, c.settings FROM ",
             $candidates,
             " LIMIT $7) c ON true \
              LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 \
@@ -179,7 +179,9 @@ impl Store {
             let joined_seq = row.try_get::<_, Option<i64>>(3)?.map(|seq| Seq::new(counter(seq)));
             let blocks = row.try_get::<_, Option<Uuid>>(4)?.map(user_from);
             let banned_at_ms: Option<i64> = row.try_get(5)?;
-            if let Some(conversation) = last.filter(|_| has_events || joined_seq.is_some() || banned_at_ms.is_some()) {
+            let belongs_to_user: bool = row.try_get(6)?;
+            let is_involved = has_events || joined_seq.is_some() || banned_at_ms.is_some() || belongs_to_user;
+            if let Some(conversation) = last.filter(|_| is_involved) {
                 found.push(Involvement { conversation, has_events, joined_seq, blocks, banned_at_ms });
             }
         }

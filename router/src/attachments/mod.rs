@@ -40,6 +40,7 @@ use tertulia_wire::client::UploadRules;
 
 use self::{copies::Copies, credentials::BucketKeys, media::Allowed, storage::Storage};
 pub use self::{
+    path::proven_uploader,
     personal::{FileContent, Folder},
     receipts::Receipts,
     uploads::{Link, Upload, UploadRequest},

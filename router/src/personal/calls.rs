@@ -9,8 +9,8 @@ use tertulia_wire::{
     EventRecord,
     client::ProfileFields,
     cluster::{
-        Answer, Append, Call, ConversationLabel, FollowAction, InboxPosition, InboxRead, InboxRow, Involvement,
-        PersonalJob, PersonalJobKind, ProfileRecord, Refusal,
+        ANSWERS, Answer, Append, Call, ConversationLabel, FollowAction, InboxPosition, InboxRead, InboxRow,
+        Involvement, PersonalJob, PersonalJobKind, ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
@@ -21,6 +21,7 @@ use crate::commands::{Failure, Steps, error_of};
 /// After this time without an answer the attempt ends, and the job is begun again later.
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 const INBOX_PAGE: u32 = 100;
+const LABELS_AT_ONCE: usize = 500;
 
 /// A job's access to the nodes. Cheap to clone.
 #[derive(Clone)]
@@ -126,6 +127,24 @@ impl Calls {
         }
     }
 
+    /// The labels of a slot's conversations. Empty below the level at which one can belong to a user.
+    pub async fn labels(&self, slot: Slot, involvements: &[Involvement]) -> anyhow::Result<Vec<ConversationLabel>> {
+        let mut labels = Vec::new();
+        if self.map()?.level() >= ANSWERS {
+            for some in involvements.chunks(LABELS_AT_ONCE) {
+                let conversations = some.iter().map(|it| it.conversation).collect();
+                labels.extend(self.ask(Key::Slot(slot), call::list::Labels { slot, conversations }).await?);
+            }
+        }
+        Ok(labels)
+    }
+
+    /// Those of a slot's conversations that belong to the user.
+    pub async fn owned(&self, slot: Slot, user: UserId, among: &[Involvement]) -> anyhow::Result<Vec<ConversationId>> {
+        let labels = self.labels(slot, among).await?;
+        Ok(labels.into_iter().filter(|it| it.belongs_to == Some(user)).map(|it| it.conversation).collect())
+    }
+
     pub async fn log_page(&self, conversation: ConversationId, user: UserId, after: Seq) -> anyhow::Result<LogPage> {
         self.ask(Key::Conversation(conversation), call::personal::Events { conversation, user, after }).await
     }
@@ -135,5 +154,12 @@ impl Calls {
         let level = read.clone().into_enum().level();
         ensure!(self.map()?.level() >= level, "this needs a cluster at level {level}");
         self.ask(Key::Conversation(conversation), read).await
+    }
+}
+
+pub(super) fn found<T>(answer: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
+    match answer {
+        Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => Ok(None),
+        other => other.map(Some),
     }
 }

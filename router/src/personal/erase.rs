@@ -40,9 +40,11 @@ impl Attempt {
         sleep(context.commands_linger).await;
 
         let (slots, mut conversations) = (map.slot_count().slots().collect::<Vec<_>>(), HashSet::new());
-        let mut settings = Vec::new();
+        let (mut settings, mut labels) = (Vec::new(), Vec::new());
         for (done, &slot) in slots.iter().enumerate() {
-            for involvement in context.calls.involvements(slot, user).await? {
+            let involvements = context.calls.involvements(slot, user).await?;
+            labels.extend(context.calls.labels(slot, &involvements).await?);
+            for involvement in involvements {
                 conversations.insert(involvement.conversation);
                 settings.extend(self.erase_from(involvement).await?);
             }
@@ -50,6 +52,7 @@ impl Attempt {
         }
         // This step can fail during an upgrade. Its error is returned later, so that the other steps still run.
         let settings = self.erase_settings(settings).await;
+        self.delete_owned(&labels).await?;
         // This must follow the deletion of messages, because until then they can be copied into a report.
         for slot in slots {
             self.erase_rows(Key::Slot(slot), ErasedRows::OfOthers(slot)).await?;
@@ -89,6 +92,7 @@ impl Attempt {
         );
         listed.context("failed to update the list of erasures")?;
         settings.context("failed to erase settings of conversations")?;
+        self.await_emptied(&labels).await?;
         self.await_former(former_ids).await?;
         ensure!(context.calls.map()?.revs_from() == map.revs_from(), "a store lost data while the job was running");
         self.record().await
@@ -184,6 +188,10 @@ impl Attempt {
         let Some(target) = edit.target.filter(|_| is_edit && !edit.body.is_empty()) else {
             return Ok(());
         };
+        // A decision or a retry only copies the answer, and adds nothing but the user's id.
+        if decode_message(&edit.body).is_ok_and(|body| body.answer.is_some()) {
+            return Ok(());
+        }
         let (conversation, range) = (edit.conversation, HistoryRange::After(Seq::new(target.seq.get() - 1)));
         let read = HistoryRead { conversation, reader: Reader::App, range, limit: 1 };
         let page = self.context.calls.ask(Key::Conversation(conversation), read).await?;

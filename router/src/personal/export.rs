@@ -1,13 +1,17 @@
 //! The steps of an export. Each line is an object as the API shows it, with its `type`.
 
+mod owned;
+
+use std::collections::BTreeSet;
+
 use anyhow::{Context as _, anyhow, ensure};
 use serde::Serialize;
 use serde_json::{Value, json};
 use tertulia_cluster_client::Key;
 use tertulia_runtime::clock::unix_ms;
-use tertulia_shard_map::{Seq, UserId};
+use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
-    client::Event,
+    client::{ClientEventKind, Event, HasContent},
     cluster::{
         Action, AfterSave, BlocksRead, ExportPart, MOBILE, Reader, WrittenSetting,
         call::{self, Request},
@@ -41,6 +45,8 @@ struct Export<'a> {
     expires_at_ms: i64,
     archive: Archive,
     parts: Vec<ExportPart>,
+    /// The conversations found so far that belong to one of the accounts.
+    owned: Vec<ConversationId>,
 }
 
 #[derive(Serialize)]
@@ -57,8 +63,15 @@ impl Attempt {
         let _turn = context.exports.acquire().await?;
         bucket.empty(Folder::Exports, user).await.context("failed to delete the previous export")?;
         let expires_at_ms = unix_ms() + context.export_ttl.as_millis() as i64;
-        let mut export =
-            Export { attempt: self, bucket, user, expires_at_ms, archive: Archive::new(), parts: Vec::new() };
+        let mut export = Export {
+            attempt: self,
+            bucket,
+            user,
+            expires_at_ms,
+            archive: Archive::new(),
+            parts: Vec::new(),
+            owned: Vec::new(),
+        };
         export
             .line("export", || json!({ "version": FORMAT, "user_id": user, "started_at_ms": self.started_at_ms }))
             .await?;
@@ -69,8 +82,15 @@ impl Attempt {
             export.line("former_account", || json!({ "user_id": former })).await?;
             export.lines_of_user().await?;
         }
-        for account in [user].into_iter().chain(former_ids) {
+        let (accounts, mut files_of_others) = ([vec![user], former_ids].concat(), BTreeSet::new());
+        for conversation in std::mem::take(&mut export.owned) {
+            files_of_others.extend(export.whole(conversation, &accounts).await?);
+        }
+        for account in accounts {
             export.files(account).await?;
+        }
+        for key in files_of_others {
+            export.file(key).await?;
         }
         export.pack().await?;
         self.progress.send_modify(|it| (it.parts, it.expires_at_ms) = (export.parts, Some(expires_at_ms)));
@@ -242,7 +262,9 @@ impl Export<'_> {
         let (calls, user) = (self.attempt.context.calls.clone(), self.user);
         let slots: Vec<_> = calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
-            for involvement in calls.involvements(slot, user).await? {
+            let involvements = calls.involvements(slot, user).await?;
+            self.owned.extend(calls.owned(slot, user, &involvements).await?);
+            for involvement in involvements {
                 // Anybody can ban any id, which must not show a group of another team.
                 if let Some(at_ms) = involvement.banned_at_ms
                     && let Some(group) = calls.label(involvement.conversation).await?
@@ -267,18 +289,22 @@ impl Export<'_> {
         Ok(())
     }
 
+    async fn file(&mut self, key: String) -> anyhow::Result<()> {
+        match self.bucket.read_file(&key, PART_BYTES as u64).await.context("failed to read a file")? {
+            // The entry is named by the file's key, by which messages refer to it.
+            FileContent::Bytes(bytes) => self.archive.file(&key, &bytes)?,
+            FileContent::TooLarge { size_bytes } => self.add_part(key.replace('/', "-"), key, size_bytes)?,
+            FileContent::Gone => {}
+        }
+        self.pack_if_full().await
+    }
+
     async fn files(&mut self, user: UserId) -> anyhow::Result<()> {
         let mut from = None;
         loop {
             let (keys, next) = self.bucket.files_of(user, from).await.context("failed to list the user's files")?;
             for key in keys {
-                match self.bucket.read_file(&key, PART_BYTES as u64).await.context("failed to read a file")? {
-                    // The entry is named by the file's key, by which messages refer to it.
-                    FileContent::Bytes(bytes) => self.archive.file(&key, &bytes)?,
-                    FileContent::TooLarge { size_bytes } => self.add_part(key.replace('/', "-"), key, size_bytes)?,
-                    FileContent::Gone => {}
-                }
-                self.pack_if_full().await?;
+                self.file(key).await?;
             }
             from = next;
             if from.is_none() {
@@ -289,7 +315,11 @@ impl Export<'_> {
 }
 
 /// Removes the settings that an update did not change, because other users may have written them.
+/// Of a decision or a retry, which copies somebody else's answer, it keeps only `answer`.
 fn own_words(mut event: Event) -> Event {
+    if event.kind == ClientEventKind::Edit && event.answer.is_some() {
+        event.answer = event.take_content().answer;
+    }
     if let Some(settings) = &mut event.settings {
         for setting in WrittenSetting::ALL.iter().filter(|it| !it.is_among(&event.changed)) {
             setting.clearing().apply(settings);

@@ -11,6 +11,7 @@ mod calls;
 mod erase;
 mod export;
 mod merge;
+mod owned;
 mod redis;
 mod repeat;
 mod settings;

@@ -64,6 +64,7 @@ function messageRow(/** @type {Desk} */ desk, /** @type {ChatEvent} */ event, /*
         { class: "text" },
         ["Link card:", event.link.title, event.link.description, event.link.url].filter(Boolean).join("\n"),
       ),
+    event.parts && h("details", {}, h("summary", {}, "Tool calls and data"), h("p", { class: "text" }, event.parts)),
     event.custom && h("p", { class: "text quiet" }, h("code", {}, JSON.stringify(event.custom))),
   ];
   const onclick = () => removeOne(desk, event, reason, () => remove.replaceWith(h("span", {}, tag("Removed"))));

@@ -100,9 +100,12 @@ impl Notifier {
         self.ask(job.trace, Key::Conversation(job.conversation), read).await
     }
 
-    /// The event as JSON. A disappearing message has none, because a notification would outlast it.
+    /// The event as JSON. A disappearing message has none, because a notification would outlast it. Nor has an
+    /// answer: its parts are not for a push service, and a device would store the event without them as complete.
     async fn carried(&self, message: &EventRecord, trace: Option<Trace>) -> Option<String> {
-        let event = Event::from_record(message).ok().filter(|_| message.timer().is_none())?;
+        let event = Event::from_record(message)
+            .ok()
+            .filter(|it| message.timer().is_none() && it.answer.is_none() && it.parts.is_none())?;
         self.routes.with_texts(|| serde_json::to_string(&event), trace).await.ok()?.ok()
     }
 

@@ -80,7 +80,8 @@ impl Texts {
         let files = Vec::from_iter(content.body.into_iter().flat_map(MessageBody::main_attachments));
         let text = match (content.body, content.body.and_then(|body| self.text_of(body))) {
             (_, Some(text)) => text,
-            (Some(MessageBody { encrypted: None, .. }), None) if !files.is_empty() => {
+            // An answer's files may be the results of tools, whose names mean nothing to a reader.
+            (Some(MessageBody { encrypted: None, answer: None, .. }), None) if !files.is_empty() => {
                 let key = if is_plain { "file" } else { kind_of_file(&files[0].content_type, files.len()) };
                 fill_template(template(key), &[("file", &files[0].name), ("count", &files.len().to_string())])
             }

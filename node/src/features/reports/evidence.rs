@@ -5,13 +5,13 @@
 use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, Open,
+    EventKind, EventRecord, MessageBody, Open,
     client::{CreateReport, ReportTarget},
     cluster::{
         Action, Append, ConversationRead, ConversationView, HistoryRange, HistoryRead, Reader, Refusal, ThreadRead,
         call::Request,
     },
-    decode_message,
+    decode_message, encode_message,
     franking::{Context, Disclosure, Franking},
     reports::{Evidence, Particulars, ReportKind},
 };
@@ -200,9 +200,18 @@ fn nearest(mut events: Vec<EventRecord>, range: HistoryRange, count: usize) -> V
         bytes += it.body.len();
         bytes <= CONTEXT_BYTES
     };
-    let mut kept: Vec<_> = events.into_iter().take(count).take_while(fits).map(without_responses).collect();
+    let mut kept: Vec<_> =
+        events.into_iter().take(count).map(without_parts).take_while(fits).map(without_responses).collect();
     kept.sort_by_key(|it| it.seq);
     kept
+}
+
+/// One answer's parts could take all the room for context. Only a message that is itself reported keeps them.
+fn without_parts(mut message: EventRecord) -> EventRecord {
+    if let Some(body) = decode_message(&message.body).ok().filter(|it| it.parts.is_some()) {
+        message.body = encode_message(&MessageBody { parts: None, ..body });
+    }
+    message
 }
 
 /// Strips reactions and replies: they are other users' data, which an erasure would not find in the evidence.

@@ -28,6 +28,7 @@ const SAVE: &str = jobs_of!("save_personal_job($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$
 const REPEAT: &str = jobs_of!("repeat_erasures($1,$2,$3,$4,$5,$6,$7, $8,$9,$10)");
 const ERASE_OWN: &str = "SELECT * FROM erase_own_rows($1,$2,$3,$4,$5,$6,$7, $8)";
 const ERASE_OF_OTHERS: &str = "SELECT * FROM erase_rows_of_others($1,$2,$3,$4,$5,$6,$7, $8)";
+const ERASE_EVIDENCE: &str = "SELECT * FROM erase_evidence($1,$2,$3,$4,$5,$6,$7, $8)";
 const ERASE_DERIVED: &str = "SELECT * FROM erase_derived_rows($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 /// Uses the partition's index on (conversation_id, seq).
 const UPDATE_BODY: &str =
@@ -78,7 +79,7 @@ impl LaneConnection {
                 self.ask_of_slot(REPEAT, owned, now_ms, &[&users, &times, lost_at_ms]).await?
             }
             PersonalCall::StartMerge { user, into } => return self.start_merge(owned, now_ms, *user, *into).await,
-            PersonalCall::EraseRows { user, rows } => return self.erase_rows(owned, now_ms, *user, *rows).await,
+            PersonalCall::EraseRows { user, rows } => return self.erase_rows(owned, now_ms, *user, rows).await,
             _ => return Ok(Answer::Refused(Refusal::Internal)),
         };
         let jobs = rows.iter().map(|row| job(row, 0)).collect::<Result<_, _>>()?;
@@ -129,12 +130,16 @@ impl LaneConnection {
         owned: (Slot, Epoch),
         now_ms: i64,
         user: UserId,
-        rows: ErasedRows,
+        rows: &ErasedRows,
     ) -> Result<Answer, StoreError> {
         let user = user_column(user);
-        let counts = match rows {
+        let counts = match *rows {
             ErasedRows::Own => self.ask_of_slot(ERASE_OWN, owned, now_ms, &[&user]).await?,
             ErasedRows::OfOthers(_) => self.ask_of_slot(ERASE_OF_OTHERS, owned, now_ms, &[&user]).await?,
+            ErasedRows::Evidence { ref conversations, .. } => {
+                let conversations = collect(conversations, |it| conversation_column(*it));
+                self.ask_of_slot(ERASE_EVIDENCE, owned, now_ms, &[&conversations]).await?
+            }
             ErasedRows::Derived { conversation, after, up_to } => {
                 let params: [&(dyn ToSql + Sync); 4] =
                     [&user, &conversation_column(conversation), &column(after.get()), &column(up_to.get())];

@@ -8,8 +8,11 @@ use tertulia_wire::{
     teams::is_same_team,
 };
 
-use super::{Merge, conversations::found};
-use crate::personal::erase::{APP, as_app};
+use super::Merge;
+use crate::personal::{
+    calls::found,
+    erase::{APP, as_app},
+};
 
 /// The `closed_reason` of a conversation that is opened only to be deleted.
 const BEING_MERGED: &str = "An account is being merged.";
@@ -27,6 +30,7 @@ impl Merge<'_> {
         let is_opened_by_app = was.key.is_some() || old.created_by == APP && peer != APP;
         // Send only the settings that are set, because an older cluster supports none of them.
         let given = SettingsChange {
+            belongs_to: was.data_subject().map(|user| if user == self.from { self.into } else { user }),
             title: Some(was.title).filter(|it| !it.is_empty()),
             picture_url: Some(was.picture_url).filter(|it| !it.is_empty()),
             app_data: Some(was.app_data).filter(|it| !it.is_empty()),
@@ -101,7 +105,7 @@ impl Merge<'_> {
         Ok(())
     }
 
-    async fn append_unless_done(&self, append: Append) -> anyhow::Result<()> {
+    pub(super) async fn append_unless_done(&self, append: Append) -> anyhow::Result<()> {
         if let Err(error) = self.attempt.context.calls.append(append).await
             && !matches!(error.downcast_ref(), Some(Refusal::NoChange(_)))
         {

@@ -8,7 +8,7 @@ use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::{ConversationId, DirectPair, SanctionId, Seq, UserId};
 use tertulia_wire::{
     Open,
-    client::{Kept, KeptChange, ThreadMark},
+    client::{Kept, KeptChange, SettingsChange, ThreadMark},
     cluster::{
         Action, Block, BlockChange, ConversationRead, HandOver, InboxRow, Keep, Party, Reader, Refusal, call,
         server_temp_id,
@@ -18,7 +18,10 @@ use tertulia_wire::{
 use tokio::time::{Instant, sleep};
 
 use super::{Merge, rules::inherited};
-use crate::personal::erase::{APP, as_app};
+use crate::personal::{
+    calls::found,
+    erase::{APP, as_app},
+};
 
 /// How long to wait for an inbox row, which is written after its conversation's event.
 const ROW_TIMEOUT: Duration = Duration::from_secs(10);
@@ -86,6 +89,13 @@ impl Merge<'_> {
             Err(error) => return Err(error),
         }
         Ok(())
+    }
+
+    /// Makes a group of `from` belong to `into`, who may go on writing there.
+    pub(super) async fn transfer_owned(&self, group: ConversationId) -> anyhow::Result<()> {
+        let change = SettingsChange { belongs_to: Some(self.into), ..SettingsChange::default() };
+        let temp_id = server_temp_id(format_args!("merged:{:016x}", rand::random::<u64>()));
+        self.append_unless_done(as_app(group, APP, temp_id, Action::Update(Open::new(change.into())))).await
     }
 
     /// Whether the user is of another team, and their conversation only holds a block. Moving that would show them the merge.
@@ -212,12 +222,5 @@ impl Merge<'_> {
     pub(super) async fn peer_in(&self, conversation: ConversationId) -> anyhow::Result<UserId> {
         let mut users = self.parties(conversation).await?.into_iter().map(|it| it.user);
         Ok(users.find(|user| *user != self.from && *user != self.into).unwrap_or(self.into))
-    }
-}
-
-pub(super) fn found<T>(answer: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
-    match answer {
-        Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => Ok(None),
-        other => other.map(Some),
     }
 }

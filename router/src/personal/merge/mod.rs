@@ -122,7 +122,14 @@ impl Merge<'_> {
         let (_, read) = self.inboxes().await?;
         let slots: Vec<_> = context.calls.map()?.slot_count().slots().collect();
         for (done, &slot) in slots.iter().enumerate() {
-            for involvement in context.calls.involvements(slot, from).await? {
+            let involvements = context.calls.involvements(slot, from).await?;
+            for conversation in context.calls.owned(slot, from, &involvements).await? {
+                // A direct conversation is closed, and stays with the id under which it was written.
+                if !conversation.is_direct() {
+                    self.transfer_owned(conversation).await?;
+                }
+            }
+            for involvement in involvements {
                 // A ban now holds for `into` too.
                 if involvement.joined_seq.is_some() || involvement.banned_at_ms.is_some() {
                     context.calls.change_following(involvement.conversation, FollowAction::Replace(from), into).await?;

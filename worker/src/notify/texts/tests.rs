@@ -43,6 +43,7 @@ fn a_device_without_options_shows_the_sender_and_the_text_or_that_there_is_somet
     assert_eq!(of(text(&"x".repeat(200))), format!("Ana | {}…", "x".repeat(99)));
     assert_eq!(of(files(&["image/jpeg"])), "Ana | 📎 gato.jpg");
     assert_eq!(of(text(" \n")), "Ana | New message");
+    assert_eq!(of(MessageBody { answer: Some(Box::default()), ..files(&["text/plain"]) }), "Ana | New message");
     let x = || "x".to_owned();
     let encrypted = Some(Encrypted { ciphertext: x(), nonce: x(), tag: x(), key_version: x(), algorithm: x() });
     assert_eq!(of(MessageBody { encrypted, ..files(&["image/jpeg"]) }), "Ana | New message");
