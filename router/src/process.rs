@@ -210,7 +210,7 @@ pub async fn start(
         sessions: sessions.clone(),
         metrics: telemetry,
         dev: dev.map(Arc::new),
-        api_keys,
+        api_keys: api_keys.clone(),
         desk,
         auditor,
         tasks: tasks.clone(),
@@ -234,7 +234,8 @@ pub async fn start(
         None => app = app.merge(scraping),
     }
     let cors = Cors::new(&tuning.allowed_origins, &tuning.dev_origins);
-    let port = Port::new(app, cors).with_tls(client_tls).with_routers(polling.routes_for_routers(), hops);
+    let port =
+        Port::new(app, cors).with_keys(api_keys).with_tls(client_tls).with_routers(polling.routes_for_routers(), hops);
     let port = edge::serve(listener, port, (admission, limits.clone()), closing.clone(), tasks.clone());
     let stop = stop(closing, (registry, polling), tasks, drain, tuning.handshakes_per_second);
     supervisor.spawn(TaskSpec::fatal("client port"), async move {

@@ -33,6 +33,7 @@ use tower::ServiceExt;
 use super::{ClientTls, Cors};
 use crate::{
     admission::{Admission, AdmissionRefusal, Arrival, ConnectionPermit, Moment, Permit},
+    auth::ApiKeys,
     handshake::has_token,
     limits::{LimitKey, Limits},
     metrics::{ACCEPT_ERRORS, CONNECTIONS_REFUSED, HANDSHAKES},
@@ -58,11 +59,16 @@ pub struct Port {
     /// The routes for other routers, and how those are recognised.
     routers: Option<(Router, Hops)>,
     tls: Option<ClientTls>,
+    keys: ApiKeys,
 }
 
 impl Port {
     pub fn new(app: Router, cors: Cors) -> Self {
-        Self { app, cors, routers: None, tls: None }
+        Self { app, cors, routers: None, tls: None, keys: ApiKeys::default() }
+    }
+
+    pub(crate) fn with_keys(self, keys: ApiKeys) -> Self {
+        Self { keys, ..self }
     }
 
     pub(crate) fn with_tls(self, tls: Option<ClientTls>) -> Self {
@@ -169,8 +175,12 @@ impl Edge {
         request: hyper::Request<Incoming>,
     ) -> Response {
         let (counts, origin) = (Counts::of(&request), self.admission.origin(peer, request.headers()));
+        // One back end sends the deltas of all its answers from one address.
+        let address = || self.admission.client_address(peer, request.headers()).0;
+        let is_exempt = origin.is_some() && rest::is_permitted_live(&request, &self.port.keys, address);
         if counts == Counts::Always
             && let Some(origin) = origin
+            && !is_exempt
             && let Err(limited) = self.limits.admit_where_limited(LimitKey::request(origin)).await
         {
             return rest::refusal(&limited);

@@ -1,7 +1,7 @@
 //! Gives each request under `/v1/app` to the audit log: who, from where, which route and ids, why, and the outcome.
 //!
 //! [`Audit`]'s `drop` queues the record, so a request that is abandoned has one too. The record of staff viewing user
-//! content is committed earlier, before its response.
+//! content is committed earlier, before its response. Of [frequent](super::frequent) requests, one a minute is recorded.
 
 use std::{
     net::IpAddr,
@@ -9,6 +9,7 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
+    time::Instant,
 };
 
 use axum::{
@@ -20,6 +21,8 @@ use percent_encoding::percent_decode;
 use tertulia_runtime::audit::{Auditor, NotStored};
 use tertulia_shard_map::UserId;
 use tertulia_wire::audit::{Act, Actor, Outcome};
+
+use super::frequent::{RecentUses, is_live};
 
 /// Why the caller does this, in percent-encoded UTF-8.
 pub const REASON: HeaderName = HeaderName::from_static("tertulia-reason");
@@ -82,6 +85,7 @@ fn name_ids<'a>(act: &mut Act, ids: impl Iterator<Item = (&'a str, &'a str)>) {
 /// The record of one request.
 pub struct Audit<'a> {
     pub auditor: &'a Auditor,
+    pub recent_uses: &'a RecentUses,
     pub pending_audit: PendingAudit,
     pub method: &'a Method,
     pub route: &'a str,
@@ -104,11 +108,20 @@ impl Audit<'_> {
     pub fn answered(mut self, status: StatusCode) {
         self.status = Some(status);
     }
+
+    /// Whether this is a live request that has ended as many do. An outage must not write an entry for each delta.
+    fn is_routine(&self) -> bool {
+        let refusals = [StatusCode::CONFLICT, StatusCode::TOO_MANY_REQUESTS, StatusCode::SERVICE_UNAVAILABLE];
+        is_live(self.method, self.route) && self.status.is_none_or(|it| it.is_success() || refusals.contains(&it))
+    }
 }
 
 impl Drop for Audit<'_> {
     fn drop(&mut self) {
         let Some(act) = self.pending_audit.act().take() else { return };
+        if self.is_routine() && self.recent_uses.is_recorded(&act, Instant::now()) {
+            return;
+        }
         let outcome = match self.status {
             Some(StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Outcome::Denied,
             Some(status) if status.is_success() => Outcome::Ok,

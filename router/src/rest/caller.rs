@@ -244,7 +244,7 @@ fn permit_cell(parts: &Parts) -> Result<&PermitCell, Problem> {
 }
 
 /// Extracts the token from the single `Authorization: Bearer` header.
-fn bearer(headers: &HeaderMap) -> Result<&str, Problem> {
+pub(super) fn bearer(headers: &HeaderMap) -> Result<&str, Problem> {
     let mut values = headers.get_all(header::AUTHORIZATION).into_iter();
     let (Some(value), None) = (values.next(), values.next()) else {
         return Err(Problem::new(ErrorCode::Unauthorized, "expected exactly one `Authorization: Bearer TOKEN` header"));

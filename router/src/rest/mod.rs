@@ -19,6 +19,7 @@ mod desk;
 mod document;
 mod extract;
 mod field_scopes;
+mod frequent;
 mod json;
 mod keys;
 mod limits;
@@ -47,6 +48,7 @@ use tertulia_runtime::audit::Auditor;
 use tertulia_wire::{Trace, client::ErrorCode};
 use tokio::time::Instant;
 
+pub use frequent::is_permitted_live;
 pub use limits::refusal;
 pub use problem::Problem;
 
@@ -80,7 +82,7 @@ pub struct Api {
     auditor: Auditor,
     admission: Admission,
     sign_ins: Arc<SignIns>,
-    feed_readers: Arc<app::feed::FeedReaders>,
+    recent_uses: Arc<frequent::RecentUses>,
 }
 
 impl Api {
@@ -93,7 +95,7 @@ impl Api {
             auditor,
             admission: Admission::new(),
             sign_ins: Arc::default(),
-            feed_readers: Arc::default(),
+            recent_uses: Arc::default(),
         }
     }
 
@@ -162,6 +164,7 @@ async fn trace_and_count(State(api): State<Api>, mut request: Request, next: Nex
     let kind = if method.is_safe() || path == "/v1/keys/query" { RequestKind::Read } else { RequestKind::Change };
     let audit = Audit {
         auditor: &api.auditor,
+        recent_uses: &api.recent_uses,
         pending_audit: PendingAudit::default(),
         method: &method,
         route: &path,

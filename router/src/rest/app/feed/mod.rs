@@ -2,7 +2,6 @@
 
 mod cursor;
 mod poll;
-mod readers;
 mod record;
 mod teams;
 
@@ -17,7 +16,6 @@ use tertulia_wire::{
 };
 use utoipa::{IntoParams, ToSchema};
 
-pub use self::readers::FeedReaders;
 use self::{
     cursor::{FeedCursor, Timeline},
     poll::{Poll, Polled},
@@ -102,7 +100,7 @@ pub async fn read_feed_as_app(
     metrics::counter!(FEED_RECORDS).increment(records.len() as u64);
     metrics::counter!(FEED_RESETS).increment(reset.into());
     if params.cursor.is_some() {
-        pending_audit.act().take_if(|act| api.feed_readers.is_recorded(act, Instant::now()));
+        pending_audit.act().take_if(|act| api.recent_uses.is_recorded(act, Instant::now()));
     }
     let (part, parts) = (cursor.part, cursor.timeline.parts());
     Ok(Json(FeedPage { part, parts, records, cursor: cursor.encode(), has_more, reset }))
