@@ -180,6 +180,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
 
 fn webhooks(config: &Config, receiver: WebhookReceiver<'_>, routes: &Arc<Routes>) -> anyhow::Result<Webhooks> {
     let settings = WebhookSettings {
+        conversation_types: receiver.conversation_types.to_vec(),
         url: receiver.url.to_owned(),
         secret: receiver.secret.cloned().with_context(|| format!("{} is not set", receiver.key("secret")))?,
         timeout: Duration::from_millis(config.webhooks.request_timeout_ms),

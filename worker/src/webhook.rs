@@ -6,6 +6,7 @@
 
 mod events;
 mod teams;
+mod types;
 
 use std::{
     sync::Arc,
@@ -64,6 +65,8 @@ pub struct WebhookSettings {
     /// The timeout of one request.
     pub timeout: Duration,
     pub teams: Teams,
+    /// Empty for all conversations.
+    pub conversation_types: Vec<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -82,6 +85,7 @@ pub struct Webhooks {
     secret: Live<WebhookSecret>,
     /// `None` in a cluster without teams.
     teams: Option<teams::TeamFinder>,
+    conversation_types: Vec<String>,
 }
 
 /// The JSON body of a webhook request.
@@ -158,7 +162,7 @@ impl From<Unanswered> for EarlyExit {
 impl Webhooks {
     /// Creates the sender without connecting.
     pub fn new(settings: WebhookSettings, routes: Arc<Routes>) -> Result<Self, WebhookError> {
-        let WebhookSettings { url, secret, timeout, teams } = settings;
+        let WebhookSettings { url, secret, timeout, teams, conversation_types } = settings;
         let url = http_url(&url).ok_or(WebhookError::Url)?;
         // Do not follow redirects, which could send the content to any host.
         let http = Client::builder()
@@ -167,7 +171,8 @@ impl Webhooks {
             .user_agent(concat!("tertulia/", env!("CARGO_PKG_VERSION")))
             .build()
             .map_err(WebhookError::Http)?;
-        Ok(Self { routes, url, http, secret: Live::new(secret), teams: teams.are_on().then(Default::default) })
+        let teams = teams.are_on().then(Default::default);
+        Ok(Self { routes, url, http, secret: Live::new(secret), teams, conversation_types })
     }
 
     /// Signs with this secret from now on, and returns whether it changed.
@@ -191,6 +196,9 @@ impl Webhooks {
     }
 
     async fn body(&self, taken: &Taken, job: &WebhookJob, trace: Option<Trace>) -> Result<Vec<u8>, EarlyExit> {
+        if !types::is_wanted(&self.routes, &self.conversation_types, job, trace).await? {
+            return Err(EarlyExit(JobOutcome::Finished("other_type")));
+        }
         let (timestamp, data) = match job {
             &WebhookJob::MessageCreated { conversation, seq, event, .. }
             | &WebhookJob::Event { conversation, seq, event, .. } => {

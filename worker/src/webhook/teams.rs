@@ -39,7 +39,8 @@ impl TeamFinder {
     }
 }
 
-fn subjects(job: &WebhookJob) -> (Option<ConversationId>, Option<UserId>) {
+/// The conversation and the user that a job is about.
+pub(super) fn subjects(job: &WebhookJob) -> (Option<ConversationId>, Option<UserId>) {
     use WebhookJob::*;
     match job {
         MessageCreated { conversation, .. }

@@ -1,5 +1,7 @@
 //! Checks `[webhooks]`.
 
+use tertulia_wire::limits::CONVERSATION_TYPE_BYTES;
+
 use super::Check;
 use crate::config::{Config, ConfigError};
 
@@ -27,6 +29,10 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
         if !has_scheme("https://") && !has_scheme("http://") {
             // Do not show the URL: it may contain a password.
             return check.refuse_because(&receiver.key("url"), "invalid value", "an https:// or http:// URL");
+        }
+        if let Some(long) = receiver.conversation_types.iter().find(|it| it.len() > CONVERSATION_TYPE_BYTES) {
+            let expected = format!("types of at most {CONVERSATION_TYPE_BYTES} bytes");
+            return check.refuse(&receiver.key("conversation_types"), &format!("{long:?}"), &expected);
         }
         if receiver.secret.is_none() {
             let expected = format!("whsec_ followed by a base64 key when {} is set", receiver.key("url"));

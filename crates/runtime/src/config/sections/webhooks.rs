@@ -13,6 +13,7 @@ pub struct WebhooksConfig {
     pub url: Option<String>,
     pub secret: Option<WebhookSecret>,
     pub events: Vec<WebhookEvent>,
+    pub conversation_types: Vec<String>,
     pub request_timeout_ms: u64,
     pub unread_after_ms: u64,
     pub receivers: BTreeMap<String, ReceiverConfig>,
@@ -27,6 +28,8 @@ pub struct ReceiverConfig {
     #[serde(default)]
     pub secret: Option<WebhookSecret>,
     pub events: Vec<WebhookEvent>,
+    #[serde(default)]
+    pub conversation_types: Vec<String>,
 }
 
 /// A receiver, with a name or without.
@@ -36,6 +39,8 @@ pub struct WebhookReceiver<'a> {
     pub url: &'a str,
     pub secret: Option<&'a WebhookSecret>,
     pub events: &'a [WebhookEvent],
+    /// Empty for all conversations.
+    pub conversation_types: &'a [String],
 }
 
 impl Default for WebhooksConfig {
@@ -44,6 +49,7 @@ impl Default for WebhooksConfig {
             url: None,
             secret: None,
             events: WebhookEvent::DEFAULT.to_vec(),
+            conversation_types: Vec::new(),
             request_timeout_ms: 10_000,
             unread_after_ms: 900_000,
             receivers: BTreeMap::new(),
@@ -53,13 +59,19 @@ impl Default for WebhooksConfig {
 
 impl WebhooksConfig {
     pub(crate) fn all_receivers(&self) -> impl Iterator<Item = WebhookReceiver<'_>> {
-        let (secret, events) = (self.secret.as_ref(), self.events.as_slice());
-        let unnamed = self.url.as_deref().map(|url| WebhookReceiver { name: None, url, secret, events });
+        let unnamed = self.url.as_deref().map(|url| WebhookReceiver {
+            name: None,
+            url,
+            secret: self.secret.as_ref(),
+            events: &self.events,
+            conversation_types: &self.conversation_types,
+        });
         unnamed.into_iter().chain(self.receivers.iter().map(|(name, it)| WebhookReceiver {
             name: Some(name.as_str()),
             url: &it.url,
             secret: it.secret.as_ref(),
             events: &it.events,
+            conversation_types: &it.conversation_types,
         }))
     }
 }

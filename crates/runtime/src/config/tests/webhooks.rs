@@ -30,6 +30,7 @@ fn a_mistake_in_a_receiver_is_named() {
         (receiver("mail").replace("https", "ftp"), "webhooks.receivers.mail.url: invalid value"),
         (receiver("Mail"), "lower-case letters"),
         (receiver("a__b"), "single underscores"),
+        (format!("{}conversation_types = ['{}']", receiver("mail"), "x".repeat(200)), "mail.conversation_types"),
         (nine, "at most 8"),
         ("[webhooks]\nunread_after_ms = 900".to_owned(), "expected 1000 to 604800000"),
     ] {
