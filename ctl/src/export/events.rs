@@ -20,7 +20,7 @@ use crate::{
     import::APP,
     lines::{
         ConversationKind, ConversationLine, DeleteLine, Forwarded, Id, Line, MemberChange, MemberLine, MergeLine,
-        MessageLine, ReactionLine, RenameLine, UpdateLine, time::Time,
+        MessageLine, ReactionLine, RenameLine, UpdateLine, time::Time, without_open_approvals,
     },
     verify::store::{conversation, event, seq, user},
 };
@@ -85,6 +85,7 @@ pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut ExportS
         so_far.written.has_lines = true;
         lines = [start.open_direct(&pair, first), lines].concat();
     }
+    lines.iter().flat_map(Line::nested_users).for_each(|user| names.learn(user));
     Ok(lines)
 }
 
@@ -286,6 +287,9 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         media,
         link,
         locked,
+        markdown,
+        parts,
+        answer,
     } = body.into();
     Ok(MessageLine {
         conversation: event.conversation,
@@ -312,6 +316,9 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         media: Some(media).filter(|it| !it.is_empty()),
         link,
         locked: locked.then_some(true),
+        markdown: markdown.then_some(true),
+        parts,
+        answer: answer.map(without_open_approvals),
         erased,
         timer: None,
         silent: None,

@@ -67,6 +67,12 @@ impl Names {
         Id(text.unwrap_or_default())
     }
 
+    /// Makes the process remember the user's name, with which a `UserId` is then serialised.
+    pub fn learn(&mut self, user: UserId) {
+        // This fails only for the empty name of a miss.
+        let _ = UserId::named(&self.user(user).0);
+    }
+
     pub fn users(&mut self, users: impl IntoIterator<Item = UserId>) -> Vec<Id> {
         users.into_iter().map(|user| self.user(user)).collect()
     }

@@ -96,6 +96,7 @@ fn all_fields(settings: &ConversationSettings) -> anyhow::Result<Map<String, Val
         bail!("the settings are not a JSON object")
     };
     let omitted = [
+        ("belongs_to", json!(settings.belongs_to)),
         ("audience", json!(settings.audience)),
         ("audience_may", json!(settings.audience_may)),
         ("audience_rate", json!(settings.audience_rate)),

@@ -9,7 +9,7 @@ use tertulia_wire::{
 };
 
 use super::translate::{APP, Declared, Header, Translator, reason};
-use crate::lines::{DeleteLine, MessageLine, ReactionLine};
+use crate::lines::{DeleteLine, MessageLine, ReactionLine, without_open_approvals};
 
 /// A placeholder, because validating a command requires a `temp_id`.
 pub(super) const ANY_TEMP_ID: &str = "import";
@@ -108,7 +108,8 @@ impl Translator {
             tag,
             key_version,
             algorithm,
-            reply_to: None,
+            // A placeholder, because validating an answer requires a question. The owner sets the real one.
+            reply_to: Some(EventId::from_u128(1)),
             attachments,
             placeholders: line.placeholders.unwrap_or_default(),
             mentions: self.users("mentions", &line.mentions.unwrap_or_default())?,
@@ -119,10 +120,13 @@ impl Translator {
             locked: line.locked == Some(true),
             media: line.media.unwrap_or_default(),
             link: line.link,
+            markdown: line.markdown == Some(true),
+            parts: line.parts.filter(|it| !it.is_empty()),
+            answer: line.answer.map(without_open_approvals),
             thread: None,
         };
         let mut body = send.validate().map_err(reason)?.body;
-        body.forwarded_from = forwarded_from;
+        (body.forwarded_from, body.reply_to) = (forwarded_from, None);
         body.attachments.iter_mut().zip(receipts).for_each(|(file, receipt)| file.receipt = receipt);
         let reply_to = line.reply_to.map(|id| self.name(conversation, &id));
         Ok(ImportContent { body: encode_message(&body), reply_to, mentions_all: body.mentions_all })

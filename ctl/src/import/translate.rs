@@ -111,6 +111,9 @@ impl Translator {
     /// The error is a message for the operator.
     pub fn line(&mut self, line: Line) -> Result<Translated, String> {
         let (is_on_behalf, keeps_unread) = (line.is_on_behalf(), line.keeps_unread());
+        for user in line.nested_users() {
+            self.user("user", &Id(user.text()))?;
+        }
         let mut entries = match line {
             Line::Format { .. } => Vec::new(),
             Line::User(line) => return Ok(Translated { profile: Some(self.profile(line)?), ..Translated::default() }),

@@ -9,10 +9,10 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Map, Value};
-use tertulia_shard_map::SanctionId;
+use tertulia_shard_map::{SanctionId, UserId};
 use tertulia_wire::{
     Custom, ReactionChange,
-    client::{FileAttachment, Link, Media, RoleName, SettingsChange, Timer, WhoAddsMe},
+    client::{AnswerInfo, FileAttachment, Link, Media, RoleName, SettingsChange, Timer, WhoAddsMe},
     sanctions::SanctionKind,
 };
 
@@ -85,6 +85,7 @@ line_structs! {
         reply_to: Id, thread: Id, attachments: Vec<FileAttachment>, placeholders: Vec<Option<String>>,
         mentions: Vec<Id>, mentions_all: bool, forwarded_from: Forwarded, custom: Custom,
         app_data: Custom, media: Vec<Option<Media>>, link: Box<Link>, locked: bool,
+        markdown: bool, parts: String, answer: Box<AnswerInfo>,
         /// Its content is gone. A message is deleted even if no `delete` line follows.
         erased: bool,
         timer: Timer, on_behalf: bool, silent: bool, keeps_unread: bool,
@@ -163,7 +164,22 @@ impl de::Visitor<'_> for IdVisitor {
     }
 }
 
+/// Makes the undecided approvals expired. In a copy of a cluster, one could otherwise be granted a second time.
+pub fn without_open_approvals(mut answer: Box<AnswerInfo>) -> Box<AnswerInfo> {
+    answer.approvals.iter_mut().filter(|it| it.decision.is_none()).for_each(|it| it.expires_at_ms = 0);
+    answer
+}
+
 impl Line {
+    /// The users inside the protocol's objects, who are no [`Id`].
+    pub fn nested_users(&self) -> Vec<UserId> {
+        match self {
+            Self::Message(it) | Self::Edit(it) => it.answer.iter().flat_map(|answer| answer.users()).collect(),
+            Self::Update(it) => it.settings.iter().filter_map(|settings| settings.belongs_to).collect(),
+            _ => Vec::new(),
+        }
+    }
+
     /// Whether the server made its event in the sender's name.
     pub fn is_on_behalf(&self) -> bool {
         match self {
