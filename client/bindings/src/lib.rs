@@ -3,6 +3,7 @@
 //!
 //! Calls are thread-safe, but must stay off the UI thread, because they read or write the database.
 
+mod answers;
 mod client;
 mod content;
 mod conversations;
@@ -18,6 +19,7 @@ mod sessions;
 mod trust;
 mod types;
 
+pub use answers::{Answer, AnswerStatus, Approval};
 pub use client::{Changes, TertuliaClient, TokenProvider};
 pub use content::{LinkCard, Media};
 pub use conversations::{Permissions, ReactionPage, UserReactions};

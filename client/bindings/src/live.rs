@@ -35,6 +35,9 @@ pub struct StreamedMessage {
     pub text: String,
     /// The `event_id` of the thread's first message.
     pub thread: Option<String>,
+    /// For an agent's answer: the `event_id` of its question.
+    #[uniffi(default = None)]
+    pub question_id: Option<String>,
 }
 
 #[uniffi::export]
@@ -65,6 +68,7 @@ impl TertuliaClient {
         let streams = self.0.streams(id(&conversation_id)?)?.into_iter().map(|it| StreamedMessage {
             sender_id: it.sender.text(),
             from_app: it.sender.to_u128() == 0,
+            question_id: it.question().map(|id| id.to_string()),
             temp_id: it.temp_id,
             text: it.text,
             thread: it.thread.map(|id| id.to_string()),

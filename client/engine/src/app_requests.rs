@@ -1,4 +1,4 @@
-//! Requests whose results are not stored: a group's members, blocks, the user's profile. They are not retried; if one
+//! Requests outside the outbox: a group's members, blocks, a profile, an approval. They are not retried; if one
 //! cannot be answered now, it fails at once.
 
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
@@ -23,7 +23,11 @@ impl Engine {
         step.notify(Notice::Answered { ticket, answer: Err(failure) });
     }
 
-    pub(crate) fn on_app_reply(ticket: Ticket, reply: Reply, step: &mut Step<'_>) {
+    pub(crate) fn on_app_reply(&mut self, ticket: Ticket, reply: Reply, step: &mut Step<'_>) {
+        // The session that makes an event gets no push of it.
+        if let Reply::Ack(ack) = &reply {
+            self.take(&ack.message, step);
+        }
         let answer = match reply {
             Reply::Error(error) => Err(RequestFailure::Refused(error)),
             reply => Ok(reply),

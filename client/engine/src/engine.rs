@@ -299,7 +299,7 @@ impl Engine {
             InFlight::Presence => Self::on_presence(reply, step),
             InFlight::Streams => self.streams.listed(reply, step),
             InFlight::Probe | InFlight::Ephemeral => {}
-            InFlight::App(ticket) => Self::on_app_reply(ticket, reply, step),
+            InFlight::App(ticket) => self.on_app_reply(ticket, reply, step),
         }
     }
 

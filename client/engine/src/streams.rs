@@ -30,6 +30,11 @@ pub struct StreamedMessage {
 }
 
 impl StreamedMessage {
+    /// For an agent's answer: the message that it answers.
+    pub fn question(&self) -> Option<EventId> {
+        self.temp_id.strip_prefix("answer:")?.split_once(':')?.0.parse().ok()
+    }
+
     pub(crate) fn is(&self, conversation: ConversationId, sender: UserId, temp_id: &str) -> bool {
         self.conversation == conversation && self.sender == sender && self.temp_id == temp_id
     }

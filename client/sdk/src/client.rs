@@ -2,6 +2,8 @@
 //! [`server_requests`], [`schedule`] and `keys`.
 
 mod actions;
+#[cfg(feature = "v0_5")]
+mod answers;
 mod error;
 mod files;
 mod live;

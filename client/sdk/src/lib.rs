@@ -57,11 +57,12 @@ pub use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, MessageNo, Re
 pub use tertulia_wire::{
     Custom, ReactionChange, client as protocol,
     client::{
-        BlockChanged, ClientEventKind, Continuation, ConversationChange, ConversationKind, ConversationSettings,
-        EncryptionPolicy, ErrorCode, ErrorReply, FileAttachment, ForwardedFrom, HasContent, HistoryAccess, Invitation,
-        Kept, KeptChange, Link, Media, MessageContent, Pin, PresenceState, Profile, ProfileChange, ReactionPage,
-        Reactions, Replies, ReportReason, ReportTarget, RoleName, ScheduledMessage, SendMessage, SendSignal,
-        SettingsChange, Signal, ThreadMark, ThreadSummary, Timer, TimerStart, UserReactions, WhoAddsMe,
+        AnswerInfo, AnswerStatus, Approval, BlockChanged, ClientEventKind, Continuation, ConversationChange,
+        ConversationKind, ConversationSettings, EncryptionPolicy, ErrorCode, ErrorReply, FileAttachment, ForwardedFrom,
+        HasContent, HistoryAccess, Invitation, Kept, KeptChange, Link, Media, MessageContent, Pin, PresenceState,
+        Profile, ProfileChange, ReactionPage, Reactions, Replies, ReportReason, ReportTarget, RoleName,
+        ScheduledMessage, SendMessage, SendSignal, SettingsChange, Signal, ThreadMark, ThreadSummary, Timer,
+        TimerStart, UserReactions, WhoAddsMe,
     },
     cluster::{Platform as DevicePlatform, PushProvider},
 };

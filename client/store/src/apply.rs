@@ -82,8 +82,10 @@ impl Alteration {
 
     fn change(self, message: &mut Changing) {
         let Extra { thread, replies, .. } = message.extra;
-        let is_empty =
-            self.content.is_none() && self.sealed.ciphertext.is_none() && self.extra.content.attachments.is_empty();
+        let is_empty = self.content.is_none()
+            && self.sealed.ciphertext.is_none()
+            && self.extra.content.attachments.is_empty()
+            && self.extra.content.answer.is_none();
         match self.kind {
             // The server has erased the edit's content, or the user may not read it.
             ClientEventKind::Edit if is_empty => {}

@@ -146,6 +146,7 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             visitors: _,
             writers_follow: _,
             mentioned_follow: _,
+            belongs_to: _,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -270,6 +271,7 @@ impl ConversationChange {
             visitors: None,
             writers_follow: None,
             mentioned_follow: None,
+            belongs_to: None,
             r#type: None,
             closed: None,
             closed_reason: None,

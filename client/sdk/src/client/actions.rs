@@ -116,7 +116,7 @@ impl Client {
         self.read(|reads| reads.content(id))
     }
 
-    /// Replaces the text of one of the user's own messages. Its other fields stay.
+    /// Replaces the text of one of the user's own messages. Its other fields stay, except those of an answer.
     ///
     /// # Errors
     /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
@@ -125,12 +125,14 @@ impl Client {
         let mut content = self.content(id)?;
         // The server keeps `app_data` and `locked`, and refuses them from a user.
         (content.content, content.app_data, content.locked) = (Some(text.to_owned()), None, false);
+        (content.markdown, content.parts, content.answer) = (false, None, None);
         let edit = EditMessage::to(conversation, message_id, SendMessage::default().with_content(content));
         self.enqueue(conversation, Command::Edit(edit)).map(|_| ())
     }
 
     /// Forwards a message's text, files, link card and `custom` to a conversation, naming the original sender, and
-    /// never its `app_data`. Files are not uploaded again. The text is encrypted if the target conversation is.
+    /// never its `app_data`, or an answer's parts and files. Files are not uploaded again. The text is encrypted if the
+    /// target conversation is.
     ///
     /// # Errors
     /// If the message is not on this device or cannot be read here, if it has an encrypted file and the target is not
@@ -144,8 +146,11 @@ impl Client {
         let (original, mut copy) = (self.content(id)?, MessageContent::default());
         let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
         (copy.content, copy.custom) = (message.content.text, message.content.custom);
-        (copy.attachments, copy.placeholders) = (self.forwarded_files(id, to)?, original.placeholders);
-        (copy.media, copy.link) = (original.media, original.link);
+        // An answer's files belong to its parts.
+        if original.answer.is_none() {
+            (copy.attachments, copy.placeholders) = (self.forwarded_files(id, to)?, original.placeholders);
+            (copy.media, copy.link) = (original.media, original.link);
+        }
         copy.forwarded_from = message.content.forwarded_from.or(Some(first));
         self.send_message(to, SendMessage::default().with_content(copy))
     }

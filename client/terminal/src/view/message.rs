@@ -28,7 +28,7 @@ pub const fn tick(status: MessageStatus) -> (&'static str, Style) {
     }
 }
 
-/// The placeholder for a deleted or unreadable text.
+/// The placeholder for a deleted, unreadable or missing text.
 fn instead(message: &Message) -> Option<&'static str> {
     if message.deleted_at_ms.is_some() {
         return Some(if message.timer.is_some() { "disappeared" } else { "deleted" });
@@ -43,6 +43,10 @@ fn instead(message: &Message) -> Option<&'static str> {
         (DecryptState::Failed, None) => Some("encrypted: it cannot be read on this device, or was tampered with"),
         // The user has deleted it, and the server does not know yet.
         (_, None) if message.is_changing && message.content.attachments.is_empty() => Some("deleted"),
+        // Only an agent's answer can have neither text nor files.
+        (_, None) if message.kind == ClientEventKind::Message && message.content.attachments.is_empty() => {
+            Some("an answer without text")
+        }
         (_, None) => None,
     }
 }

@@ -37,3 +37,10 @@ fn a_stream_is_shown_and_a_deleted_conversation_leaves_the_screen() {
     assert!(rig.shows("the conversation was deleted") && !rig.shows("Let me see"));
     assert_eq!(rig.done(), [Effect::Hide(direct())]);
 }
+
+#[test]
+fn an_answer_without_text_is_not_an_empty_row() {
+    let mut answer = text_message(1, BRUNO, "");
+    answer.content.text = None;
+    assert!(Rig::chatting(100, 20, vec![answer]).shows("an answer without text"));
+}
