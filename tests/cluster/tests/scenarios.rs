@@ -1,6 +1,7 @@
 //! The scenario suite: what a chat app expects, each scenario written once and run on every transport, and with all transports
 //! talking to each other, on three nodes and two routers.
 
+mod answers;
 mod conversations;
 mod fields;
 mod lists;
@@ -69,6 +70,7 @@ scenarios![
     Live lists::members_see_who_is_online_unless_hidden_or_blocked,
     Anything live::signals_reach_all_members_or_the_named_ones,
     Anything live::a_stream_is_shown_until_it_is_committed_or_cancelled,
+    Anything answers::members_stop_an_answer_decide_its_approval_and_retry_it,
     Anything past::newcomers_read_the_past_if_the_group_allowed_it_when_they_joined,
     Anything past::a_user_clears_a_history_for_themselves,
     Anything reports::members_report_what_they_could_read_once_each,

@@ -130,6 +130,17 @@ pub const CASES: &[Case] = cases! {
         "temp_id": TEMP_ID_BYTES, Text;
         "custom": CUSTOM_DEPTH_MAX, Nested;
     }
+    "POST /v1/app/conversations/{conversation_id}/messages" {
+        "parts": PARTS_BYTES, Text;
+        "answer.approvals": APPROVALS_MAX, Copies("id");
+        "answer.approvals.0.id": APPROVAL_ID_BYTES, Text;
+        "answer.approvals.0.approvers": APPROVERS_MAX, Users;
+    }
+    "POST /v1/app/conversations/{conversation_id}/answers" {
+        "text": CONTENT_BYTES, Text;
+        "parts": PARTS_BYTES, Text;
+        "writer": TEMP_ID_BYTES, Text;
+    }
     "signal:send" {
         "name": SIGNAL_NAME_BYTES, Text;
         "data": SIGNAL_DATA_BYTES, Custom;

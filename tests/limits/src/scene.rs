@@ -85,6 +85,15 @@ impl Scene {
             "stream:append" => in_group(json!({ "temp_id": temp_id, "offset": 0, "text": "hello" })),
             "stream:cancel" => in_group(json!({ "temp_id": temp_id })),
             "stream:list" => in_group(json!({})),
+            "POST /v1/app/conversations/{conversation_id}/messages" => {
+                let approval = json!({ "id": "a", "approvers": [user], "expires_at_ms": days_ahead_ms(1) });
+                let answer = json!({ "index": 0, "asked_at_ms": 0, "status": "waiting", "approvals": [approval] });
+                in_group(json!({ "temp_id": format!("answer:{id}:0"), "reply_to": id, "answer": answer }))
+            }
+            "POST /v1/app/conversations/{conversation_id}/answers" => in_group(json!({
+                "question_id": id, "index": 0, "asked_at_ms": 0, "writer": "w", "claim": false,
+                "offset": 0, "text": "", "parts_offset": 0, "parts": "",
+            })),
             "thread:get" | "reaction:list" => in_group(json!({ "message_id": message })),
             "sync" => json!({ "rev": 0 }),
             "profile:get" | "presence:subscribe" | "presence:unsubscribe" | "POST /v1/keys/query" => {

@@ -72,6 +72,8 @@ pub enum Fact {
         body: Body,
     },
     OutOfOrder(No),
+    /// An answer without its parts, or another message with some.
+    WrongParts(No),
     /// A message that has no content and is not marked as deleted.
     Blank(No),
     /// An empty message that is not the newest event.
@@ -184,6 +186,15 @@ pub struct Body {
     pub is_encrypted: bool,
     pub is_masked: bool,
     pub is_locked: bool,
+    pub answer: Option<AnswerState>,
+}
+
+/// The parts of an answer have the same canary as its text.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AnswerState {
+    pub approver: Option<User>,
+    pub approved_by: Option<User>,
+    pub retried_by: Option<User>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

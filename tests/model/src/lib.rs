@@ -47,7 +47,7 @@ const SEEDS_PER_STAGE: usize = 26;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
 /// Played beside the seeds, for what seldom succeeds in them.
-const WRITTEN_PLANS: [(&str, &str); 4] = [
+const WRITTEN_PLANS: [(&str, &str); 5] = [
     // A user's removal of exactly one member over REST, the lifting of a ban, scheduled messages that slow mode holds back, the
     // erasure of an edit that a change of `app_data` has repeated, and writes that start the timer of one message and not of the next.
     ("rare", include_str!("../plans/rare.jsonl")),
@@ -57,6 +57,8 @@ const WRITTEN_PLANS: [(&str, &str); 4] = [
     ("teams", include_str!("../plans/teams.jsonl")),
     // Viewers, followers and a visitor, as they gain and lose access. The everyday seeds have no rooms.
     ("rooms", include_str!("../plans/rooms.jsonl")),
+    // Approvals and retries on every way in, and the erasure of an approver.
+    ("answers", include_str!("../plans/answers.jsonl")),
 ];
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.

@@ -148,6 +148,10 @@ pub enum Action {
     Signal(Chat, Option<User>),
     /// Is read halfway, and then cancelled.
     Stream(Chat),
+    /// Names the question.
+    StopAnswer(No),
+    Approve(No),
+    RetryAnswer(No),
     /// Up to this message.
     Clear(No),
     Draft(Chat),
@@ -237,6 +241,8 @@ impl Action {
                 | Join(..)
                 | Leave(_)
                 | SetAppData(_)
+                | Approve(_)
+                | RetryAnswer(_)
         )
     }
 }
@@ -263,6 +269,8 @@ pub enum Extra {
     IfLastMessageNo(u64),
     /// It commits a stream.
     Streamed,
+    /// It is claimed and streamed as the answer to this question, and may wait for this approver.
+    Answer(No, Option<User>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

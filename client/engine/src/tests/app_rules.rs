@@ -134,6 +134,8 @@ fn a_stream_grows_by_code_points_is_repaired_after_a_gap_and_ends() {
         text: text.into(),
         expires_in_ms: 1_000,
         thread: None,
+        markdown: false,
+        answer: None,
     };
     let texts = |rig: &Rig| rig.engine.streams(conversation()).into_iter().map(|it| it.text).collect::<Vec<_>>();
     let mut rig = online(loaded(), 0);

@@ -1,5 +1,6 @@
 //! Webhooks to several receivers: `docs/build/webhooks.md`.
 
+mod agents;
 mod personal;
 mod unread;
 

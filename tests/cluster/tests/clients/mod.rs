@@ -1,5 +1,6 @@
 //! The client libraries, the back-end packages and the terminal chat.
 
+mod agents;
 pub mod backend;
 pub mod bindings;
 pub mod client_guide;
@@ -9,6 +10,7 @@ pub mod offline;
 pub mod outbox_files;
 pub mod phone_disk;
 pub mod push_registration;
+pub mod rust_answers;
 pub mod terminal;
 pub mod typescript;
 pub mod typescript_files;

@@ -1,5 +1,6 @@
 //! `tertuliactl import` and `export`, against whole clusters.
 
+mod answers;
 mod features;
 mod quiet;
 mod repeating;

@@ -1,10 +1,15 @@
 //! The audit log: what goes into it, that it outlives its owner and a move, and that tampering shows.
 
-use std::{fs, process::Output};
+use std::{fs, process::Output, time::Instant};
 
 use serde_json::{Value, json};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{Cluster, Member, eventually, http};
+
+use crate::{
+    fixtures::answers::claim,
+    messaging::cache::{API_KEY, API_KEY_HASH},
+};
 
 const ROUTER: Member = Member::Router(1);
 const TOKEN: &str = "the-token-of-the-console";
@@ -131,4 +136,59 @@ async fn what_keys_and_operators_do_is_in_one_chain_that_outlives_its_owner_and_
     let changed = format!("entry {} or the one after it was changed", moved[0]["seq"]);
     assert!(refused(&cluster, &["audit", "verify"]).contains(&changed));
     cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_back_ends_deltas_fill_neither_the_audit_log_nor_the_limit_of_its_address() {
+    const ROUNDS: usize = 20;
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(2).patient();
+    let builder = builder.set("auth.api_keys.test", API_KEY_HASH).set("router.trusted_proxies", "127.0.0.1");
+    let builder = builder.set("limits.enabled", true).set("limits.window_ms", 600_000);
+    let cluster = builder.set("limits.requests_per_address", 2).start().await;
+    cluster.wait_for_level().await;
+    let ask = async |key: &str, method: &str, path: &str, body: Value| {
+        let headers = [("Authorization", &*format!("Bearer {key}")), ("X-Forwarded-For", "192.0.2.7")];
+        let path = format!("/v1/app/conversations{path}");
+        http::with_headers(cluster.address(ROUTER), &headers, method, &path, Some(&body.to_string())).await.unwrap()
+    };
+    let create = async |name: &str, settings: Value| {
+        ask(API_KEY, "POST", "", json!({ "temp_id": name, "name": name, "user_ids": ["ana"], "settings": settings }))
+            .await
+    };
+    let open = create("open", json!({})).await.success()["message"].take();
+    let encrypted = create("encrypted", json!({ "encrypted": true })).await.success()["message"].take();
+    assert_eq!(create("third", json!({})).await.status, 429);
+
+    let path = |group: &Value, route: &str| format!("/{}/{route}", group["conversation_id"].as_str().unwrap());
+    let delta = |offset: usize| json!({ "temp_id": "t", "offset": offset, "text": "x" });
+    let started = Instant::now();
+    for round in 0..ROUNDS {
+        for (method, route, body, status) in [
+            ("POST", "streams", delta(round), 204),
+            ("POST", "streams", delta(1000), 409),
+            ("POST", "answers", claim(&open["id"], "x"), 200),
+            ("POST", "signals", json!({ "name": "ring" }), 204),
+            ("PUT", "typing", json!({ "typing": true }), 204),
+        ] {
+            assert_eq!(ask(API_KEY, method, &path(&open, route), body).await.status, status, "{route}");
+        }
+    }
+    let minutes = 1 + started.elapsed().as_secs() as usize / 60;
+    assert_eq!(ask("unknown", "POST", &path(&open, "streams"), delta(0)).await.status, 429);
+    for _ in 0..3 {
+        assert_eq!(ask(API_KEY, "POST", &path(&encrypted, "streams?as_user=ana"), delta(0)).await.status, 403);
+    }
+
+    let log = eventually("the denied requests", async || {
+        Some(ctl(&cluster, &["audit", "export"])).filter(|log| log.matches(r#""denied""#).count() == 3)
+    })
+    .await;
+    let printed = cluster.log(ROUTER);
+    let printed = Vec::from_iter(printed.lines().filter(|line| line.contains("an API key was used"))).join("\n");
+    for text in [log, printed] {
+        for route in ["/streams", "/answers", "/signals", "/typing"] {
+            let count = text.lines().filter(|line| line.contains(route) && !line.contains("denied")).count();
+            assert!((1..=minutes).contains(&count), "{route}: {text}");
+        }
+    }
 }

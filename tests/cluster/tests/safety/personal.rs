@@ -1,5 +1,6 @@
 //! Exporting and erasing a person's data, and merging accounts: `docs/moderate/personal-data.md`.
 
+mod agents;
 mod canary;
 mod faults;
 mod leftovers;

@@ -8,6 +8,8 @@ use tertulia_test_support::{
     actor::{Actor, Transport},
 };
 
+use crate::messaging::cache::API_KEY_HASH;
+
 /// Plays that go on beside each other: they mostly wait, for programs to start and for what was said to get around.
 const AT_ONCE: usize = 6;
 
@@ -50,7 +52,7 @@ impl fmt::Display for Casting {
 }
 
 pub struct Stage<'a> {
-    cluster: &'a Cluster,
+    pub cluster: &'a Cluster,
     casting: Casting,
     /// Live transports only.
     needs: Needs,
@@ -111,7 +113,8 @@ impl Stage<'_> {
 
 /// Plays every scenario in every casting that can; fails with the names of those that failed.
 pub async fn play(scenarios: &[Scenario], castings: &[Casting]) {
-    let cluster = &Cluster::builder().set("search.people", true).patient().start().await;
+    let cluster =
+        &Cluster::builder().set("search.people", true).set("auth.api_keys.test", API_KEY_HASH).patient().start().await;
     cluster.wait_for_level().await;
     let all = scenarios.iter().flat_map(|scenario| castings.iter().map(move |casting| (scenario, *casting)));
     let possible = all.filter(|(scenario, casting)| casting.can_play(scenario));

@@ -7,7 +7,7 @@ use super::{Driver, list, names::Names, text};
 use crate::{
     canary::{self, Canary},
     clock::HALF_AN_HOUR_S,
-    facts::{Body, Fact, Facts, LiftedBy, Query, Settings},
+    facts::{AnswerState, Body, Fact, Facts, LiftedBy, Query, Settings},
     steps::{Chat, No, Timer, User},
 };
 
@@ -125,6 +125,8 @@ impl Driver<'_> {
                     let at = self.model.messages.get(&own?)?.at;
                     facts.extend(own.filter(|_| at <= previous).map(Fact::OutOfOrder));
                     previous = at;
+                    let parts = written(&event["content"]).filter(|_| event["answer"].is_object());
+                    facts.extend(own.filter(|_| written(&event["parts"]) != parts).map(Fact::WrongParts));
                     facts.insert(self.message_fact(event)?);
                 }
                 "message" if event["deleted_at_ms"].is_null() => facts.extend([Fact::Blank(own?)]),
@@ -156,6 +158,11 @@ impl Driver<'_> {
             app_data: written(&event["app_data"]["text"]),
             is_encrypted: event["ciphertext"].is_string(),
             is_locked: event["locked"] == true,
+            answer: event.get("answer").map(|it| AnswerState {
+                approver: self.user(&it["approvals"][0]["approvers"][0]),
+                approved_by: self.user(&it["approvals"][0]["decision"]["user_id"]),
+                retried_by: self.user(&it["retried_by"]),
+            }),
             is_masked: text(&event["content"]).ends_with('*'),
         })
     }

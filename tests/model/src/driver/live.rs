@@ -26,7 +26,7 @@ impl Driver<'_> {
             Action::Send(chat, ref extras) if extras.contains(&Extra::Streamed) => {
                 self.require(step.by, step.via, self.delta(step, chat)).await;
             }
-            _ => {}
+            _ => self.claim(step, "writing").await,
         }
     }
 
@@ -48,7 +48,22 @@ impl Driver<'_> {
                 self.require_no_stream(chat).await;
             }
             Action::Send(chat, ref extras) if extras.contains(&Extra::Streamed) => self.require_no_stream(chat).await,
-            _ => {}
+            _ => self.claim(step, "taken").await,
+        }
+    }
+
+    /// If the step sends an answer, claims it and expects this state.
+    async fn claim(&mut self, step: &Step, state: &str) {
+        let Action::Send(chat, extras) = &step.action else { return };
+        let Some(Extra::Answer(question, _)) = extras.first() else { return };
+        let fields = json!({
+            "question_id": self.names.ids[question], "index": step.no, "asked_at_ms": 0, "writer": "w", "claim": true,
+            "offset": 0, "text": "", "parts_offset": 0, "parts": self.names.text(step.no),
+        });
+        let request = Request("write answer", self.in_chat(*chat, fields));
+        let reply = self.transport.call(step.by, step.via, &request).await;
+        if !reply.as_ref().is_ok_and(|it| it["state"] == state) {
+            self.fail(format!("a claim does not give `{state}`"), format!("{reply:?}"));
         }
     }
 

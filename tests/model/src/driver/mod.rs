@@ -172,6 +172,8 @@ impl<'a> Driver<'a> {
         let meets_expiry = match step.action {
             Action::Edit(no, _)
             | Action::SetAppData(no)
+            | Action::Approve(no)
+            | Action::RetryAnswer(no)
             | Action::Delete(no)
             | Action::React(no)
             | Action::Unreact(no, _) => self.expiring.contains(&no),

@@ -60,6 +60,14 @@ impl Driver<'_> {
                 Request("signal:send", self.in_chat(chat, signal))
             }
             Action::Stream(chat) => self.delta(step, chat),
+            Action::StopAnswer(no) => {
+                let question = json!({ "question_id": self.names.ids[&no] });
+                Request("answer:stop", self.in_chat(self.model.messages[&no].chat, question))
+            }
+            Action::Approve(no) => {
+                once("answer:decide", self.at_message(no, json!({ "approval_id": "a", "approved": true })))
+            }
+            Action::RetryAnswer(no) => once("answer:retry", self.at_message(no, json!({}))),
             Action::Clear(no) => {
                 let change = json!({ "change": { "cleared_seq": self.names.seqs[&no] } });
                 own_or("conversation:keep", "keep for", self.in_chat(self.model.messages[&no].chat, change))
@@ -216,6 +224,16 @@ impl Driver<'_> {
             Extra::Silent => json!({ "silent": true }),
             Extra::IfLastMessageNo(number) => json!({ "if_last_message_no": number }),
             Extra::Streamed => json!({}),
+            Extra::Answer(question, approver) => {
+                let (question, end) = (text(&names.ids[&question]), self.time(Time::Tomorrow));
+                let approvals =
+                    approver.map(|it| json!([{ "id": "a", "approvers": [self.id(it)], "expires_at_ms": end }]));
+                let status = if approver.is_some() { "waiting" } else { "done" };
+                let answer =
+                    with(json!({ "index": no, "asked_at_ms": 0, "status": status }), json!({ "approvals": approvals }));
+                let temp_id = format!("answer:{question}:{no}");
+                json!({ "temp_id": temp_id, "reply_to": question, "markdown": true, "parts": canary, "answer": answer })
+            }
             Extra::Word(list) => json!({ "content": format!("{canary} {}", text(&json!(list))) }),
             Extra::TempId(TempId::Of(event)) => json!({ "temp_id": names.temp_id(event) }),
             Extra::TempId(TempId::Like(job, event)) => {

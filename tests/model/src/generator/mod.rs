@@ -2,6 +2,7 @@
 //!
 //! Each seed leaves some actions out and favours others ("swarm testing"), so that rare ones meet, and no one defect stops all seeds.
 
+mod answers;
 mod rooms;
 
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
@@ -178,6 +179,8 @@ pub fn plan(seed: u64) -> Vec<Step> {
     } else if seed % 8 == 1 {
         plan.as_app(Hide(Strangers::Outsiders));
         rows.extend(WITH_TEAMS);
+    } else if seed % 8 == 3 {
+        rows.extend(answers::ROWS);
     }
     if has_rooms(seed) {
         rows.extend(rooms::ROWS);

@@ -50,7 +50,7 @@ impl Model {
 
     /// The message no longer names these files.
     pub(super) fn release_files(&mut self, message: &Message, files: impl IntoIterator<Item = No>) {
-        if message.timer.is_some() || self.messages_kept(message.chat).is_some() {
+        if message.timer.is_some() || message.body.answer.is_some() || self.messages_kept(message.chat).is_some() {
             self.release_now(files);
         }
     }

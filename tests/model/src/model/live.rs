@@ -23,7 +23,7 @@ impl Model {
     }
 
     /// Returns whether the actor is shadowed.
-    fn allow_live(&mut self, actor: Actor, chat: Chat) -> Option<bool> {
+    pub(super) fn allow_live(&mut self, actor: Actor, chat: Chat) -> Option<bool> {
         let role = self.append(Actor { is_on_behalf: true, ..actor }, chat)?;
         self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
         self.mind_blocks(actor, chat);

@@ -2,7 +2,7 @@
 
 use super::{Actor, Edit, Message, Model, Reaction, Writing, defined};
 use crate::{
-    facts::Body,
+    facts::{AnswerState, Body},
     steps::{Action, Chat, Extra, List, No, Penalty, Right, Role, TempId, Time, Timer, User},
 };
 
@@ -57,6 +57,10 @@ impl Model {
                 Extra::Streamed => {
                     defined(self.exists(chat) && (actor.is_backend || !self.is_viewer(chat, actor.user)))?
                 }
+                Extra::Answer(question, approver) => {
+                    defined(actor.is_backend && self.exists(chat) && self.messages.get(&question)?.chat == chat)?;
+                    it.body.answer = Some(AnswerState { approver, ..AnswerState::default() });
+                }
                 Extra::Word(list) => it.list = Some(list),
                 Extra::TempId(temp_id @ (TempId::Of(no) | TempId::Like(_, no))) => {
                     defined(matches!(action, Action::Send(..)) && !extras.contains(&Extra::Word(List::Hold)))?;
@@ -93,7 +97,8 @@ impl Model {
         if !is_to_stranger {
             self.mind_blocks(actor, chat);
         }
-        let is_new = self.temp_ids.insert((chat, actor.user, temp_id));
+        // An answer has a `temp_id` of its own kind.
+        let is_new = writing.body.answer.is_some() || self.temp_ids.insert((chat, actor.user, temp_id));
         self.refuse_if(!is_new, "conflict");
         match writing.edits {
             Some(no) => self.edit(writing, no),
@@ -257,9 +262,12 @@ impl Model {
             | Action::Remove(chat, _)
             | Action::Ban(chat, _)
             | Action::Unban(chat, _) => Some(*chat),
-            Action::Edit(no, _) | Action::Delete(no) | Action::React(no) | Action::Unreact(no, _) => {
-                self.messages.get(no).map(|it| it.chat)
-            }
+            Action::Approve(no)
+            | Action::RetryAnswer(no)
+            | Action::Edit(no, _)
+            | Action::Delete(no)
+            | Action::React(no)
+            | Action::Unreact(no, _) => self.messages.get(no).map(|it| it.chat),
             _ => None,
         }
     }

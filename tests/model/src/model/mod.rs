@@ -4,6 +4,7 @@
 //! the manual gives them no order. It returns `None` where the manual leaves the outcome open, or the step names something that
 //! does not exist. Such a step is not taken.
 
+mod answers;
 mod bans;
 mod expiry;
 mod followers;
@@ -158,6 +159,9 @@ impl Model {
             Action::Mute(chat, until) => self.mute(actor.user, chat, until),
             Action::Signal(chat, only) => self.signal(actor, chat, only),
             Action::Stream(chat) => self.stream(actor, chat),
+            Action::StopAnswer(no) => self.allow_live(actor, self.messages.get(&no)?.chat).map(drop),
+            Action::Approve(no) => self.approve(actor, no),
+            Action::RetryAnswer(no) => self.retry_answer(actor, no),
             Action::Clear(no) => self.clear(actor, no),
 
             Action::Schedule(.., time) => self.schedule(self.compose(actor, action)?, time),

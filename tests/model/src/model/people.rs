@@ -83,14 +83,17 @@ impl Model {
             it.file = None;
             it.is_open &= it.held.is_none();
         });
-        let is_theirs = |it: &Message| it.edits.iter().any(|edit| edit.by == user && edit.body.text == it.body.text);
+        let is_theirs =
+            |it: &Message| it.edits.iter().any(|edit| edit.is_written_by(user) && edit.body.text == it.body.text);
         for no in self.select(|it| it.actor.user == user || it.is_live() && is_theirs(it)) {
             self.empty(no, |it| it.is_deleted = true);
         }
         for message in self.messages.values_mut() {
             message.reactions.retain(|_, reaction| reaction.by != user);
+            message.erase_responses(user);
             // Also the changes of `app_data` that repeat them.
-            let texts = Vec::from_iter(message.edits.iter().filter(|edit| edit.by == user).map(|edit| edit.body.text));
+            let texts =
+                Vec::from_iter(message.edits.iter().filter(|edit| edit.is_written_by(user)).map(|edit| edit.body.text));
             message.edits.retain(|edit| !texts.contains(&edit.body.text));
         }
         self.files.values_mut().filter(|it| it.uploader == user).for_each(|it| it.fate = Fate::Gone);

@@ -79,7 +79,8 @@ impl Model {
         for message in self.messages.values().filter(|it| it.is_live()) {
             let bodies = message.edits.iter().map(|it| &it.body).chain([&message.body]);
             all.extend(bodies.filter(|_| is_own(message.actor.user)).flat_map(Body::canaries));
-            all.extend(message.edits.iter().filter(|it| is_own(it.by)).flat_map(|it| it.body.canaries()));
+            let written = message.edits.iter().filter(|it| is_own(it.by) && it.body.answer.is_none());
+            all.extend(written.flat_map(|it| it.body.canaries()));
             all.extend(message.reactions.iter().filter(|(_, it)| is_own(it.by)).map(|(no, _)| Canary::Text(*no)));
         }
         let held = self.reports.values().filter_map(|it| it.held.as_ref());

@@ -22,6 +22,7 @@ use super::{
     stage::{Stage, new_id, text},
     teams::is_id,
 };
+use crate::fixtures::answers::answer;
 
 const DAY_MS: u128 = 86_400_000;
 
@@ -134,6 +135,12 @@ impl<'a> Fixtures<'a> {
                 let thread = (name == "own_reply").then(|| self.message["id"].clone());
                 let message = json!({ "content": "mine", "thread": thread });
                 text(&self.send("conversations/{conversation_id}/messages?as_user={holder}", message).await["id"])
+            }
+            "answer" | "waiting_answer" => {
+                let approver = (name == "waiting_answer").then(|| json!(holder.user));
+                let mut message = answer(&json!(new_id()), TEXT, approver.as_ref());
+                message["content"] = json!(TEXT);
+                text(&self.app("POST conversations/{conversation_id}/messages", message).await["message"]["id"])
             }
             "author_name" => AUTHOR.to_owned(),
             "open_group" => {

@@ -45,7 +45,7 @@ async fn store_data(fixtures: &mut Fixtures<'_>, row: &Row) {
         let direct = json!({ "key": fixtures.fill("{temp_id}").await, "settings": settings });
         fixtures.app("PUT direct/{user_id}/{somebody}", direct).await;
     }
-    settings["description"] = json!(STORED);
+    settings[if row.is_direct { "title" } else { "description" }] = json!(STORED);
     for (request, mut body) in [
         ("PATCH conversations/{conversation_id}/settings", json!({ "change": { "settings": settings } })),
         ("PUT conversations/{conversation_id}/messages/{message_id}/app-data", json!({ "app_data": data })),
