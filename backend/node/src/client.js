@@ -2,6 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { answer } from "./answers/answer.js";
+import { plainFetch } from "./answers/plain-fetch.js";
 import { Api, acting, conversationPath, texts, userPath } from "./api.js";
 import { ConversationCalls } from "./conversations.js";
 import { segment, teamSegment, teamText, userSegment, userText } from "./ids.js";
@@ -38,7 +39,8 @@ export class Tertulia extends ConversationCalls {
    * @returns {Promise<import("./types.js").Event | null>}
    */
   async answer(event, respond, options = {}) {
-    const live = new Api({ ...this.#options, attempts: 1, timeoutMs: DELTA_TIMEOUT_MS });
+    const { fetch = plainFetch } = this.#options;
+    const live = new Api({ ...this.#options, fetch, attempts: 1, timeoutMs: DELTA_TIMEOUT_MS });
     return answer({ chat: this, api: this.#api, live }, event, respond, options);
   }
 

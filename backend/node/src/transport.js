@@ -1,5 +1,6 @@
 // HTTP with bounded retries. Every request of the app's API is safe to repeat, so all are retried alike.
 
+import { clearTimeout as stopTimer, setTimeout as startTimer } from "node:timers";
 import { TertuliaError, UnavailableError, errorOf } from "./errors.js";
 
 /** @import { ClientOptions } from "./types.js" */
@@ -65,7 +66,13 @@ export class Transport {
    */
   async #attempt(url, request, read, limitMs) {
     const { fetch = globalThis.fetch } = this.#options;
-    const signal = AbortSignal.timeout(Math.ceil(limitMs));
+    const controller = new AbortController();
+    const { signal } = controller;
+    // Unlike `AbortSignal.timeout`, this costs nothing once the response is here.
+    const timer = startTimer(
+      () => controller.abort(new DOMException("the request has timed out", "TimeoutError")),
+      limitMs,
+    );
     let response, body;
     try {
       // A redirect would take the API key elsewhere.
@@ -75,6 +82,8 @@ export class Transport {
     } catch (cause) {
       const reason = cause instanceof Error ? (cause.cause ?? cause) : cause;
       throw new UnavailableError(`no response: ${reason}`, { code: "unavailable", retryable: true, cause });
+    } finally {
+      stopTimer(timer);
     }
     const { status, headers } = response;
     const traceId = headers.get("x-trace-id") ?? undefined;
