@@ -128,6 +128,45 @@ test("an answer of several messages is found, read and deleted as one", async (t
   await until("both deletions", () => server.heardOf("dm:delete").length === 2);
 });
 
+test("a thread outlasts the answer's continuation, and begins with the whole answer", async (t) => {
+  const { server, log, agent, client, view, last } = await asked(t);
+  const first = agent.store(says("One"), waitingFor(ANA, { decision: { user_id: ANA, approved: true } }));
+  server.commit(log, ANA, { content: "Not on Friday", thread: first.id, thread_seq: first.seq });
+  agent.store(says("Two"), { index: 1, after: 0 });
+  await last();
+  const outline = (it) =>
+    it
+      .getSnapshot()
+      .items.flatMap(({ shownAnswer: shown, replyCount }) =>
+        shown ? `${shown.blocks.map(({ text }) => text)} ${shown.isFolded} ${replyCount}` : [],
+      );
+  assert.deepEqual(outline(view), ["One true 1", "One,Two false 0"]);
+  assert.deepEqual(outline(views.threadView(client, CONVERSATION, first.id)), ["One,Two false 1"]);
+});
+
+test("a deleted second attempt is one row, and the first is not awaited any more", async (t) => {
+  const { server, log, agent, view, last } = await asked(t);
+  const { reply_to } = agent.store(says("One"), { retried_by: ME }, { edited_at_ms: 1 });
+  for (const index of [1, 2])
+    server.commit(log, AGENT, { temp_id: `answer:${reply_to}:${index}`, silent: index === 1, deleted_at_ms: 2 });
+  await last();
+  const rows = view.getSnapshot().items.filter((it) => it.sender === AGENT);
+  assert.deepEqual(
+    rows.map((it) => it.isDeleted || it.shownAnswer.status),
+    [null, true],
+  );
+});
+
+test("a room's viewer cannot stop or retry", async (t) => {
+  const { agent, conversation, last } = await asked(t, ANA);
+  Object.defineProperty(conversation, "isInAudience", { value: true });
+  conversation.settings = { ...conversation.settings, audience_may: "write" };
+  agent.stream([]);
+  assert.equal((await last()).shownAnswer.canStop, false);
+  agent.store([], { status: "failed" });
+  assert.equal((await last()).shownAnswer.canRetry, false);
+});
+
 test("a stream that was watched keeps its row, and gets no unread line or jump", async (t) => {
   const { server, log, client, view, last } = await asked(t);
   const name = { conversation_id: CONVERSATION, sender_id: AGENT, temp_id: "s" };

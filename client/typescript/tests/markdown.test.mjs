@@ -21,6 +21,7 @@ test("headings, rules, lists, tasks and tables become nodes", () => {
     ["# A\n### *B*\n\n---\n> ~~c~~\nd", "heading=1(A)heading=3(em(B))hr()blockquote(p(del(c)\nd))"],
     ["3. a\n3. b\n   - c", "ol(li=3.(p(a))li=4.(p(b)ul(li=•(p(c)))))"],
     ["| a | b |\n|---|--:|\n| `x\\|y` | 1<br>2 |", "table(tr(th(a)th=right(b))tr(td(code(x|y))td=right(1\n2)))"],
+    ["| a | b |\n|-|-|\n| `x || y` | 1 | 2 |", "table(tr(th(a)th(b))tr(td(code(x || y))td(1 | 2)))"],
     ["\\*a\\* &amp; b", "p(*a* & b)"],
   ]);
   const tasks = parseMarkdown("- [x] a\n- [ ] b\n- c")[0].children.map((it) => `${it.isChecked} ${textOf(it)}`);

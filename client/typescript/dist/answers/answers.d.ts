@@ -14,6 +14,12 @@ export class Answers {
      */
     chunksOf(messages: Event[], open?: AnswerMessage): Chunk[];
     /**
+     * Loads the history back to the question of an answer that `isPartial`, once.
+     * @param {Conversation} conversation
+     * @param {Answer} answer
+     */
+    complete(conversation: Conversation, { isPartial, questionId, messages: [first] }: Answer): void;
+    /**
      * Fetches the tool results and other values that were too large for their message.
      * @param {Conversation} conversation
      * @param {Pick<Answer, "messages">} answer

@@ -25,7 +25,7 @@ export type Answer = {
      */
     isReplaced: boolean;
     /**
-     * its first messages are not among the items
+     * its first messages are not on the device
      */
     isPartial: boolean;
     /**
@@ -59,6 +59,14 @@ export type Lookups = {
      * also of the messages that are not among the items
      */
     newestIndex: (questionId: string, sender: string) => number;
+    /**
+     * whether its answer has got a message since its last edit, even a deleted one
+     */
+    isFollowed: (message: Event) => boolean;
+    /**
+     * more messages of the same answers. They complete an item, and get no place
+     */
+    others: TimelineItem[];
 };
 import type { TimelineItem } from "../model/timeline.js";
 import type { AnswerInfo } from "../protocol.js";

@@ -17,7 +17,7 @@ export type MarkdownOptions = {
      */
     mentions?: string[] | undefined;
     /**
-     * the text is streaming or was cut off: what is open at its end is closed
+     * the text is streaming: what is open at its end is closed
      */
     isUnfinished?: boolean | undefined;
 };

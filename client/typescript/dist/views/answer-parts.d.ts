@@ -46,13 +46,12 @@ export type BlockBase = {
     isStored: boolean;
 };
 /**
- * Markdown. Reasoning is folded. `isUnfinished` is for the parser: the text is growing, or was cut off.
+ * Markdown. Reasoning is folded. `isGrowing` is the parser's `isUnfinished`.
  */
 export type TextBlock = BlockBase & {
     type: "text" | "reasoning";
     text: string;
     isGrowing: boolean;
-    isUnfinished: boolean;
 };
 /**
  * `unfinished`: the answer ended without a result.

@@ -7,7 +7,7 @@
  */
 export function rowsOf(items: TimelineItem[], client: import("../client/client.js").Client, conversation: import("../model/conversation.js").Conversation, expireAt: import("./view.js").ExpireAt): Row[];
 /**
- * Fetches what these rows quote, and the votes of their polls.
+ * Fetches what these rows quote, the beginnings of their answers, and the votes of their polls.
  * @param {import("../client/client.js").Client} client
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {Row[]} rows

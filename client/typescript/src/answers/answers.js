@@ -4,6 +4,7 @@ import { patiently, report, sleep } from "../client/patience.js";
 import { failure } from "../errors.js";
 import { newUlid } from "../model/ids.js";
 import { WITHOUT_BACK_END_FIELDS, keptByEdit } from "../model/revise.js";
+import { excerpt } from "../model/timeline.js";
 import { decisionChunks, readChunk, readChunks } from "./chunks.js";
 import { mergeAnswers } from "./merge.js";
 
@@ -23,6 +24,8 @@ export class Answers {
   #chunks = new WeakMap();
   /** @type {Set<{ questionId: string, sender?: string }>} */
   #stops = new Set();
+  /** @type {WeakSet<Event>} */
+  #completed = new WeakSet();
 
   /** @param {import("../client/core.js").Core} core */
   constructor(core) {
@@ -37,7 +40,22 @@ export class Answers {
   merge(conversation, items) {
     /** @type {ReturnType<typeof messagesIn> | undefined} */
     let known;
+    const { events } = conversation.log;
+    const given = items.flatMap((it) => (it.type === "message" && it.event?.answer ? it.event : []));
+    const [ids, questions] = [new Set(given.map((it) => it.id)), new Set(given.map((it) => it.reply_to))];
+    const others = events.filter(
+      (it) => it.answer && it.kind === "message" && questions.has(it.reply_to) && !ids.has(it.id),
+    );
     return mergeAnswers(items, {
+      others: excerpt(others, conversation, [], { me: this.#core.userId, dayOf: () => 0 }),
+      isFollowed: ({ seq, reply_to, sender_id, edited_at_ms = 0 }) =>
+        events.some(
+          (it) =>
+            it.seq > seq &&
+            it.created_at_ms >= edited_at_ms &&
+            it.sender_id === sender_id &&
+            it.temp_id.startsWith(`answer:${reply_to}:`),
+        ),
       chunksOf: (messages, open) => this.chunksOf(messages, open),
       isStopping: (id, sender) =>
         [...this.#stops].some((it) => it.questionId === id && (it.sender ?? sender) === sender),
@@ -68,6 +86,17 @@ export class Answers {
     ];
     this.#chunks.set(message, chunks);
     return chunks;
+  }
+
+  /**
+   * Loads the history back to the question of an answer that `isPartial`, once.
+   * @param {Conversation} conversation
+   * @param {Answer} answer
+   */
+  complete(conversation, { isPartial, questionId, messages: [first] }) {
+    if (!isPartial || !first || this.#completed.has(first) || !this.#core.connection.isOnline) return;
+    this.#completed.add(first);
+    this.#core.history.loadUntil(conversation, { id: questionId }).catch((error) => report("history", error));
   }
 
   /**

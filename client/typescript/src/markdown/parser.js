@@ -10,7 +10,7 @@ import { unfinishedBlockTokens } from "./unfinished.js";
 /**
  * @typedef {object} MarkdownOptions
  * @property {string[]} [mentions] the names that the message mentions, with "all" for everybody
- * @property {boolean} [isUnfinished] the text is streaming or was cut off: what is open at its end is closed
+ * @property {boolean} [isUnfinished] the text is streaming: what is open at its end is closed
  */
 
 /** The rest of a text is one paragraph, as it was written. */

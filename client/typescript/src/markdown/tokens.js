@@ -54,6 +54,7 @@ export function blockTokens(text, tokensLeft) {
   /** @type {Token[]} */
   const tokens = [];
   library.block.parse(text, library, { tokensLeft }, tokens);
+  keepExcessCells(tokens, text.split("\n"));
   /** @type {Token[][]} */
   const blocks = [];
   for (const token of tokens) {
@@ -61,6 +62,30 @@ export function blockTokens(text, tokensLeft) {
     blocks[blocks.length - 1].push(token);
   }
   return blocks;
+}
+
+/**
+ * The library splits a row also at pipes in code, and drops the cells beyond the header's. Here the last cell gets those.
+ * @param {Token[]} tokens
+ * @param {string[]} lines
+ */
+function keepExcessCells(tokens, lines) {
+  for (const [start, { type, map }] of tokens.entries()) {
+    if (type !== "tr_open" || tokens[start + 1].type !== "td_open") continue;
+    const cells = [];
+    for (let index = start + 1; tokens[index].type === "td_open"; index += 3) cells.push(tokens[index + 1]);
+    const row = lines[map[0]]
+      .trim()
+      .replace(/^[>\s]*\|?/, "")
+      .replace(/([^\\])\|$/, "$1");
+    if (row.replace(/\\\|/g, "").split("|").length <= cells.length) continue;
+    const texts = [""];
+    for (const piece of row.split(/(`[^`]*`|\\?\|)/)) {
+      if (piece === "|" && texts.length < cells.length) texts.push("");
+      else texts[texts.length - 1] += piece.replace(/\\\|/g, "|");
+    }
+    cells.forEach((cell, index) => (cell.content = texts[index]?.trim() ?? ""));
+  }
 }
 
 /** @returns {Token[]} */

@@ -49,7 +49,15 @@ export function messageActions(client, chat, message, options = {}) {
     : {};
   /** @type {{ regenerate?: boolean }} `client.answers.retry` does it. An answer that ended otherwise has a Retry button. */
   const ofAnswer = answer
-    ? { regenerate: isSent && canWrite && answer.status === "done" && !answer.isReplaced && !answer.requestedAtMs }
+    ? {
+        regenerate:
+          isSent &&
+          canWrite &&
+          !conversation.isInAudience &&
+          answer.status === "done" &&
+          !answer.isReplaced &&
+          !answer.requestedAtMs,
+      }
     : {};
   // Forwarding copies one message, with all of its files and without its parts.
   const isOneText = !answer || (answer.messages.length === 1 && Boolean(message.text) && !event?.attachments?.length);

@@ -15,8 +15,8 @@ import { oneLine, webHostOf } from "./content.js";
  * @property {boolean} isStored some of it is in a file: call `client.answers.load` when the block is open, or the app draws it
  */
 /**
- * Markdown. Reasoning is folded. `isUnfinished` is for the parser: the text is growing, or was cut off.
- * @typedef {BlockBase & { type: "text" | "reasoning", text: string, isGrowing: boolean, isUnfinished: boolean }} TextBlock
+ * Markdown. Reasoning is folded. `isGrowing` is the parser's `isUnfinished`.
+ * @typedef {BlockBase & { type: "text" | "reasoning", text: string, isGrowing: boolean }} TextBlock
  */
 /** `unfinished`: the answer ended without a result. @typedef {"running" | "waiting" | "done" | "failed" | "denied" | "unfinished"} ToolState */
 /**
@@ -68,9 +68,8 @@ export function blocksOf(parts, context) {
 function blockOf(part, key, context) {
   const [type, base] = [typeOf(part), { key, part, isStored: Boolean(part?.stored) }];
   if (type === "text" || type === "reasoning") {
-    const [text, isUnfinished] = [stringOf(part.text), part.state !== "done"];
-    const isGrowing = isUnfinished && context.isWriting;
-    return text.trim() || base.isStored ? { ...base, type, text, isGrowing, isUnfinished } : null;
+    const [text, isGrowing] = [stringOf(part.text), part.state !== "done" && context.isWriting];
+    return text.trim() || base.isStored ? { ...base, type, text, isGrowing } : null;
   }
   if (type === "file") {
     const attachment = part.stored?.event && context.attachmentOf(part.stored);

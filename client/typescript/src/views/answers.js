@@ -47,7 +47,7 @@ const PROMPT_LENGTH_MAX = 200;
 export function shownAnswerOf(client, conversation, answer, expireAt) {
   const { status, isReplaced, isStopping, requestedAtMs, approvals, parts } = answer;
   const isWriting = status === "writing";
-  const mayAct = !isReplaced && whyReadOnly(client, conversation) === null;
+  const mayAct = !isReplaced && !conversation.isInAudience && whyReadOnly(client, conversation) === null;
 
   function isBefore(/** @type {number} */ atMs) {
     if (isReplaced || Date.now() >= atMs) return false;
@@ -84,12 +84,18 @@ export function shownAnswerOf(client, conversation, answer, expireAt) {
     },
   });
   const [sources, isBusy] = [sourcesOf(parts), isWriting || isRequested];
+  const isWithdrawn = conversation.log.find(answer.questionId)?.deleted_at_ms !== undefined;
   const isEmpty = status === "done" && !isBusy && blocks.length + sources.length === 0;
   return {
     ...{ blocks, sources, isBusy, isFolded: isReplaced },
     status: isEmpty ? "empty" : statusOf(answer, blocks, isBusy),
     canStop: mayAct && isWriting && !isStopping && !isForUser(client, conversation, answer),
-    canRetry: mayAct && !isBusy && open.length === 0 && (status !== "done" || isEmpty || requestedAtMs !== undefined),
+    canRetry:
+      mayAct &&
+      !isWithdrawn &&
+      !isBusy &&
+      open.length === 0 &&
+      (status !== "done" || isEmpty || requestedAtMs !== undefined),
   };
 }
 
@@ -125,7 +131,7 @@ const isForUser = (client, { isGroup, log }, { questionId }) =>
  */
 export function answersToStop(client, conversation, thread) {
   const streams = client.streams.in(conversation, thread);
-  if (streams.length === 0 || whyReadOnly(client, conversation)) return [];
+  if (streams.length === 0 || conversation.isInAudience || whyReadOnly(client, conversation)) return [];
   return client.answers
     .merge(conversation, streams)
     .flatMap((item) => (item.type === "message" && item.answer) || [])

@@ -79,7 +79,7 @@ export function rowsOf(items, client, conversation, expireAt) {
 }
 
 /**
- * Fetches what these rows quote, and the votes of their polls.
+ * Fetches what these rows quote, the beginnings of their answers, and the votes of their polls.
  * @param {import("../client/client.js").Client} client
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {Row[]} rows
@@ -93,6 +93,7 @@ export function loadMissing(client, conversation, rows, loaded) {
     loaded,
   );
   if (conversation.isOnlyWatched) return;
+  for (const { answer } of messages) if (answer) client.answers.complete(conversation, answer);
   votesOf(client, conversation).want(
     messages.flatMap((it) => (it.poll?.isProvisional && it.seq) || []),
     loaded,

@@ -82,7 +82,7 @@ export class BlockView {
     ];
   }
 
-  #text(/** @type {TextBlock} */ { text, isUnfinished }) {
+  #text(/** @type {TextBlock} */ { text, isGrowing: isUnfinished }) {
     const { mentions } = this.#props;
     const shapes = markupShapes(this.#parser.parse(text, { isMarkdown: true, mentions, isUnfinished }));
     return shapes.concat(this.#whileStored() ?? []);

@@ -63,7 +63,7 @@ function BuiltInBlock({ message, block }: BlockProps) {
   if (block.type === "file") return <AnswerFile message={message} block={block} />;
   const text = (
     <>
-      <Markdown message={message} text={block.text} isUnfinished={block.isUnfinished} />
+      <Markdown message={message} text={block.text} isUnfinished={block.isGrowing} />
       {block.isStored && <StoredPart message={message} />}
     </>
   );
