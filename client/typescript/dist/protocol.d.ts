@@ -80,7 +80,7 @@ export type Row = Omit<schemas.ConversationRow, "preview"> & {
  * Without the settings that are only for the app's back end.
  */
 export type ConversationChange = Omit<schemas.ConversationChange, "settings"> & {
-    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message" | "encryption" | "app_owned" | "team">;
+    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message" | "encryption" | "app_owned" | "belongs_to" | "team">;
 };
 /**
  * A page from the server or from storage.

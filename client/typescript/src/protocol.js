@@ -65,7 +65,7 @@
  * Without the settings that are only for the app's back end.
  * @typedef {Omit<schemas.ConversationChange, "settings">
  *   & { settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked"
- *   | "hidden_until_message" | "encryption" | "app_owned" | "team"> }} ConversationChange
+ *   | "hidden_until_message" | "encryption" | "app_owned" | "belongs_to" | "team"> }} ConversationChange
  */
 
 /**

@@ -38,7 +38,7 @@ export type Approval = {
     id: string;
     /** The 1 to 50 users who may decide. */
     approvers: string[];
-    /** No decision is accepted from then on. */
+    /** No decision is accepted from then on. 0 has expired. */
     expires_at_ms: number;
     /** Set once, by `answer:decide`. */
     decision?: ApprovalDecision;

@@ -236,6 +236,7 @@ fn complete(document: &mut openapi::OpenApi) {
     }
     let socket = socket_payloads::describe(components);
     limit_attachments(components.schemas.get_mut("FileAttachment"));
+    type_expiry(components.schemas.get_mut("Approval"));
     forget_unknown(components.schemas.get_mut("ClientEventKind"));
     document.extensions = Some([("x-socket", socket)].into_iter().collect());
     for (path, item) in &mut document.paths.paths {
@@ -290,6 +291,13 @@ fn limit_attachments(schema: Option<&mut RefOr<Schema>>) {
     for (name, limits) in attachment_limits() {
         attachment.properties.insert(name.to_owned(), limits.into());
     }
+}
+
+fn type_expiry(schema: Option<&mut RefOr<Schema>>) {
+    let Some(RefOr::T(Schema::Object(approval))) = schema else { return };
+    let mut time = Ref::from_schema_name("UnixMs");
+    "No decision is accepted from then on. 0 has expired.".clone_into(&mut time.description);
+    approval.properties.insert("expires_at_ms".to_owned(), time.into());
 }
 
 /// Removes the fallback variant for unknown values, which the server never sends.
@@ -368,8 +376,8 @@ mod tests {
         let (document, mut found) = (document(), HashSet::new());
         times(&document, &document["paths"], &mut found);
         found.retain(|(_, has_the_type)| !has_the_type);
-        // `forwarded_from` repeats a stored time, which can be any number.
-        assert_eq!(found, HashSet::from([("duration_ms", false), ("created_at_ms", false)]));
+        // `forwarded_from` and an answer repeat a stored time, which can be any number.
+        assert_eq!(found, HashSet::from([("duration_ms", false), ("created_at_ms", false), ("asked_at_ms", false)]));
     }
 
     fn document() -> Value {

@@ -56,7 +56,7 @@ class _Approval(TypedDict):
     approvers: list[str]
     """The 1 to 50 users who may decide."""
     expires_at_ms: int
-    """No decision is accepted from then on."""
+    """No decision is accepted from then on. 0 has expired."""
 
 
 class ApprovalDecision(TypedDict):

@@ -32,7 +32,7 @@ def read_from_question(job: Job, event: Event) -> list[Event]:
     """The question that an event concerns, and the later events. Empty if there is none."""
     if event.get("kind") != "edit" and not is_question(event, job.agent):
         return []
-    asked = event["reply_to"] if "answer" in event else None
+    asked = event.get("reply_to") if "answer" in event else None
     seq = event.get("message_seq", event["seq"])
     if not asked and event["seq"] - seq > _EDIT_DISTANCE_MAX:
         return []

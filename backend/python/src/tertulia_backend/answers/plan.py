@@ -49,7 +49,8 @@ def _is_readable(event: Event) -> bool:
 
 
 def is_answer_by(event: Event, agent: str) -> bool:
-    return event["kind"] == "message" and "answer" in event and event["sender_id"] == agent
+    # An imported answer may have lost its question.
+    return event["kind"] == "message" and "answer" in event and "reply_to" in event and event["sender_id"] == agent
 
 
 def plan_of(events: Sequence[Event], agent: str) -> Plan | None:
