@@ -36,6 +36,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V26__keeps_unread"
     "V27__teams"
     "V28__followers"
+    "V29__answers"
 );
 
 macro_rules! functions {
@@ -213,6 +214,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (28, "c1691d348adde646"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (29, "c630225bc34581e5"), "the hash may change only with the number");
     }
 }
