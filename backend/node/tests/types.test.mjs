@@ -20,7 +20,10 @@ test("the declarations are those of the source", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "tertulia-backend-"));
   t.after(() => rmSync(folder, { recursive: true }));
   tsc("--project", "tsconfig.declarations.json", "--outDir", folder);
-  const files = (folder) => readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]);
+  const files = (folder) =>
+    readdirSync(folder, { recursive: true })
+      .filter((name) => name.endsWith(".ts"))
+      .map((name) => [name, readFileSync(join(folder, name), "utf8")]);
   assert.deepEqual(files(join(PACKAGE, "dist")), files(folder), "run: npm run types");
 });
 

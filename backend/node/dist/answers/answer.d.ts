@@ -5,6 +5,14 @@
  * @param {AnswerOptions} options
  */
 export function answer(access: Pick<Job, "chat" | "api" | "live">, event: Event, respond: Respond, options: AnswerOptions): Promise<import("../schemas.generated.js").Event | null>;
+/**
+ * An `AbortSignal`, in a way that also compiles without the types of Node or the DOM.
+ */
+export type Signal = typeof globalThis extends {
+    AbortSignal: {
+        prototype: infer It;
+    };
+} ? It : unknown;
 export type AnswerRun = {
     question: Event;
     /**
@@ -14,13 +22,15 @@ export type AnswerRun = {
     /**
      * for the model and its tools
      */
-    signal: AbortSignal;
+    signal: Signal;
     /**
      * the same for the same question and values, in every attempt
      */
     idempotencyKey: (...values: unknown[]) => string;
 };
-export type AnswerChunks = AsyncIterable<Chunk> | Iterable<Chunk> | ReadableStream<Chunk>;
+export type AnswerChunks = AsyncIterable<Chunk> | Iterable<Chunk> | {
+    getReader(): unknown;
+};
 export type Respond = (run: AnswerRun) => AnswerChunks | Promise<AnswerChunks>;
 export type Filtered = Chunk | boolean | null | undefined;
 export type AnswerOptions = {

@@ -14,13 +14,17 @@ import { AnswerWriter } from "./writer.js";
 /** @import { Chunk } from "./chunks.generated.js" */
 
 /**
+ * An `AbortSignal`, in a way that also compiles without the types of Node or the DOM.
+ * @typedef {typeof globalThis extends { AbortSignal: { prototype: infer It } } ? It : unknown} Signal
+ */
+/**
  * @typedef {object} AnswerRun
  * @property {Event} question
  * @property {any[]} messages the conversation up to the question as `UIMessage`s, and the answer so far if it goes on after an approval
- * @property {AbortSignal} signal for the model and its tools
+ * @property {Signal} signal for the model and its tools
  * @property {(...values: unknown[]) => string} idempotencyKey the same for the same question and values, in every attempt
  */
-/** @typedef {AsyncIterable<Chunk> | Iterable<Chunk> | ReadableStream<Chunk>} AnswerChunks */
+/** @typedef {AsyncIterable<Chunk> | Iterable<Chunk> | { getReader(): unknown }} AnswerChunks */
 /** @typedef {(run: AnswerRun) => AnswerChunks | Promise<AnswerChunks>} Respond */
 /** @typedef {Chunk | boolean | null | undefined} Filtered */
 /**
@@ -156,7 +160,7 @@ async function run(job, plan, events, respond) {
  * @param {() => ReturnType<Respond>} start
  */
 async function* screened(screen, start) {
-  for await (const chunk of await start()) yield await screen.pass(chunk);
+  for await (const chunk of /** @type {AsyncIterable<Chunk>} */ (await start())) yield await screen.pass(chunk);
   screen.finish();
 }
 
