@@ -25,7 +25,7 @@ function sampleOf(schema) {
 const without = (object, names) => Object.fromEntries(Object.entries(object).filter(([name]) => !names.includes(name)));
 const ALL = sampleOf(schemas.MessageContent);
 const PLAIN = {
-  ...without(ALL, [...ENCRYPTED, "placeholders", "app_data", "locked"]),
+  ...without(ALL, [...ENCRYPTED, "placeholders", "app_data", "locked", "markdown", "parts", "answer"]),
   link: { ...ALL.link, url: "https://example.com/", title: "Example" },
   media: [{ waveform: "AAEC" }],
 };
