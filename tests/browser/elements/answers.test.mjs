@@ -140,7 +140,7 @@ test("an answer is stopped, fails, and is written again", async () => {
     shown(page, "Answer stopped").waitFor(),
     page.getByTestId("news").getByText("Answer stopped").waitFor(),
   ]);
-  assert.equal(await page.locator(".answer strong").textContent(), "first try");
+  await shown(page, "The **first try").waitFor();
 
   async function again(action, chunks) {
     await action;
