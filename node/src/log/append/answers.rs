@@ -10,7 +10,7 @@ use tertulia_wire::{
     EventKind, EventRecord, MessageBody, Open,
     client::{AnswerDelta, AnswerInfo, AnswerStatus, StreamDelta, is_blank},
     cluster::{ANSWERS, Action, AnswerWrite, Append, Authority, LiveCall, Refusal, Terms, WriterState},
-    encode_message,
+    decode_message, encode_message,
     limits::{CONTENT_BYTES, PARTS_BYTES, STREAM_EXPIRES_MS, STREAMS_MAX},
 };
 
@@ -25,6 +25,12 @@ const TICK_MS: u64 = 1000;
 const KEEP_ALIVE_MS: u64 = 2000;
 /// An abandoned answer is dropped if it still cannot be committed after this time.
 const SILENCE_MS_MAX: u64 = 4 * STREAM_EXPIRES_MS;
+
+/// The question that a new message answers, if it is an agent's answer.
+pub(super) fn question(append: &Append) -> Option<EventId> {
+    let (Action::Message { body }, Authority::App) = (&append.action, append.authority) else { return None };
+    decode_message(body).ok().filter(|it| it.answer.is_some())?.reply_to
+}
 
 #[derive(Default)]
 pub(super) struct OpenAnswers {

@@ -12,6 +12,7 @@ use tertulia_wire::{
 };
 
 use super::{
+    answers,
     conversation::Existence,
     expiry::{self, Cause},
     followers,
@@ -73,7 +74,10 @@ pub(super) fn commit(
         // An imported message keeps its own timer. The conversation's current one would expire old history at once.
         (EventKind::Message, _) if append.is_imported() => append.terms.get().and_then(|it| it.imported_timer),
         // A user may have set the timer.
-        (EventKind::Message, _) => conversation.timer().filter(|_| !super::app_data::is_locked(append, &body)),
+        (EventKind::Message, _) => {
+            let inherited = answers::question(append).and_then(|id| context.details.target(context.id, id)?.timer);
+            conversation.timer(inherited).filter(|_| !super::app_data::is_locked(append, &body))
+        }
         (EventKind::Edit, Some(target)) => {
             context.details.target(context.id, target.id).and_then(|message| message.timer)
         }

@@ -13,8 +13,11 @@ const SURPLUS_WAITS_MS: i64 = 2_000;
 
 impl Conversation {
     /// The timer of a new message. A large group and an audience have no receipts, so there it is counted from sending.
-    pub(super) fn timer(&self) -> Option<Timer> {
-        let timer = self.settings.get()?.timer()?;
+    ///
+    /// An agent's answer can repeat its question, so the question's timer applies if it is the shorter one.
+    pub(super) fn timer(&self, of_question: Option<Timer>) -> Option<Timer> {
+        let current = self.settings.get().and_then(|it| it.timer());
+        let timer = current.into_iter().chain(of_question).min_by_key(|it| it.after_s)?;
         Some(if self.is_large() || self.is_room() { Timer { from: TimerStart::Sending, ..timer } } else { timer })
     }
 }

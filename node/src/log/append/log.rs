@@ -3,6 +3,7 @@
 //! The cache may safely be stale. The fence rejects an old epoch, and a unique index rejects a used seq or a duplicate.
 //! Stale entries are dropped and reloaded.
 
+mod acknowledgements;
 mod pairs;
 mod wanted;
 
@@ -10,13 +11,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot};
-use tertulia_wire::{
-    EventKind, EventRecord,
-    cluster::{
-        Action, Answer, Append, Appended, Authority, DeliverLive, DeliverTyping, GroupSize, Reader, Refusal, Treatment,
-    },
+use tertulia_wire::cluster::{
+    Action, Answer, Append, Authority, DeliverLive, DeliverTyping, GroupSize, Refusal, Treatment,
 };
 
+use self::acknowledgements::appended_whole;
+pub use self::acknowledgements::{answer_duplicate, appended};
 use super::{
     Request,
     answers::OpenAnswers,
@@ -32,7 +32,7 @@ use super::{
     streams::Streams,
     teams, update,
 };
-use crate::store::{AppendBatch, ConversationKey, StoredConversation, StoredEvent, TakenSlot};
+use crate::store::{AppendBatch, ConversationKey, StoredConversation, TakenSlot};
 
 /// The capacity of each generation of a lane's conversation cache. Groups weigh more than one.
 const CONVERSATIONS: usize = 32 * 1024;
@@ -450,47 +450,6 @@ fn absent(request: &Request) -> Result<Decision, Refusal> {
         Request::Typing(_) => Ok(Decision::Known(Answer::Typing)),
         _ => Err(Refusal::NotFound),
     }
-}
-
-/// The answer to a command whose key is already in the store.
-pub fn answer_duplicate(append: &Append, stored: &StoredEvent) -> Result<Appended, Refusal> {
-    if stored.payload_hash != payload_hash(append) {
-        return Err(Refusal::Conflict);
-    }
-    let record = &stored.record;
-    let was_masked = match &append.action {
-        Action::Message { body } => record.is_as_sent() && record.body != *append.written().unwrap_or(body),
-        _ => false,
-    };
-    Ok(if was_masked { appended_whole(record) } else { appended(record) })
-}
-
-/// Builds the answer to an append. It includes the committed event, except for a plain message, whose sender already
-/// has all of it.
-pub fn appended(record: &EventRecord) -> Appended {
-    Appended {
-        id: record.id,
-        seq: record.seq,
-        message_no: record.message_no,
-        created_at_ms: record.created_at_ms,
-        record: (record.kind != EventKind::Message
-            || record.target.is_some()
-            || record.timer().is_some()
-            || record.is_silent()
-            || !record.is_reading())
-        .then(|| as_its_sender_sees_it(record)),
-    }
-}
-
-/// The answer for a message that moderation has masked. It includes the stored body, which the sender lacks.
-fn appended_whole(record: &EventRecord) -> Appended {
-    Appended { record: Some(as_its_sender_sees_it(record)), ..appended(record) }
-}
-
-fn as_its_sender_sees_it(record: &EventRecord) -> Box<EventRecord> {
-    let mut own = Box::new(record.clone());
-    own.reveal(Reader::Member(record.sender));
-    own
 }
 
 /// A ULID for the current time, or `last + 1` if that is greater, so that a slot's ids always increase.

@@ -18,6 +18,7 @@ impl Model {
             actor,
             chat,
             body,
+            question: None,
             thread: None,
             edits,
             list: None,
@@ -59,6 +60,7 @@ impl Model {
                 }
                 Extra::Answer(question, approver) => {
                     defined(actor.is_backend && self.exists(chat) && self.messages.get(&question)?.chat == chat)?;
+                    it.question = Some(question);
                     it.body.answer = Some(AnswerState { approver, ..AnswerState::default() });
                 }
                 Extra::Word(list) => it.list = Some(list),
@@ -127,7 +129,11 @@ impl Model {
             self.refuse_if(first.thread.is_some(), "bad_request");
             self.refuse_if(is_purged, "not_found");
         }
-        let timer = match self.chats[&chat].settings.timer {
+        let question = writing.question.and_then(|no| self.messages.get(&no));
+        // The question's timer goes with its row.
+        defined(question.is_none_or(|it| it.timer.is_none() || it.is_live()))?;
+        let timers = self.chats[&chat].settings.timer.into_iter().chain(question.and_then(|it| it.timer));
+        let timer = match timers.min_by_key(|it| *it == Timer::HalfAnHour) {
             Some(Timer::Reading) if self.is_room(chat) => Some(Timer::Sending),
             timer => timer,
         };

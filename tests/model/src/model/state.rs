@@ -118,6 +118,7 @@ pub struct Writing {
     pub chat: Chat,
     pub body: Body,
     pub thread: Option<No>,
+    pub question: Option<No>,
     pub edits: Option<No>,
     pub list: Option<List>,
     pub temp_id: TempId,

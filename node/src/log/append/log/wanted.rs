@@ -10,7 +10,7 @@ use tertulia_wire::{
 
 use super::Log;
 use crate::{
-    log::append::{Request, bans, conversation::Conversation, details::Lookups, rights::Right},
+    log::append::{Request, answers, bans, conversation::Conversation, details::Lookups, rights::Right},
     store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey},
 };
 
@@ -53,7 +53,9 @@ impl Log {
                     let is_update = matches!(append.action, Action::Update(_) | Action::OpenDirect(_));
                     let settings = conversation.settings.get().filter(|_| is_update);
                     let pinned = settings.into_iter().flat_map(|it| &it.pinned).map(|pin| pin.message_id);
-                    for message in pinned.chain(append.action.message().or(append.thread())) {
+                    for message in
+                        pinned.chain(append.action.message().or(append.thread())).chain(answers::question(append))
+                    {
                         wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
                     }
                     if let (
