@@ -2,7 +2,11 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use crate::fixtures::chatting::Chatting;
+use crate::{
+    fixtures::{answers, chatting::Chatting, phone::Phone},
+    messaging::cache::API_KEY_HASH,
+};
+use serde_json::json;
 use tertulia_shard_map::ClusterId;
 use tertulia_test_support::{Cluster, Member, eventually, eventually_within, succeeded};
 
@@ -44,6 +48,43 @@ async fn assert_clean(cluster: &Cluster, store: u32, gone: &BTreeSet<u64>) {
         let rows = client.query(&format!("SELECT parent FROM all_units('{{{slot}}}')"), &[]).await.expect("it answers");
         assert!(rows.is_empty(), "slot {slot} still has rows in store {store}: {rows:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_open_answer_keeps_its_writer_through_a_move() {
+    let builder = Cluster::builder().patient().nodes(2).stores(2).slots(2);
+    let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
+    cluster.wait_for_level().await;
+    let phone = Phone::new(&cluster, "ana").await;
+    let group = phone.client.create_group("Help", Vec::new()).unwrap();
+    let asked = phone.client.send(group, "A refund?").unwrap();
+    let question =
+        json!(eventually("the question's id", async || phone.client.message(asked).unwrap()?.event_id).await);
+    let write = async |writer: &str, is_claim: bool| {
+        let mut body = answers::claim(&question, "order");
+        (body["writer"], body["claim"]) = (json!(writer), json!(is_claim));
+        answers::post(&cluster, &format!("{group}/answers"), body).await["state"].take()
+    };
+    let repeat = async |writer: &str, is_claim: bool, expected: &str| {
+        loop {
+            assert_eq!(write(writer, is_claim).await, expected, "{writer}");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    };
+    assert_eq!(write("first", true).await, "writing");
+
+    let swap = async {
+        for (slots, to) in [(slots_of(&cluster, 1).await, "2"), (slots_of(&cluster, 2).await, "1")] {
+            succeeded(&cluster.ctl_async(&["move", &list(&slots), "--to", to]).await);
+        }
+    };
+    tokio::select! {
+        () = swap => {}
+        () = repeat("first", false, "writing") => {}
+        () = repeat("a repeated webhook", true, "taken") => {}
+    }
+    answers::post(&cluster, &format!("{group}/messages"), answers::answer(&question, "order", None)).await;
+    phone.shows(group, &["A refund?", "-"]).await;
 }
 
 #[tokio::test]
