@@ -37,7 +37,7 @@ install_server() {
 }
 
 # unit_for PREFIX FILE: prints a unit of deploy/systemd, without the instructions at its top.
-unit_for() { sed -e '1,/^$/d' -e "s|/usr/local/bin/|$1/bin/|" "deploy/systemd/$2"; }
+unit_for() { sed -e '1,/^$/d' -e "s|=/usr/local/|=$1/|" "deploy/systemd/$2"; }
 
 # lay_out FOLDER PREFIX: fills the folder with what is installed under the prefix.
 lay_out() {
@@ -46,6 +46,7 @@ lay_out() {
     install_server "$to/bin"
     ln "$WORK/bin/tertulia" "$to/bin"
     install -m 755 deploy/package/tertulia-setup "$to/sbin"
+    install -D -m 644 -t "$to/share/tertulia/setup" deploy/package/setup/*.sh
     install -m 755 deploy/package/tertulia-backup "$to/bin"
     install -m 755 scripts/from-slack "$to/bin/tertulia-from-slack"
     install -D -m 644 -t "$to/share/tertulia/from_slack" scripts/lib/from_slack/*.py
@@ -55,7 +56,9 @@ lay_out() {
         unit_for "$prefix" tertulia@.service >"$units/tertulia-$role@.service"
         sed -E 's/( --id)? %i//' "$units/tertulia-$role@.service" >"$units/tertulia-$role.service"
     done
-    for name in tertulia-backup.{service,timer}; do unit_for "$prefix" "$name" >"$units/$name"; done
+    for name in tertulia-backup.{service,timer} tertulia-job{@.service,-{backup,certificate,configuration}.timer}; do
+        unit_for "$prefix" "$name" >"$units/$name"
+    done
     install -m 644 LICENSE "$WORK/THIRD-PARTY-LICENSES" "$doc"
     install -m 644 cluster.toml "$doc/cluster.reference.toml"
     # The manuals and the files that they link to.

@@ -41,6 +41,12 @@ refuses() {
     [[ $output == *"$1"* ]] || fail "${*:2} did not print '$1', but: $output"
 }
 
+server_pid() { cat /run/tertulia-server.pid; }
+
+units_are_valid() {
+    if command -v systemd-analyze >/dev/null; then equal "" "$(systemd-analyze verify "$@" 2>&1 | grep tertulia)"; fi
+}
+
 # chat KEY_FILE [ROUTER…]: two people exchange two messages. Prints how many their conversation has.
 chat() { node "$HERE/chat.mjs" "$1" "${2:-$ROUTER}" "${@:3}"; }
 
@@ -81,7 +87,23 @@ start_postgres() {
 start_server() {
     install -D -t /usr/local/bin "$1"/{tertulia-server,tertuliactl}
     install -D -t /usr/local/sbin "$CHECKOUT/deploy/package/tertulia-setup"
+    install -D -t /usr/local/share/tertulia/setup "$CHECKOUT"/deploy/package/setup/*.sh
     install -D -t /usr/local/share/tertulia "$CHECKOUT/deploy/package/cluster.toml"
     TERTULIA__AUTH__API_KEYS__TEST=$(printf %s "$API_KEY" | sha256sum | cut -d' ' -f1) \
         tertulia-setup --secret-file - "${CLAIMS[@]}" <<<"$SECRET"
+}
+
+# start_survivor TOKEN: opens a client of user 42 that stays open, and sets SURVIVOR. SIGUSR2 makes it send a message.
+start_survivor() {
+    node "$HERE/survivor.mjs" "$ROUTER" "$1" shown &
+    # shellcheck disable=SC2034
+    SURVIVOR=$!
+}
+survivor_shows() { equal "$1" "$(cat shown)"; }
+
+# has_no_warning DOCTOR…: apart from the two that no setup of one machine can avoid.
+has_no_warning() {
+    local findings
+    findings=$("$@") || fail "$findings"
+    equal "" "$(grep ^warning <<<"$findings" | grep -vE 'loss of a node|phones are not notified' || true)"
 }

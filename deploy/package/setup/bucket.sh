@@ -1,0 +1,102 @@
+# shellcheck shell=bash
+# Reads the operator's file about the bucket, and asks pgBackRest what the bucket holds.
+
+BUCKET_VARIABLES=(BUCKET PASSPHRASE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_REGION AWS_ENDPOINT_URL AWS_CA_BUNDLE)
+# pgBackRest derives its key quickly, so the passphrase itself must be hard to guess.
+PASSPHRASE_LENGTH_MIN=20
+
+# bucket_settings FILE: prints pgBackRest's settings for the bucket. Errors repeat no value.
+bucket_settings() {
+    local line name
+    local -A file=()
+    while IFS= read -r line || [[ -n $line ]]; do
+        [[ $line =~ ^(export +)?([A-Z_]+)\ *=\ *(.*)$ ]] || die "each line of the bucket's file must be NAME=value"
+        name=${BASH_REMATCH[2]}
+        [[ " ${BUCKET_VARIABLES[*]} " == *" $name "* ]] || die "the bucket's file has $name, but takes only ${BUCKET_VARIABLES[*]}"
+        file[$name]=$(unquote "${BASH_REMATCH[3]}")
+    done < <(lines_of "$1")
+    for name in "${BUCKET_VARIABLES[@]:0:5}"; do
+        [[ -n ${file[$name]:-} ]] || die "the bucket's file lacks $name"
+    done
+    ((${#file[PASSPHRASE]} >= PASSPHRASE_LENGTH_MIN)) ||
+        die "PASSPHRASE needs at least $PASSPHRASE_LENGTH_MIN characters: openssl rand -hex 24 makes one"
+    [[ ${file[BUCKET]} =~ ^(s3://)?([A-Za-z0-9._-]+)((/[A-Za-z0-9._-]+)*)/?$ ]] || die "BUCKET must be like s3://NAME/FOLDER"
+    local bucket=${BASH_REMATCH[2]} path=${BASH_REMATCH[3]:-/}
+    [[ ${file[AWS_ENDPOINT_URL]:-s3.${file[AWS_REGION]}.amazonaws.com} =~ ^(https://)?([A-Za-z0-9.-]+)(:([0-9]+))?/?$ ]] ||
+        die "AWS_ENDPOINT_URL must be like https://HOST or https://HOST:PORT, and AWS_REGION like eu-west-1"
+    printf 'repo1-%s\n' type=s3 "s3-bucket=$bucket" "path=$path" "s3-endpoint=${BASH_REMATCH[2]}" "storage-port=${BASH_REMATCH[4]:-443}" \
+        "s3-region=${file[AWS_REGION]}" "s3-key=${file[AWS_ACCESS_KEY_ID]}" "s3-key-secret=${file[AWS_SECRET_ACCESS_KEY]}" \
+        cipher-type=aes-256-cbc "cipher-pass=${file[PASSPHRASE]}" bundle=y retention-full=2
+    # Self-hosted services usually have no host name per bucket, and Amazon's certificate covers no name with a dot.
+    if [[ -n ${file[AWS_ENDPOINT_URL]:-} || $bucket == *.* ]]; then say repo1-s3-uri-style=path; fi
+    if [[ -n ${file[AWS_CA_BUNDLE]:-} ]]; then say "repo1-storage-ca-file=${file[AWS_CA_BUNDLE]}"; fi
+}
+
+# backrest_settings FILE: prints pgBackRest's whole configuration.
+backrest_settings() {
+    say "[global]"
+    bucket_settings "$1"
+    printf '%s\n' compress-type=zst process-max=2 start-fast=y log-level-console=off log-level-stderr=warn log-level-file=off \
+        log-timestamp=n "lock-path=$PG_SOCKETS/tertulia-pgbackrest" "[tertulia]" "pg1-port=$PG_PORT" "pg1-socket-path=$PG_SOCKETS"
+    instance_data | sed 's/^/pg1-path=/'
+}
+
+backrest() { as_postgres pgbackrest --config="$BACKREST_CONFIG" --stanza=tertulia "$@"; }
+
+# try_bucket FILE: points `backrest` at this bucket without Postgres knowing, and reads its catalogue.
+try_bucket() {
+    has pgbackrest || die "backups need pgBackRest: apt install pgbackrest"
+    local settings
+    settings=$(backrest_settings "$1")
+    BACKREST_CONFIG=$(mktemp -p /run tertulia-pgbackrest.XXXXXX)
+    TEMPORARY+=("$BACKREST_CONFIG")
+    put_file "$BACKREST_CONFIG" -m 640 -g postgres <<<"$settings"
+    read_catalogue
+}
+
+# Sets CATALOGUE to pgBackRest's list of backups, which is empty for a new folder.
+read_catalogue() {
+    local found cause
+    if ! found=$(backrest --io-timeout=4 repo-ls --filter='^backup\.info$' backup/tertulia 2>&1); then
+        case $found in
+            *" 403 "* | *" 401 "*) cause="the bucket refuses the key: check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, their rights and this machine's clock" ;;
+            *" 404 "*) cause="there is no such bucket: create it, or correct BUCKET" ;;
+            *) cause="cannot reach the bucket: check AWS_ENDPOINT_URL and AWS_REGION" ;;
+        esac
+        die "$cause (${found%%$'\n'*})"
+    fi
+    CATALOGUE=''
+    [[ $found == *backup.info* ]] || return 0
+    if ! CATALOGUE=$(backrest repo-get backup/tertulia/backup.info 2>"$SCRATCH/error" | tr -d '\0') || [[ $CATALOGUE != *db-system-id=* ]]; then
+        if grep -iE 'HTTP|connect|timeout' "$SCRATCH/error" >&2; then die "cannot read from the bucket"; fi
+        die "PASSPHRASE does not decrypt the backups in this bucket. Correct it, or for new backups name another folder in BUCKET"
+    fi
+}
+
+catalogued() { sed -n "s/^$1=//p" <<<"$CATALOGUE" | tr -d '"'; }
+
+# backup_times [KIND]: when the backups ended, in Unix seconds, oldest first.
+backup_times() { sed -nE "/\"backup-type\":\"${1:-}/s/.*\"backup-timestamp-stop\":([0-9]+).*/\1/p" <<<"$CATALOGUE"; }
+
+archive_folder() { say "archive/tertulia/$(catalogued db-version)-$(catalogued db-id)"; }
+
+# Prints the name of the archive's last WAL segment, and when it arrived.
+last_segment() {
+    local folder
+    folder=$(backrest repo-ls --filter='^[0-9A-F]{16}$' "$(archive_folder)" | tail -n 1)
+    backrest repo-ls --output=json --filter='^[0-9A-F]{24}-' "$(archive_folder)/$folder" |
+        sed -E 's/.*"([0-9A-F]{24})-[^}]*"time":([0-9]+).*/\1 \2/'
+}
+
+# Each restore starts a Postgres timeline. A machine on an earlier one has been replaced, and its backups would displace its successor's.
+require_own_bucket() {
+    [[ -n $CATALOGUE ]] || return 0
+    [[ $(catalogued db-system-id) == "$(sql postgres "SELECT system_identifier FROM pg_control_system()")" ]] ||
+        die "the bucket has the backups of another database. Name another folder in BUCKET, or restore them with --restore"
+    local newest own
+    newest=$(backrest repo-ls --filter='\.history$' "$(archive_folder)" | tail -n 1)
+    own=$(sql postgres "SELECT pg_walfile_name(pg_current_wal_lsn())")
+    ((16#0${newest:0:8} <= 16#${own:0:8})) ||
+        die "another machine was restored from this bucket, and has taken it over." \
+            "Shut this one down, or run tertulia-setup --backups with another folder in BUCKET"
+}
