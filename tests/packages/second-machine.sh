@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# The commands of "Adding a second machine" in docs/operate/production.md as they stand, and Prometheus for the result.
+# The commands of "Adding a second machine" in docs/operate/scaling.md as they stand, and Prometheus for the result.
 #
 #   tests/packages/sandbox --deb bash "$PWD/tests/packages/second-machine.sh"
 # shellcheck source=tests/packages/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-PAGE=docs/operate/production.md
+PAGE=docs/operate/scaling.md
 serves_slots() { curl --silent "http://$1:7201/metrics" | grep '^tertulia_node_slots_serving.* [1-9]'; }
 
 step "one machine, with messages"
