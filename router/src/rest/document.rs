@@ -236,7 +236,6 @@ fn complete(document: &mut openapi::OpenApi) {
     }
     let socket = socket_payloads::describe(components);
     limit_attachments(components.schemas.get_mut("FileAttachment"));
-    type_expiry(components.schemas.get_mut("Approval"));
     forget_unknown(components.schemas.get_mut("ClientEventKind"));
     document.extensions = Some([("x-socket", socket)].into_iter().collect());
     for (path, item) in &mut document.paths.paths {
@@ -291,13 +290,6 @@ fn limit_attachments(schema: Option<&mut RefOr<Schema>>) {
     for (name, limits) in attachment_limits() {
         attachment.properties.insert(name.to_owned(), limits.into());
     }
-}
-
-fn type_expiry(schema: Option<&mut RefOr<Schema>>) {
-    let Some(RefOr::T(Schema::Object(approval))) = schema else { return };
-    let mut time = Ref::from_schema_name("UnixMs");
-    "No decision is accepted from then on. 0 has expired.".clone_into(&mut time.description);
-    approval.properties.insert("expires_at_ms".to_owned(), time.into());
 }
 
 /// Removes the fallback variant for unknown values, which the server never sends.

@@ -61,7 +61,8 @@ pub struct Approval {
     pub id: String,
     /// The 1 to 50 users who may decide.
     pub approvers: Vec<UserId>,
-    /// No decision is accepted from then on.
+    /// No decision is accepted from then on. 0 has expired.
+    #[cfg_attr(feature = "openapi", schema(value_type = UnixMs))]
     pub expires_at_ms: i64,
     /// Set once, by `answer:decide`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
