@@ -13,7 +13,13 @@ use std::{
 };
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use hyper::{Method, Request, body::Incoming, server::conn::http1, service::service_fn};
+use hyper::{
+    Method, Request, StatusCode,
+    body::Incoming,
+    header::{CONTENT_LENGTH, TRANSFER_ENCODING},
+    server::conn::http1,
+    service::service_fn,
+};
 use hyper_util::rt::TokioIo;
 use s3s::{
     Body, HttpError, HttpResponse,
@@ -91,6 +97,14 @@ impl Server {
 async fn answer(s3: S3Service, folder: PathBuf, request: Request<Incoming>) -> Result<HttpResponse, HttpError> {
     if request.method() == Method::OPTIONS {
         return Ok(cors::preflight(request.headers()));
+    }
+    // As strict as Google Cloud Storage, also for a copy.
+    if request.method() == Method::PUT
+        && ![CONTENT_LENGTH, TRANSFER_ENCODING].iter().any(|it| request.headers().contains_key(it))
+    {
+        let mut refusal = HttpResponse::new(Body::empty());
+        *refusal.status_mut() = StatusCode::LENGTH_REQUIRED;
+        return Ok(refusal);
     }
     let key = request.uri().path().strip_prefix(&format!("/{NAME}/"));
     let deleted = key.filter(|_| request.method() == Method::DELETE).map(str::to_owned);

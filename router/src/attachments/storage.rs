@@ -203,6 +203,8 @@ impl Storage {
         for (name, value) in &headers {
             put.headers_mut().insert(*name, value.clone());
         }
+        // Google's front end refuses a PUT without it.
+        headers.push(("content-length", "0".to_owned()));
         let timeout = COPY_TIMEOUT + Duration::from_secs(copy.size_bytes / COPY_BYTES_PER_SECOND_MIN);
         let response = match self.ask("copy", &put, &headers, timeout).await {
             Ok(response) => response,
