@@ -4,7 +4,7 @@
 use std::{
     fs::{self, OpenOptions},
     io::{self, Write},
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt},
+    os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -46,6 +46,8 @@ pub enum PkiError {
          create a new CA in an empty folder"
     )]
     EarlierIssuer(PathBuf),
+    #[error("{0} does not have the key of its ca.pem: run this where the CA was created")]
+    ForeignAuthority(PathBuf),
 }
 
 /// The folder of a development authority.
@@ -83,8 +85,9 @@ impl DevPki {
         Ok(pki)
     }
 
-    /// Creates the [issuer](crate::issuer) for nodes, and a certificate with which each role can join. Existing ones stay.
-    /// The operator's certificate gets their lifetime, and is renewed in its last month.
+    /// Creates the [issuer](crate::issuer) for nodes, and a certificate with which each role can join. The operator's
+    /// certificate gets their lifetime. Each is renewed in its last month, for the same key, so that what the issuer has
+    /// signed stays valid.
     pub fn add_issuer(&self) -> Result<(), PkiError> {
         let (root, cluster) = (self.issuer()?, self.files.cluster.as_ref());
         let mut params = CertificateParams::default();
@@ -98,11 +101,19 @@ impl DevPki {
         });
         let roles = ProcessRole::ALL.map(|role| (role.as_str(), leaf_params(Holder::Role(role), cluster)));
         let mut wanted: Vec<_> = roles.into_iter().chain([(issuer::FILE_STEM, Ok(params))]).collect();
-        wanted.retain(|(stem, _)| !self.files.dir.join(format!("{stem}.pem")).exists());
         let left = |keys: Keys| expiry(&keys.chain).saturating_sub(unix_time());
+        wanted.retain(|(stem, _)| {
+            !self.files.dir.join(format!("{stem}.pem")).exists()
+                || Keys::load(stem, &self.files).is_ok_and(|keys| left(keys) < RENEWED_WITHIN)
+        });
         if Keys::load("operator", &self.files).is_ok_and(|keys| !(RENEWED_WITHIN..=JOIN_LIFETIME).contains(&left(keys)))
         {
             wanted.push(("operator", leaf_params(Holder::Process { name: PeerName::Operator, token: None }, cluster)));
+        }
+        let own = self.key_pair(CA_KEY_FILE)?.public_key_raw().to_vec();
+        let is_foreign = |keys: Keys| keys.authorities.iter().all(|ca| ca.windows(own.len()).all(|it| it != own));
+        if wanted.iter().any(|(stem, _)| Keys::load(stem, &self.files).is_ok_and(is_foreign)) {
+            return Err(PkiError::ForeignAuthority(self.files.dir.clone()));
         }
         for (stem, params) in wanted {
             let failed = |source| PkiError::Certificate { name: stem.to_owned(), source };
@@ -176,13 +187,19 @@ impl DevPki {
     }
 }
 
-/// Readable by the owner alone, and complete or absent: a crash leaves no half-written key behind.
+/// Complete or absent: a crash leaves no half-written key behind. A new file is readable by its owner alone. A replaced
+/// one keeps its owner and mode, so that the service can still read what root renews.
 pub(crate) fn write_new(path: &Path, text: &str) -> Result<(), PkiError> {
     let io_error = |source| PkiError::Io { path: path.to_owned(), source };
     let mut partial = path.as_os_str().to_owned();
     partial.push(".partial");
     let mut file =
         OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&partial).map_err(io_error)?;
+    if let Ok(old) = fs::metadata(path)
+        && fchown(&file, Some(old.uid()), Some(old.gid())).is_ok()
+    {
+        file.set_permissions(old.permissions()).map_err(io_error)?;
+    }
     file.write_all(text.as_bytes()).and_then(|()| file.sync_all()).map_err(io_error)?;
     fs::rename(&partial, path).map_err(io_error)
 }
@@ -269,6 +286,24 @@ mod tests {
         let named = DevPki::create(dir.path(), Some(&prod), [PeerName::Operator]);
         assert!(matches!(named, Err(PkiError::EarlierIssuer(_))), "{named:?}");
         assert_eq!(files(dir.path()), before);
+    }
+
+    #[test]
+    fn an_issuer_in_its_last_month_is_renewed_and_stays_readable() {
+        let dir = tempfile::tempdir().unwrap();
+        let (pki, file) = (DevPki::create(dir.path(), None, []).unwrap(), dir.path().join("issuer.pem"));
+        let (mut params, key) = (CertificateParams::default(), pki.key_pair("issuer.key").unwrap());
+        params.not_after = rcgen::date_time_ymd(1970, 1, 6) + unix_time();
+        fs::write(&file, params.signed_by(&key, &pki.issuer().unwrap()).unwrap().pem()).unwrap();
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o640)).unwrap();
+        let [ca_key, away] = [CA_KEY_FILE, "away"].map(|name| dir.path().join(name));
+        fs::rename(&ca_key, &away).unwrap();
+        assert!(matches!(pki.add_issuer(), Err(PkiError::ForeignAuthority(_))));
+        fs::rename(away, ca_key).unwrap();
+        pki.add_issuer().unwrap();
+        assert!(issuer::Issuer::load(pki.files()).unwrap().unwrap().expires_at() > unix_time() + RENEWED_WITHIN);
+        assert_eq!(pki.key_pair("issuer.key").unwrap().serialize_pem(), key.serialize_pem());
+        assert_eq!(fs::metadata(file).unwrap().mode() & 0o777, 0o640);
     }
 
     #[test]
