@@ -1,18 +1,25 @@
 //! `tertuliactl restore-point`: marks one consistent moment in all stores, so that their backups can be restored to it
 //! together.
 
+use std::time::Duration;
+
 use anyhow::Context as _;
 use clap::Args;
 use futures_util::future::try_join_all;
 use tertulia_runtime::{clock::unix_time, config::Config};
 use tertulia_shard_map::StoreId;
-use tokio_postgres::{Client, types::ToSql};
+use tokio::time::{sleep, timeout};
+use tokio_postgres::{Client, Row, types::ToSql};
 
-use crate::{output, pause::pause};
+use crate::{init::RETRY_INTERVAL, output, pause::pause};
 
-const NOTE: &str = "SELECT pg_create_restore_point($1)";
+const NOTE: &str = "SELECT pg_walfile_name(pg_create_restore_point($1))";
 /// Sends the restore point to the archive at once.
 const HAND_OVER: &str = "SELECT pg_switch_wal()";
+const ARCHIVE: &str =
+    "SELECT current_setting('archive_mode') <> 'off', coalesce(last_archived_wal, '') FROM pg_stat_archiver";
+/// Writes to the WAL, so that there is a segment to complete.
+const HAND_OVER_AGAIN: &str = "BEGIN; SELECT pg_current_xact_id(); COMMIT; SELECT pg_switch_wal()";
 /// Postgres's own limit.
 const NAME_BYTES_MAX: usize = 63;
 
@@ -21,6 +28,9 @@ pub struct RestorePointArgs {
     /// The name to use as recovery_target_name; by default one with the current time
     #[arg(value_parser = name)]
     name: Option<String>,
+    /// How long to wait for the WAL archives; 0 does not check them
+    #[arg(long, value_name = "SECONDS", default_value_t = 120)]
+    wait: u64,
 }
 
 fn name(text: &str) -> Result<String, String> {
@@ -37,15 +47,42 @@ pub async fn run(config: &Config, args: &RestorePointArgs) -> anyhow::Result<()>
     let named: &[&(dyn ToSql + Sync)] = &[&name];
     let paused = pause(config, async |stores| ask_all(stores, NOTE, named).await).await?;
     ask_all(&paused.stores, HAND_OVER, &[]).await?;
+    for ((id, client), point) in paused.stores.iter().zip(&paused.result).filter(|_| args.wait > 0) {
+        let archived = timeout(Duration::from_secs(args.wait), until_archived(*id, client, point.try_get(0)?)).await;
+        archived.ok().with_context(|| {
+            format!("store {id}: {name} is not in the WAL archive after {} s: see Postgres's log", args.wait)
+        })??;
+    }
     let (stores, waited) = (paused.stores.len(), paused.lasted.as_millis());
     output::print(|out| writeln!(out, "{name}   {stores} stores, writes paused for {waited} ms"))
 }
 
-async fn ask_all(stores: &[(StoreId, Client)], sql: &str, values: &[&(dyn ToSql + Sync)]) -> anyhow::Result<()> {
+/// Postgres archives segments in the order of their names.
+async fn until_archived(store: StoreId, client: &Client, segment: &str) -> anyhow::Result<()> {
+    let mut previous = String::new();
+    loop {
+        let row = client.query_one(ARCHIVE, &[]).await.with_context(|| format!("store {store}"))?;
+        let (has_archive, last): (bool, String) = (row.try_get(0)?, row.try_get(1)?);
+        if !has_archive {
+            eprintln!("warning: store {store} has archive_mode off, so the restore point is in no archive");
+            return Ok(());
+        }
+        match last.contains('.') {
+            false if last.as_str() >= segment => return Ok(()),
+            // A backup's label or a timeline's history hides which segment came last.
+            true if last != previous => client.batch_execute(HAND_OVER_AGAIN).await?,
+            _ => {}
+        }
+        previous = last;
+        sleep(RETRY_INTERVAL).await;
+    }
+}
+
+async fn ask_all(stores: &[(StoreId, Client)], sql: &str, values: &[&(dyn ToSql + Sync)]) -> anyhow::Result<Vec<Row>> {
     let ask = async |(id, client): &(StoreId, Client)| {
-        client.execute(sql, values).await.with_context(|| format!("store {id}: its role must be allowed to {sql}"))
+        client.query_one(sql, values).await.with_context(|| format!("store {id}: its role must be allowed to {sql}"))
     };
-    try_join_all(stores.iter().map(ask)).await.map(drop)
+    try_join_all(stores.iter().map(ask)).await
 }
 
 #[cfg(test)]
