@@ -267,9 +267,13 @@ fn log_outages(now: &Outages, before: &Outages) {
 
 async fn raise_level(raft: &Raft, to: Level) {
     match raft.propose(Change::RaiseLevel { to }).await {
-        Ok(version) => tracing::info!(level = %to, %version, "raised the cluster level: all processes support it"),
+        Ok(version) => {
+            tracing::info!(cluster_level = %to, %version, "raised the cluster level: all processes support it")
+        }
         // The next check retries.
-        Err(error) => tracing::info!(level = %to, error = %errors::chain(&error), "failed to raise the cluster level"),
+        Err(error) => {
+            tracing::info!(cluster_level = %to, error = %errors::chain(&error), "failed to raise the cluster level")
+        }
     }
 }
 

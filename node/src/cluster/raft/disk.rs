@@ -120,7 +120,7 @@ impl Disk {
             let mut meta = txn.open_table(META)?;
             let stamp = meta.get(NODE)?.map(|bytes| read_stamp(bytes.value())).transpose()?;
             if let Some((node, before)) = stamp.filter(|(_, before)| *before < level) {
-                tracing::debug!(%before, %level, "the Raft log's level changed");
+                tracing::debug!(%before, after = %level, "the Raft log's level changed");
                 meta.insert(NODE, stamp_of(node, level)?.as_slice())?;
             }
         }
