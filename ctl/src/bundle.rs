@@ -7,9 +7,10 @@ use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 use anyhow::Context as _;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
+use tertulia_runtime::diagnosis::Process;
 use tertulia_shard_map::ShardMap;
 
-use crate::{doctor::Examination, processes::Process};
+use crate::doctor::Examination;
 
 const METRICS_TIMEOUT: Duration = Duration::from_secs(3);
 

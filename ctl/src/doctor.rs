@@ -5,7 +5,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt::Write as _,
     path::PathBuf,
     process::ExitCode,
     time::Duration,
@@ -15,9 +14,17 @@ use anyhow::ensure;
 use clap::Args;
 use futures_util::future::join_all;
 use tertulia_connect::{Dsn, StoreUse, check_store, redis_client};
-use tertulia_runtime::config::Config;
+use tertulia_runtime::{
+    config::Config,
+    diagnosis::{
+        Process, as_text, cluster_faults, differences, is_problem, issuers, merge, missing_links, troubles,
+        unserved_slots,
+    },
+};
 use tertulia_shard_map::{NodeId, RebalanceEnd, ShardMap};
-use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, PROBES, Severity, TOPOLOGY, call::Request};
+use tertulia_wire::cluster::{
+    Check, CheckScope, LEVEL, MONITOR, NodeStatus, PROBES, Severity, TOPOLOGY, call::Request,
+};
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -25,10 +32,8 @@ use crate::{
     discover::{Passwords, complete},
     init::RETRY_INTERVAL,
     membership::with_nodes,
-    nodes::{Nodes, Statuses, answering, names, operator, supporting},
-    output,
-    processes::{self, Process},
-    ready::unserved_slots,
+    nodes::{Nodes, answering, operator, supporting},
+    output, processes,
 };
 
 /// Longer than slots take to change their owner, and processes to connect again.
@@ -41,6 +46,9 @@ pub struct DoctorArgs {
     /// Also write a file for a bug report: findings, processes, the shard map and metrics, without secrets or messages
     #[arg(long, value_name = "FILE")]
     bundle: Option<PathBuf>,
+    /// Only have each node post a test message to monitor.webhook_url, and call monitor.heartbeat_url
+    #[arg(long, conflicts_with = "bundle")]
+    test_alert: bool,
 }
 
 #[derive(Default)]
@@ -55,7 +63,8 @@ pub struct Examination {
 
 /// Exit code 1 if something does not work. Warnings do not change it.
 pub async fn run(config: &Config, args: &DoctorArgs) -> anyhow::Result<ExitCode> {
-    let asked = async { with_nodes(&complete(config.clone(), Passwords::Unneeded).await?, examine).await };
+    let ask = async |nodes: &Nodes| if args.test_alert { test_alert(nodes).await } else { examine(nodes).await };
+    let asked = async { with_nodes(&complete(config.clone(), Passwords::Unneeded).await?, ask).await };
     let mut found = asked.await.unwrap_or_else(|error| {
         let check = Check::problem("cluster", format!("{error:#}"), "start the nodes, and check --join and [tls]");
         Examination { checks: vec![check], ..Examination::default() }
@@ -104,20 +113,6 @@ pub fn refuse(checks: Vec<Check>) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub const fn is_problem(check: &Check) -> bool {
-    matches!(check.severity, Severity::Problem)
-}
-
-/// The nodes that can renew certificates.
-pub fn issuers(by_node: &BTreeMap<NodeId, Vec<Check>>) -> BTreeSet<NodeId> {
-    let issues = |checks: &[Check]| checks.iter().any(|it| it.subject == Check::ISSUER && !is_problem(it));
-    by_node.iter().filter(|(_, checks)| issues(checks)).map(|(node, _)| *node).collect()
-}
-
-pub fn needs_issuer(map: &ShardMap) -> bool {
-    !map.topology().joined.is_empty() || !map.topology().tokens.is_empty()
-}
-
 async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
     let deadline = Instant::now() + HAND_OVER_TIMEOUT;
     let (statuses, map) = loop {
@@ -135,8 +130,11 @@ async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
         findings(nodes, &probers[..probers.len().min(1)], CheckScope::Probe),
         processes::list(nodes, &statuses),
     );
-    let of_cluster = judge_cluster(&statuses, map.as_deref(), issuers(&of_nodes).len());
-    let of_processes = [processes::troubles(&processes), processes::differences(&processes)].concat();
+    let mut of_cluster = cluster_faults(&statuses, map.as_deref(), issuers(&of_nodes).len());
+    if let (Some(status), Some(map)) = (answering(&statuses).max_by_key(|status| status.raft_applied), &map) {
+        of_cluster.extend(advise(status, map));
+    }
+    let of_processes = [troubles(&processes), differences(&processes)].concat();
     Ok(Examination {
         checks: [of_cluster, missing_links(&statuses), merge(of_nodes), of_others, of_paths, of_processes].concat(),
         processes,
@@ -156,90 +154,13 @@ pub async fn ask_each(
     join_all(asked.iter().map(ask)).await.into_iter().collect()
 }
 
-/// Merges the nodes' findings. A finding names its nodes only if not all of them report it.
-fn merge(by_node: BTreeMap<NodeId, Vec<Check>>) -> Vec<Check> {
-    let (all, mut found) = (by_node.len(), BTreeMap::<Check, Vec<String>>::new());
-    for (node, checks) in by_node {
-        checks.into_iter().for_each(|check| found.entry(check).or_default().push(format!("node-{node}")));
-    }
-    let named = |(check, nodes): (Check, Vec<String>)| match nodes.len() < all && check.severity != Severity::Ok {
-        true => Check { text: format!("{} ({})", check.text, nodes.join(", ")), ..check },
-        false => check,
-    };
-    found.into_iter().map(named).collect()
-}
-
-/// Every process connects to every node, so all nodes should see the same processes.
-fn missing_links(statuses: &Statuses) -> Vec<Check> {
-    let seen_by = |status: &NodeStatus| {
-        let (own, others) = (format!("node-{}", status.node), &status.levels.as_ref()?.processes);
-        let names = others.iter().map(|it| it.name.clone()).chain([own]).filter(|name| name != "operator");
-        status.cluster.map(|_| (status.node, BTreeSet::from_iter(names)))
-    };
-    let seen: BTreeMap<NodeId, BTreeSet<String>> = answering(statuses).filter_map(seen_by).collect();
-    let check = |name: &String| {
-        let missed = Vec::from_iter(seen.iter().filter(|(_, names)| !names.contains(name)).map(|(node, _)| *node));
-        let fix = "check UDP between their machines, and read the log of the first";
-        (!missed.is_empty())
-            .then(|| Check::problem("network", format!("{name} is not connected to {}", names(&missed)), fix))
-    };
-    BTreeSet::from_iter(seen.values().flatten()).into_iter().filter_map(check).collect()
-}
-
-fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) -> Vec<Check> {
-    let mut checks = Vec::new();
-    let status = answering(statuses).max_by_key(|status| status.raft_applied);
-    let silent: Vec<NodeId> = statuses.iter().filter(|(_, status)| status.is_err()).map(|(node, _)| *node).collect();
-    let members = status.into_iter().flat_map(|status| &status.raft_members);
-    let voters: Vec<NodeId> = members.filter(|it| it.is_voter).map(|it| it.node).collect();
-    // Count the voters too, because a leader that has lost its majority still reports itself as leader.
-    let has_majority = 2 * voters.iter().filter(|node| !silent.contains(node)).count() > voters.len();
-    let is_led = has_majority && status.is_some_and(|status| status.raft_leader.is_some());
-    for (node, status) in statuses {
-        let address = map.and_then(|map| map.node(*node)).map(|entry| &entry.address);
-        match (status, address) {
-            (Err(error), _) => {
-                let reach =
-                    address.map(|address| format!(", and see that it is reachable at {address}")).unwrap_or_default();
-                let remove = format!("; if it is gone for good, run tertuliactl remove node-{node} --drain");
-                let fix = format!("start it{reach}{}", if is_led { &remove } else { "" });
-                checks.push(Check::problem("nodes", format!("node-{node}: {error}"), fix));
-            }
-            (Ok(status), Some(address)) if status.cluster.is_none() => {
-                let fix = format!("see that the other nodes reach it at {address}, and read its log");
-                checks.push(Check::problem("nodes", format!("node-{node} has no shard map"), fix));
-            }
-            (Ok(_), _) => {}
-        }
-    }
-    let Some(status) = status else { return checks };
-    let Some(map) = map else {
-        return [checks, vec![Check::problem("cluster", "is not initialised", "tertuliactl init")]].concat();
-    };
-    checks.push(match (unserved_slots(map, statuses), map.slots().len()) {
-        (0, slots) => Check::ok("slots", format!("all {slots} are served")),
-        (unserved, slots) => Check::problem(
-            "slots",
-            format!("{unserved} of {slots} are not served"),
-            "tertuliactl status names their nodes: check those and their stores",
-        ),
-    });
-
+/// Judges how the cluster is set up. The routine checks leave this out, because it can be intended.
+fn advise(status: &NodeStatus, map: &ShardMap) -> Vec<Check> {
+    let voters = Vec::from_iter(status.raft_members.iter().filter(|it| it.is_voter).map(|it| it.node));
     let zones = &map.topology().zones;
     let holds_half =
         |zone: &&String| 2 * voters.iter().filter(|node| zones.get(node) == Some(*zone)).count() >= voters.len();
-    checks.push(match (voters.len(), zones.values().find(holds_half)) {
-        _ if !is_led => {
-            let lost = names(&silent).replace(' ', "");
-            let fix = format!(
-                "start a majority of the voters; if they are lost for good, run tertuliactl recover --lost {lost}"
-            );
-            Check::problem(
-                "nodes",
-                "have no leader with a majority",
-                if has_majority { "check UDP between the nodes" } else { &fix },
-            )
-        }
+    let mut checks = vec![match (voters.len(), zones.values().find(holds_half)) {
         (..3, _) => Check::warning("nodes", "the cluster cannot survive the loss of a node", "run three nodes"),
         (_, Some(zone)) => Check::warning(
             "nodes",
@@ -247,7 +168,7 @@ fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) ->
             "run nodes in three zones",
         ),
         (voters, None) => Check::ok("nodes", format!("{}, of which {voters} vote", map.nodes().len())),
-    });
+    }];
     let processes = status.levels.iter().flat_map(|levels| &levels.processes);
     let versions =
         Vec::from_iter(processes.map(|it| it.version.as_deref().unwrap_or("0.1")).collect::<BTreeSet<_>>()).join(", ");
@@ -256,26 +177,29 @@ fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) ->
         true => Check::warning("versions", text, "finish the upgrade, and remove cluster.level_max"),
         false => Check::ok("versions", text),
     });
-    if needs_issuer(map) && issuers < map.nodes().len().min(2) {
-        let severity = if issuers == 0 { Severity::Problem } else { Severity::Warning };
-        let text = format!("{issuers} of the nodes can renew certificates");
-        let fix = "copy issuer.pem and issuer.key into tls.dir on two nodes or more";
-        checks.push(Check { severity, ..Check::warning(Check::ISSUER, text, fix) });
-    }
     if let Some(end @ RebalanceEnd::Aborted(_)) = map.topology().rebalance.and_then(|plan| plan.end) {
         checks.push(Check::warning("rebalancing", end.to_string(), "tertuliactl rebalance"));
     }
     checks
 }
 
+/// Any node may come to run the routine checks, so all are asked.
+async fn test_alert(nodes: &Nodes) -> anyhow::Result<Examination> {
+    let asked = supporting(&nodes.statuses().await, MONITOR);
+    ensure!(!asked.is_empty(), "no node of this release answers");
+    let checks = findings(nodes, &asked, CheckScope::TestAlert).await;
+    Ok(Examination { checks, has_checked: true, ..Examination::default() })
+}
+
 async fn check_from_here(config: &Config) -> Vec<Check> {
     let unusable = |subject: &str, error: anyhow::Error| {
         vec![Check::problem(subject, format!("{error:#}"), "correct the configuration")]
     };
+    let purpose = if config.stores.len() == 1 { StoreUse::Sole } else { StoreUse::Serve };
     let stores = config.stores.iter().map(async |(id, store)| {
         let (subject, parse) = (format!("store {id}"), || anyhow::Ok(Dsn::parse(store.dsn.expose())?));
         match config.require_secrets("stores").map_err(Into::into).and_then(|()| parse()) {
-            Ok(dsn) => check_store(&subject, &dsn, StoreUse::Serve, config.cluster.slots).await,
+            Ok(dsn) => check_store(&subject, &dsn, purpose, config.cluster.slots).await,
             Err(error) => unusable(&subject, error),
         }
     });
@@ -284,20 +208,4 @@ async fn check_from_here(config: &Config) -> Vec<Check> {
         Err(error) => unusable("Redis", error.into()),
     };
     [join_all(stores).await.concat(), redis].concat()
-}
-
-pub fn as_text(checks: &[Check]) -> String {
-    let width = checks.iter().map(|check| check.subject.len()).max().unwrap_or_default();
-    let mut text = String::new();
-    for Check { severity, subject, text: what, fix } in checks {
-        let severity = match severity {
-            Severity::Problem => "problem",
-            Severity::Warning => "warning",
-            Severity::Ok => "ok",
-        };
-        // Writing to a `String` cannot fail.
-        let _ = writeln!(text, "{severity:<7}  {subject:<width$}  {what}");
-        let _ = fix.iter().try_for_each(|fix| writeln!(text, "{:<7}  {:<width$}  fix: {fix}", "", ""));
-    }
-    text
 }

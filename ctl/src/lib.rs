@@ -154,10 +154,12 @@ enum ClusterCommand {
     /// Export or erase one user's data, or merge two accounts
     #[command(subcommand)]
     User(personal::UserCommand),
-    /// Mark one moment in all stores, so that their backups can be restored to it together
+    /// Mark one moment in all stores, so that their backups can be restored to it together; exit code 1 if it does not reach their WAL archives
     RestorePoint(restore_point::RestorePointArgs),
     /// Dump all stores at one moment, with the cluster's topology
     Backup(backup::BackupArgs),
+    /// Note that another tool has just backed up all stores, so that the cluster reports no missing backup
+    RecordBackup,
     /// Load a backup into empty stores, and make a new cluster of them
     Restore(backup::RestoreArgs),
     /// Inspect the workers' pending jobs, and retry or drop dead letters
@@ -173,7 +175,7 @@ enum ClusterCommand {
     Raft(members::RaftCommand),
     /// Create a certificate authority, certificates for the operator and all configured processes, and the development sign-in's keys
     Pki {
-        /// Also create the issuer with which nodes admit processes, and a certificate with which each role can join
+        /// Also create the issuer with which nodes admit processes, and a certificate with which each role can join; renews them in their last month
         #[arg(long)]
         issuer: bool,
         /// Create the files in this folder, and read no configuration
@@ -183,7 +185,11 @@ enum ClusterCommand {
     /// Print a token that is signed with the development key, for a name or for any user id
     Token(token::TokenArgs),
     /// Print the address of every configured process, one per line, for scripts
-    Endpoints,
+    Endpoints {
+        /// Instead connect to each configured store, and print the cluster that it belongs to
+        #[arg(long)]
+        clusters: bool,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -261,12 +267,13 @@ impl ClusterCommand {
             | Self::Trace(_)
             | Self::Pki { .. }
             | Self::Token(_)
-            | Self::Endpoints => None,
+            | Self::Endpoints { .. } => None,
             Self::Queue(queue::QueueCommand::List(_) | queue::QueueCommand::Show(_)) => None,
             Self::Verify(_)
             | Self::Export(_)
             | Self::RestorePoint(_)
             | Self::Backup(_)
+            | Self::RecordBackup
             | Self::Store(Convert(_) | Set(_)) => Some(Passwords::Needed),
             _ => Some(Passwords::Unneeded),
         }
@@ -292,7 +299,7 @@ impl ClusterCommand {
                 | Self::Raft(RaftCommand::Members(_))
                 | Self::Pki { .. }
                 | Self::Token(_)
-                | Self::Endpoints
+                | Self::Endpoints { .. }
         )
     }
 }
@@ -320,12 +327,13 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
             | ClusterCommand::Export(_)
             | ClusterCommand::RestorePoint(_)
             | ClusterCommand::Backup(_)
+            | ClusterCommand::RecordBackup
             | ClusterCommand::Restore(_)
-            | ClusterCommand::Endpoints
+            | ClusterCommand::Endpoints { .. }
     ) {
         config.require_secrets("stores")?;
     }
-    if matches!(command, ClusterCommand::Queue(_) | ClusterCommand::Endpoints) {
+    if matches!(command, ClusterCommand::Queue(_) | ClusterCommand::Endpoints { .. }) {
         config.require_secrets("redis")?;
     }
     match command {
@@ -355,6 +363,7 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
         ClusterCommand::User(command) => personal::run(config, &command).await?,
         ClusterCommand::RestorePoint(args) => restore_point::run(config, &args).await?,
         ClusterCommand::Backup(args) => backup::until_terminated(backup::backup(config, &args)).await?,
+        ClusterCommand::RecordBackup => backup::record(config).await?,
         ClusterCommand::Restore(args) => backup::until_terminated(backup::restore(config, &args)).await?,
         ClusterCommand::Queue(command) => queue::run(config, &command).await?,
         ClusterCommand::Push(command) => return push::run(config, &command).await,
@@ -365,8 +374,8 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
             let token = token::mint(config, &args)?;
             output::print(|out| writeln!(out, "{token}"))?;
         }
-        ClusterCommand::Endpoints => {
-            let text = endpoints::text(config)?;
+        ClusterCommand::Endpoints { clusters } => {
+            let text = if clusters { endpoints::clusters(config).await? } else { endpoints::text(config)? };
             output::print(|out| out.write_all(text.as_bytes()))?;
         }
     }

@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context as _, bail};
 use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
+pub use tertulia_runtime::diagnosis::{Statuses, answering, names, supporting};
 use tertulia_runtime::{
     PeerName,
     config::Config,
@@ -11,7 +12,7 @@ use tertulia_runtime::{
     tasks::Supervisor,
     tls::Identity,
 };
-use tertulia_shard_map::{Change, ChangeRefused, Level, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
+use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
 use tertulia_wire::cluster::{
     Answer, Call, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal, TOPOLOGY,
     call::{self, Request},
@@ -243,26 +244,6 @@ impl Nodes {
     pub async fn close(self) {
         self.endpoint.close().await;
     }
-}
-
-pub type Statuses = [(NodeId, Result<NodeStatus, CallError>)];
-
-pub fn answering(statuses: &Statuses) -> impl Iterator<Item = &NodeStatus> {
-    statuses.iter().filter_map(|(_, status)| status.as_ref().ok())
-}
-
-/// The nodes that answer, and whose release has this level. Those that have a map come first.
-pub fn supporting(statuses: &Statuses, level: Level) -> Vec<NodeId> {
-    // A node's own level is the first that it lists.
-    let own_level = |status: &NodeStatus| Some(status.levels.as_ref()?.processes.first()?.level);
-    let mut able: Vec<&NodeStatus> = answering(statuses).filter(|status| own_level(status) >= Some(level)).collect();
-    able.sort_by_key(|status| status.cluster.is_none());
-    able.into_iter().map(|status| status.node).collect()
-}
-
-/// Formats as `node-2, node-3`
-pub fn names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
-    nodes.into_iter().map(|node| format!("node-{node}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Whether the map already reflects a change that would be refused if repeated. Ids are never reused, so a missing

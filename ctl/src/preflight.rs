@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use tertulia_runtime::diagnosis::{issuers, needs_issuer};
 use tertulia_shard_map::{NodeId, NodeState, ShardMap};
 use tertulia_wire::cluster::{Check, CheckScope, NodeStatus, TOPOLOGY};
 
@@ -30,9 +31,8 @@ pub async fn before_remove(nodes: &Nodes, map: &ShardMap, node: NodeId) -> anyho
             format!("start {} first, or see tertuliactl recover", names(silent)),
         ));
     }
-    if doctor::needs_issuer(map) {
-        let issuers =
-            doctor::issuers(&doctor::ask_each(nodes, &supporting(&statuses, TOPOLOGY), CheckScope::Node).await);
+    if needs_issuer(map) {
+        let issuers = issuers(&doctor::ask_each(nodes, &supporting(&statuses, TOPOLOGY), CheckScope::Node).await);
         if issuers == BTreeSet::from([node]) {
             let text = format!("only node-{node} has it, so no certificate could be renewed");
             checks.push(Check::problem(

@@ -3,8 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use tertulia_runtime::{config::Config, health::Probe};
-use tertulia_shard_map::{NodeId, ShardMap};
+use tertulia_runtime::{config::Config, diagnosis::unserved_slots, health::Probe};
 use tertulia_wire::cluster::{LEVEL, NodeStatus};
 use tokio::time::{sleep, timeout};
 
@@ -12,7 +11,6 @@ use crate::{
     discover::{Passwords, complete},
     init::{self, RETRY_INTERVAL},
     membership::with_nodes,
-    nodes::Statuses,
     progress::Progress,
 };
 
@@ -39,16 +37,6 @@ pub async fn until_all_slots_are_served(config: &Config, limit: Duration) -> any
         progress.show([format!("{} of {slots} slots are served", slots - unserved)].into_iter())?;
         sleep(RETRY_INTERVAL).await;
     }
-}
-
-/// A node whose map is far behind may serve slots that it has lost, so each counts for no more than it owns.
-pub fn unserved_slots(map: &ShardMap, statuses: &Statuses) -> usize {
-    let serving = |(node, status): &(NodeId, Result<NodeStatus, _>)| {
-        status.as_ref().map_or(0, |it| (it.slots_serving as usize).min(map.owned_by(*node).count()))
-    };
-    // A move seals slots for a moment.
-    let sealed = map.slots().filter(|(_, entry)| entry.sealed_by.is_some()).count();
-    map.slots().len().saturating_sub(statuses.iter().map(serving).sum::<usize>() + sealed)
 }
 
 async fn slots_are_served(config: &Config) -> anyhow::Result<()> {

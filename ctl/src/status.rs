@@ -6,17 +6,18 @@ use std::{
 };
 
 use serde::Serialize;
-use tertulia_runtime::config::Config;
+use tertulia_runtime::{
+    config::Config,
+    diagnosis::{self, Process},
+};
 use tertulia_shard_map::{ClusterId, Level, NodeId, StoreId};
 use tertulia_wire::cluster::{Check, CheckScope, NodeStatus, PROBES, Severity, TOPOLOGY};
 
 use crate::{
     OutputArgs,
     copies::{CopyShortfall, short},
-    doctor,
     nodes::{Nodes, answering, supporting},
-    output,
-    processes::{self, Process},
+    output, processes,
 };
 
 const RUN_DOCTOR: &str = "tertuliactl doctor looks for the cause";
@@ -83,11 +84,11 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
 
     let stores_short = short(config, &statuses);
     let cluster = statuses.iter().find_map(|(_, status)| status.as_ref().ok()?.cluster);
-    let findings = [paths, processes::troubles(&processes)].concat();
+    let findings = [paths, diagnosis::troubles(&processes)].concat();
     let healthy = stores_short.is_empty()
         && statuses.iter().all(|(_, status)| status.as_ref().is_ok_and(is_healthy))
-        && !findings.iter().any(doctor::is_problem);
-    let findings = Check::tidy([findings, processes::differences(&processes)].concat());
+        && !findings.iter().any(diagnosis::is_problem);
+    let findings = Check::tidy([findings, diagnosis::differences(&processes)].concat());
     let level = answering(&statuses).filter_map(|it| Some(it.levels.as_ref()?.level)).max().unwrap_or_default();
     let lines = statuses.into_iter().map(|(node, status)| match status {
         Ok(status) => Line { node, error: None, state: Some(state(&status)) },
@@ -199,7 +200,7 @@ fn write_text(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     if let Some(Check { severity, text, .. }) = &report.redis {
         writeln!(out, "Redis: {}{text}", if *severity == Severity::Ok { "" } else { "unusable: " })?;
     }
-    out.write_all(doctor::as_text(&report.findings).as_bytes())?;
+    out.write_all(diagnosis::as_text(&report.findings).as_bytes())?;
     if report.processes.is_empty() {
         return Ok(());
     }

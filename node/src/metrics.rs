@@ -10,6 +10,7 @@ pub const DUPLICATE_BATCHES_TOTAL: &str = "tertulia_node_duplicate_batches_total
 pub const LANE_REOPEN_FAILURES_TOTAL: &str = "tertulia_node_lane_reopen_failures_total";
 pub const STORE_COPIES_MISSING: &str = "tertulia_node_store_copies_missing";
 pub const STORE_SIZE_BYTES: &str = "tertulia_node_store_size_bytes";
+pub const FINDINGS: &str = "tertulia_node_findings";
 pub const DATA_BYTES: &str = "tertulia_node_data_bytes";
 pub const RAFT_SYNC_SECONDS: &str = "tertulia_node_raft_sync_seconds";
 pub const DISK_FREE_BYTES: &str = "tertulia_node_disk_free_bytes";
@@ -88,6 +89,11 @@ pub fn describe() {
     describe_mailboxes();
     describe_slots();
     describe_disks();
+    describe_gauge!(
+        FINDINGS,
+        Unit::Count,
+        "Open findings of the cluster's routine checks, by {subject} and {kind}: problem or warning. All nodes have the same"
+    );
     for name in ALERTING {
         counter!(name).increment(0);
     }

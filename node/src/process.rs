@@ -3,12 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use anyhow::Context;
-use tertulia_connect::redis_client;
+use tertulia_connect::{Dsn, StoreUse, check_store, redis_client};
 use tertulia_queue::{BestEffort, QueueName, WebhookQueues};
 use tertulia_runtime::{
     PeerName,
     cli::{Role, Start},
-    config::Config,
+    config::{Config, Unusable},
     reload,
     report::keep_reporting,
     roles::Part,
@@ -16,7 +16,7 @@ use tertulia_runtime::{
     setup::Setup,
     tasks::{ExitReason, TaskSpec},
 };
-use tertulia_wire::cluster::{LEVEL, ProcessReport, TOPOLOGY};
+use tertulia_wire::cluster::{Check, LEVEL, ProcessReport, TOPOLOGY};
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
@@ -44,7 +44,9 @@ use crate::{
     },
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, LIVE_CHANNEL, TYPING_CHANNEL},
     features::{
-        audit, external_ids, keys, personal, personal_webhooks, reports,
+        audit, external_ids, keys,
+        monitor::{Alerts, Monitor},
+        personal, personal_webhooks, reports,
         retention::{self, RetentionParts},
         schedule, search,
     },
@@ -65,7 +67,17 @@ const NOTIFICATIONS_MAX: usize = 200_000;
 
 /// The node's role, for a program to run.
 pub fn part() -> Part {
-    Part::new(Role::Node, run).inspecting(inspect_store)
+    Part::new(Role::Node, run).inspecting(inspect_store).with_dry_run(|config, _| Box::pin(dry_run(config)))
+}
+
+async fn dry_run(config: &Config) -> anyhow::Result<Vec<Check>> {
+    Alerts::new(&config.monitor)?;
+    let mut checks = vec![redis_client(&config.redis)?.check_presence().await];
+    for (id, store) in &config.stores {
+        let dsn = Dsn::parse(store.dsn.expose()).map_err(|error| Unusable::value(format!("stores.{id}.dsn"), error))?;
+        checks.extend(check_store(&format!("store {id}"), &dsn, StoreUse::Sole, config.cluster.slots).await);
+    }
+    Ok(checks)
 }
 
 /// Runs the node until a shutdown signal, or until an essential task fails.
@@ -86,6 +98,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let redis = redis_client(&config.redis)?;
     redis.follow(&config, &supervisor);
     let dir = setup.folder.clone();
+    let monitor = Monitor::new(&config, &dir, &supervisor)?;
     let incarnation = identity::claim(&setup, node, &address).await?;
     let writer = Writer { node, incarnation };
     let stores = Stores::new(&supervisor);
@@ -286,6 +299,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         fanout,
         notify,
         keys,
+        monitor,
         retention: retention::start(&config, retention),
         personal: personal::start(&stores, &reports, &personal_webhooks),
         reports,
@@ -304,6 +318,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     };
     let service = NodeService::new(parts);
     supervisor.spawn(TaskSpec::fatal("map watchers").abort_last(), service.push_maps());
+    supervisor.spawn(TaskSpec::log_and_end("routine checks"), service.own().monitor(token.clone()));
     let console = Console::new(ConsoleParts {
         node,
         raft: raft.clone(),

@@ -23,7 +23,7 @@ use tertulia_runtime::{
     telemetry::{Metrics, traces::Traces},
 };
 use tertulia_shard_map::SlotCount;
-use tertulia_wire::client::PublicField;
+use tertulia_wire::{client::PublicField, cluster::Check};
 use tokio::{
     net::{TcpListener, TcpSocket},
     time::{sleep, timeout},
@@ -68,7 +68,20 @@ pub struct Listening {
 
 /// The router's role, for a program to run.
 pub fn part() -> Part {
-    Part::new(Role::Router, run)
+    Part::new(Role::Router, run).with_dry_run(|config, supervisor| Box::pin(dry_run(config, supervisor)))
+}
+
+async fn dry_run(config: &Config, supervisor: &Supervisor) -> anyhow::Result<Vec<Check>> {
+    let redis = redis_client(&config.redis)?;
+    Loader::new(&config.auth, supervisor)?;
+    for router in config.routers.values() {
+        DevSigner::configured(&config.auth, &router.client_address)?;
+    }
+    StaffAuth::start(config, supervisor)?;
+    ClientTls::start(config, supervisor)?;
+    moderation::start(config, redis.clone(), supervisor)?;
+    Attachments::new(&config.attachments, supervisor)?;
+    Ok(vec![redis.check_presence().await])
 }
 
 /// Runs a router until it is asked to stop.
@@ -182,13 +195,12 @@ pub async fn start(
         client_tls: client_tls.clone(),
         attachments: attachments.clone(),
         has_dev_sign_in: dev.is_some(),
+        bucket_fault: reload::Live::default(),
     };
     let (reporter, report, asked) = (routes.clone(), setup.report.clone(), offers.clone());
-    spawn(
-        supervisor,
-        "reports",
-        async move { reporter.report(report, &asked, || checks.run(), || checks.facts()).await },
-    );
+    spawn(supervisor, "reports", async move {
+        tokio::join!(reporter.report(report, &asked, || checks.run(), || checks.facts()), checks.watch_bucket());
+    });
     let follower =
         Follower::new(routes.clone(), endpoint.clone(), inbox, offers, setup.nodes.clone(), supervisor.clone());
     // These tasks keep running while sessions drain.

@@ -14,7 +14,7 @@ use tertulia_runtime::{
     setup::Setup,
     tasks::{ExitReason, TaskSpec},
 };
-use tertulia_wire::WebhookEvent;
+use tertulia_wire::{WebhookEvent, cluster::Check};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
@@ -34,7 +34,15 @@ const DRAIN_MARGIN: Duration = Duration::from_secs(5);
 
 /// The worker's role, for a program to run.
 pub fn part() -> Part {
-    Part::new(Role::Worker, run)
+    Part::new(Role::Worker, run).with_dry_run(|config, _| Box::pin(dry_run(config)))
+}
+
+async fn dry_run(config: &Config) -> anyhow::Result<Vec<Check>> {
+    Services::new(config)?;
+    for receiver in config.webhook_receivers().filter(|_| config.queue.enabled) {
+        webhooks(config, receiver, &Routes::new())?;
+    }
+    Ok(vec![redis_client(&config.redis)?.check_presence().await])
 }
 
 /// Runs a worker until it is asked to stop.
@@ -67,7 +75,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
             let (redis, push) = tokio::join!(redis.check(), services.check());
             [redis, push, vec![endpoint.identity().check()]].concat()
         };
-        reporter.report(report, &asked, check, move || redis.add_location(setup.facts(config))).await;
+        reporter.report(report, &asked, check, move || redis.add_location(setup.facts(config, endpoint))).await;
         Ok(())
     });
     let follower = Follower::new(

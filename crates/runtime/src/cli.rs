@@ -196,7 +196,7 @@ impl Role {
     /// Fails if a secret that this role uses is in a file that cannot be read.
     pub(crate) fn require_secrets(self, config: &Config) -> Result<(), Unusable> {
         let sections: &[&str] = match self {
-            Self::Node => &["stores", "redis", "node"],
+            Self::Node => &["stores", "redis", "node", "monitor"],
             Self::Router => &["auth", "redis", "attachments"],
             Self::Worker => &["redis", "webhooks", "push"],
         };
@@ -238,7 +238,7 @@ struct UnknownProcess {
 }
 
 /// Runs a node, a router or a worker as a process of its own: sets up arguments, configuration, logs, metrics and the runtime.
-pub fn run_process(Part { role, main, inspect }: Part) -> ExitCode {
+pub fn run_process(Part { role, main, inspect, .. }: Part) -> ExitCode {
     let (binary, about) = (role.program(), role.about());
     let args = match parse::<ProcessArgs>(binary, about) {
         Ok(args) => args,

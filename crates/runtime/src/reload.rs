@@ -1,6 +1,6 @@
 //! Reads keys, secrets and certificates again while a process runs: periodically, and at once on SIGHUP.
 //!
-//! Invariant: a new value that cannot be used changes nothing. The old one stays, and a warning says why.
+//! Invariant: a new value that cannot be used changes nothing. The old one stays, and a warning and a check say why.
 //!
 //! Not here: which settings can change. Each [`follow`] decides that for its own section; all others need a restart.
 
@@ -10,6 +10,7 @@ use std::{
 };
 
 use parking_lot::RwLock;
+use tertulia_wire::cluster::Check;
 use tokio::{task::spawn_blocking, time::timeout};
 
 use crate::{
@@ -96,7 +97,7 @@ pub(crate) fn repeat(
     supervisor: &Supervisor,
     mut reload: impl FnMut() -> anyhow::Result<bool> + Send + 'static,
 ) {
-    let mut asked = supervisor.reloads();
+    let (mut asked, owner) = (supervisor.reloads(), supervisor.clone());
     supervisor.spawn(TaskSpec::log_and_end(format!("reloading {what}")).abort_last(), async move {
         let mut trouble = Recurring::default();
         loop {
@@ -112,16 +113,25 @@ pub(crate) fn repeat(
                     }
                     // Reset the log throttle, so that the next failure is reported at once.
                     trouble = Recurring::default();
+                    owner.failed_reloads().remove(&what);
                 }
                 Err(error) => {
+                    let error = format!("{error:#}");
+                    owner.failed_reloads().insert(what.clone(), error.clone());
                     if let Some(Trouble { failures, .. }) = trouble.failed(Instant::now()) {
-                        let error = format!("{error:#}");
                         tracing::warn!(what, error, failures, "cannot reload: the old values stay in use");
                     }
                 }
             }
         }
     });
+}
+
+/// The reloads that keep failing.
+pub(crate) fn check(supervisor: &Supervisor) -> Vec<Check> {
+    let fix = "correct it before the next restart; the service's user must be able to read every file";
+    let check = |error: &String| Check::warning("configuration", format!("cannot reload: {error}"), fix);
+    Check::tidy(supervisor.failed_reloads().values().map(check).collect())
 }
 
 #[cfg(test)]

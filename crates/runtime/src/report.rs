@@ -21,7 +21,7 @@ use crate::{
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// The report is repeated at this interval, so that nodes can detect clock skew.
+/// The report is repeated at this interval, and when the clock is set, so that nodes can detect clock skew.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 const EXPIRY_WARNING: Duration = Duration::from_secs(14 * 86_400);
 
@@ -33,8 +33,11 @@ pub async fn keep_reporting<T>(
     mut changes: watch::Receiver<T>,
 ) {
     let mut sent: HashMap<PeerName, (u64, Instant)> = HashMap::new();
+    let mut last_look = (Instant::now(), unix_time());
     loop {
-        sent.retain(|_, (_, at)| at.elapsed() < REPEAT_AFTER);
+        let was_clock_set = unix_time().abs_diff(last_look.1 + last_look.0.elapsed()) > LOOK_EVERY;
+        last_look = (Instant::now(), unix_time());
+        sent.retain(|_, (_, at)| at.elapsed() < REPEAT_AFTER && !was_clock_set);
         let mut calls = Vec::new();
         for node in nodes() {
             let known = sent.get(&node.peer()).map(|(generation, _)| *generation);

@@ -14,15 +14,19 @@ use std::{
 
 use anyhow::Context as _;
 use clap::Parser;
+use futures_util::future::LocalBoxFuture;
+use tertulia_wire::cluster::Check;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     PeerName,
-    cli::{ProcessArgs, Role, Start, VERSION, build_runtime, fail, parse},
+    cli::{ProcessArgs, Role, Start, VERSION, block_on, build_runtime, fail, parse},
     config::{Config, Unusable},
+    diagnosis::{as_text, is_problem},
     join::{InspectStore, Joiner, NoCredential},
     launch::Launch,
     rpc::Neighbours,
+    setup::Setup,
     tasks::{ExitReason, Supervisor, signalled},
     telemetry::{Metrics, init_logs, log_as, traces::Traces},
 };
@@ -34,6 +38,9 @@ struct ServerArgs {
     /// Run only these roles; the default is all that have this id, or a credential to join with
     #[arg(long, value_name = "ROLE", value_enum, value_delimiter = ',')]
     roles: Vec<Role>,
+    /// Do not start: read the configuration and its files, try the stores and Redis, and print what would fail
+    #[arg(long, requires = "id")]
+    check: bool,
 }
 
 /// The configuration gives this process no role.
@@ -50,8 +57,11 @@ pub struct Part {
     pub(crate) role: Role,
     pub(crate) main: Main,
     pub(crate) inspect: Option<InspectStore>,
+    dry_run: Option<DryRun>,
 }
 
+/// Loads what a role's start loads, without listening or writing. Returns the checks of the servers that it needs.
+pub type DryRun = for<'a> fn(&'a Config, &'a Supervisor) -> LocalBoxFuture<'a, anyhow::Result<Vec<Check>>>;
 type Main = Box<dyn FnOnce(Start) -> Pin<Box<dyn Future<Output = Ended>>> + Send>;
 type Ended = anyhow::Result<ExitReason>;
 
@@ -60,13 +70,18 @@ impl Part {
     where
         F: Future<Output = Ended> + 'static,
     {
-        Self { role, main: Box::new(move |start| Box::pin(main(start))), inspect: None }
+        Self { role, main: Box::new(move |start| Box::pin(main(start))), inspect: None, dry_run: None }
     }
 
     /// Lets a node inspect stores for the operator before it belongs to a cluster.
     #[must_use]
     pub fn inspecting(self, inspect: InspectStore) -> Self {
         Self { inspect: Some(inspect), ..self }
+    }
+
+    #[must_use]
+    pub fn with_dry_run(self, dry_run: DryRun) -> Self {
+        Self { dry_run: Some(dry_run), ..self }
     }
 
     pub const fn role(&self) -> Role {
@@ -80,6 +95,9 @@ pub fn run_parts(binary: &'static str, about: &'static str, parts: Vec<Part>) ->
         Ok(args) => args,
         Err(code) => return code,
     };
+    if args.check {
+        return block_on(binary, 1, check(&args, parts));
+    }
     match run(&args, parts) {
         Ok(reason) => ExitCode::from(reason.exit_code()),
         Err(error) => fail(binary, &error),
@@ -112,6 +130,22 @@ fn choose(args: &ServerArgs, config: &Config, mut parts: Vec<Part>) -> anyhow::R
         chosen.push((part, launch));
     }
     lacking.filter(|_| chosen.is_empty()).map_or(Ok(chosen), Err)
+}
+
+async fn check(args: &ServerArgs, parts: Vec<Part>) -> anyhow::Result<ExitCode> {
+    let (config, supervisor, mut problems) = (args.process.load()?, Supervisor::new(), Vec::new());
+    for (part, launch) in choose(args, &config, parts)? {
+        let setup = Setup::configured(launch.name().context("the process has no name")?, &config)?;
+        for address in setup.address.iter().chain(&setup.admin_address) {
+            address.resolve()?;
+        }
+        if let Some(dry_run) = part.dry_run {
+            problems.extend(dry_run(&config, &supervisor).await?.into_iter().filter(is_problem));
+        }
+    }
+    let code = if problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+    eprint!("{}", as_text(&Check::tidy(problems)));
+    Ok(code)
 }
 
 fn run(args: &ServerArgs, parts: Vec<Part>) -> Ended {

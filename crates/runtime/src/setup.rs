@@ -9,13 +9,14 @@ use std::{
 
 use anyhow::Context as _;
 use tertulia_shard_map::{NodeId, SecretHash, SlotCount};
-use tertulia_wire::cluster::{ProcessFacts, ProcessReport};
+use tertulia_wire::cluster::{Check, ProcessFacts, ProcessReport};
 
 use crate::{
     PeerName,
     config::{Address, Config},
     join::Joiner,
     metrics::CERTIFICATE_RENEWAL_PENDING,
+    reload,
     report::shared_settings,
     rpc::{Endpoint, EndpointConfig},
     tasks::{Supervisor, TaskSpec},
@@ -96,9 +97,11 @@ impl Setup {
     }
 
     /// The facts that all roles have.
-    pub fn facts(&self, config: &Config) -> ProcessFacts {
+    pub fn facts(&self, config: &Config, endpoint: &Endpoint) -> ProcessFacts {
         let (uptime_s, settings) = (self.started.elapsed().as_secs(), shared_settings(self.name(), config));
-        ProcessFacts { uptime_s, settings, ..ProcessFacts::default() }
+        let mut troubles = reload::check(endpoint.supervisor());
+        troubles.extend(Some(endpoint.identity().check()).filter(Check::has_failed));
+        ProcessFacts { uptime_s, sessions: None, settings, troubles }
     }
 
     /// Opens the process's QUIC endpoint, and keeps its certificate valid. Only nodes listen on a fixed port.

@@ -5,6 +5,7 @@
 
 use std::{
     borrow::Cow,
+    collections::BTreeMap,
     convert::Infallible,
     fmt, fs,
     future::Future,
@@ -117,6 +118,7 @@ struct Inner {
     running: AtomicUsize,
     failed: OnceLock<String>,
     reloads: watch::Sender<()>,
+    failed_reloads: parking_lot::Mutex<BTreeMap<String, String>>,
     /// Replaces the stop signal for a role that shares its process with others.
     stop_request: Option<CancellationToken>,
 }
@@ -226,6 +228,11 @@ impl Supervisor {
 
     pub(crate) fn reloads(&self) -> watch::Receiver<()> {
         self.inner.reloads.subscribe()
+    }
+
+    /// The error of each reload whose last attempt has failed, by what it reloads.
+    pub(crate) fn failed_reloads(&self) -> parking_lot::MutexGuard<'_, BTreeMap<String, String>> {
+        self.inner.failed_reloads.lock()
     }
 
     /// Turns each SIGHUP into a reload, for as long as it is polled.

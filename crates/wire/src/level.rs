@@ -108,3 +108,6 @@ pub const ROOMS: Level = Level::new(18);
 
 /// The level of agents' answers.
 pub const ANSWERS: Level = Level::new(18);
+
+/// The level of a node that takes part in the cluster's routine checks.
+pub const MONITOR: Level = Level::new(18);

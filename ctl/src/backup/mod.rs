@@ -16,7 +16,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use futures_util::future::try_join_all;
 use tertulia_runtime::config::Config;
-use tertulia_shard_map::StoreId;
+use tertulia_shard_map::{ShardMap, StoreId};
 use tokio::{
     process::Command,
     signal::unix::{SignalKind, signal},
@@ -36,6 +36,7 @@ use crate::{
 const NO_TIMEOUTS: &str = "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0";
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 const EXPORT: &str = "SELECT pg_export_snapshot(), current_schema()::text";
+const RECORD: &str = "UPDATE store_identity SET backed_up_at = now()";
 /// How long a dump may go without growing. `pg_dump` would wait for a frozen server for ever, but also writes nothing
 /// for minutes while it reads the catalogue.
 const STALL_TIMEOUT: Duration = Duration::from_secs(15 * 60);
@@ -83,8 +84,28 @@ pub async fn backup(config: &Config, args: &BackupArgs) -> anyhow::Result<()> {
         }
     }
     manifest.write(folder)?;
+    if !args.topology_only
+        && let Err(error) = record_in(config, &map).await
+    {
+        eprintln!("warning: the backup is complete, but the cluster may report it as missing: {error:#}");
+    }
     let what = if args.topology_only { "the topology" } else { "the data and the topology" };
     output::print(|out| writeln!(out, "saved {what} of {} stores in {}", manifest.stores.len(), folder.display()))
+}
+
+/// Notes that another tool has just backed up the stores.
+pub async fn record(config: &Config) -> anyhow::Result<()> {
+    let map = with_nodes(config, async |nodes| nodes.newest_map().await).await?;
+    record_in(config, &map).await
+}
+
+async fn record_in(config: &Config, map: &ShardMap) -> anyhow::Result<()> {
+    let mut config = config.clone();
+    config.stores.retain(|id, _| map.held_by(*id).next().is_some());
+    for (id, client) in connect_all(&config, "-c statement_timeout=10000").await? {
+        client.batch_execute(RECORD).await.with_context(|| format!("store {id}"))?;
+    }
+    Ok(())
 }
 
 /// Reads every dump to its end.

@@ -70,13 +70,19 @@ type Answered<T> = Option<(Instant, T)>;
 #[derive(Debug, Clone)]
 pub struct Listing {
     pub report: ProcessReport,
-    /// How far its clock was ahead of this node's, less the time that the report took.
-    pub clock_ahead_ms: i64,
+    received: Instant,
+}
+
+impl Listing {
+    /// How far its clock is ahead of this node's, less the time that the report took.
+    pub fn clock_ahead_ms(&self) -> i64 {
+        self.report.clock_ms.saturating_sub(clock::unix_ms() - self.received.elapsed().as_millis() as i64)
+    }
 }
 
 impl Directory {
     pub fn reported(&self, connection: &Connection, report: ProcessReport) {
-        let listing = Listing { clock_ahead_ms: report.clock_ms.saturating_sub(clock::unix_ms()), report };
+        let listing = Listing { report, received: Instant::now() };
         let mut entries = self.entries.lock();
         if !entries.contains_key(&connection.id()) {
             // Remove this process from the lost ones, or else the oldest lost one of its role, which it replaces.

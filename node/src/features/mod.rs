@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 pub(crate) mod external_ids;
 pub(crate) mod keys;
+pub(crate) mod monitor;
 pub(crate) mod personal;
 pub(crate) mod personal_webhooks;
 pub(crate) mod reports;

@@ -1,12 +1,17 @@
 //! The checks of `tertuliactl doctor` that a node runs, or gathers from the processes that are connected to it.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use futures_util::future::join_all;
 use tertulia_connect::StoreUse;
-use tertulia_runtime::{PeerName, issuer::Issuer, report::check_expiry};
+use tertulia_runtime::{
+    diagnosis::{ClockReading, check_clocks, some_of},
+    issuer::Issuer,
+    report::check_expiry,
+};
 use tertulia_shard_map::{SlotCount, StoreId, StoreLocation};
 use tertulia_wire::cluster::{Check, CheckScope, PROBES, Severity, join::StoreRecord};
+use tokio::time::timeout;
 
 use super::{
     Shared,
@@ -14,25 +19,19 @@ use super::{
 };
 use crate::{cluster::directory::Lost, errors};
 
-/// The clock skew that `doctor` accepts. Each machine checks the expiry of tokens and certificates by its own clock.
-const CLOCK_SKEW_MAX_MS: u64 = 5_000;
-/// The most process names that are listed for one finding.
-const NAMED_MAX: usize = 3;
+/// A slower reading of a store's clock is too inexact.
+const CLOCK_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Shared {
     pub(super) async fn check(&self, scope: CheckScope) -> Vec<Check> {
         match scope {
             CheckScope::Node => {
-                let ids: Vec<StoreId> = match &*self.map.borrow() {
-                    Some(map) => map.stores().map(|(id, _)| id).collect(),
-                    None => self.stores.all().keys().copied().collect(),
-                };
-                let stores = join_all(ids.into_iter().map(|id| self.check_store(id, StoreUse::Serve)));
-                let (stores, redis, disk) =
-                    tokio::join!(stores, self.redis.check(), check_disk(self.setup.folder.clone()));
-                let own = disk.into_iter().chain([self.endpoint.identity().check()]).collect();
-                [stores.concat(), redis, own, self.endpoint.check_network(), self.check_issuer()].concat()
+                let (stores, redis, machine) =
+                    tokio::join!(self.check_stores(self.serving()), self.redis.check(), self.check_machine());
+                [stores, redis, machine, vec![self.endpoint.identity().check()], self.endpoint.check_network()].concat()
             }
+            CheckScope::Machine => self.check_machine().await,
+            CheckScope::TestAlert => self.monitor.test_alert().await,
             CheckScope::Processes => self.check_processes().await,
             CheckScope::Redis => vec![self.redis.check_presence().await],
             CheckScope::Serving => self.check_paths(Depth::Look).await,
@@ -64,7 +63,7 @@ impl Shared {
         let is_known = map.as_ref().is_some_and(|map| map.store(id).is_some());
         let purpose = match &map {
             Some(map) if !is_known => self.move_from(map.stores().map(|(source, _)| source)),
-            _ => StoreUse::Serve,
+            _ => self.serving(),
         };
         let mut checks = store.check(purpose, self.slots()).await;
         let Some(map) = map.filter(|_| checks.iter().all(|check| check.severity != Severity::Problem)) else {
@@ -84,6 +83,25 @@ impl Shared {
         checks
     }
 
+    fn store_ids(&self) -> Vec<StoreId> {
+        match &*self.map.borrow() {
+            Some(map) => map.stores().map(|(id, _)| id).collect(),
+            None => self.stores.all().keys().copied().collect(),
+        }
+    }
+
+    fn serving(&self) -> StoreUse {
+        if self.store_ids().len() > 1 { StoreUse::Serve } else { StoreUse::Sole }
+    }
+
+    pub(super) async fn check_stores(&self, purpose: StoreUse) -> Vec<Check> {
+        join_all(self.store_ids().into_iter().map(|id| self.check_store(id, purpose))).await.concat()
+    }
+
+    pub(super) async fn check_machine(&self) -> Vec<Check> {
+        check_disk(self.setup.folder.clone()).await.into_iter().chain(self.check_issuer()).collect()
+    }
+
     async fn check_store(&self, id: StoreId, purpose: StoreUse) -> Vec<Check> {
         match (self.catalog.failures().remove(&id), self.stores.get(&id)) {
             (None, Some(store)) => store.check(purpose, self.slots()).await,
@@ -98,7 +116,7 @@ impl Shared {
     }
 
     fn check_issuer(&self) -> Vec<Check> {
-        let fix = "delete issuer.pem and issuer.key beside the CA's key, run tertuliactl pki --issuer, and copy both to the nodes";
+        let fix = "run tertuliactl pki --issuer beside the CA's key, and copy issuer.pem and issuer.key to the nodes";
         match Issuer::load(&self.config.tls) {
             Ok(issuer) => issuer.map(|it| check_expiry(Check::ISSUER, it.expires_at(), fix)).into_iter().collect(),
             Err(error) => vec![Check::problem(Check::ISSUER, errors::chain(&error).to_string(), fix)],
@@ -106,31 +124,34 @@ impl Shared {
     }
 
     async fn check_processes(&self) -> Vec<Check> {
-        let mut found: BTreeMap<Check, Vec<PeerName>> = BTreeMap::new();
-        for (name, listing) in self.directory.listings() {
-            let check = match listing.clock_ahead_ms.unsigned_abs() {
-                ..=CLOCK_SKEW_MAX_MS => Check::ok("clocks", format!("within {} s", CLOCK_SKEW_MAX_MS / 1_000)),
-                ms => Check::warning(
-                    "clocks",
-                    format!("{} s off node-{}", ms / 1_000, self.node),
-                    "timedatectl set-ntp true",
-                ),
-            };
-            found.entry(check).or_default().push(name);
-        }
-        for (name, checks) in self.directory.ask_for_findings().await {
+        let (answers, clocks) = tokio::join!(self.directory.ask_for_findings(), self.check_clocks());
+        let mut found: BTreeMap<Check, Vec<String>> = BTreeMap::new();
+        for (name, checks) in answers {
             let silent = || vec![Check::warning("processes", "did not finish their checks", "see their logs")];
-            checks.unwrap_or_else(silent).into_iter().for_each(|check| found.entry(check).or_default().push(name));
-        }
-        let named = |(check, names): (Check, Vec<PeerName>)| {
-            let mut who: Vec<String> = names.iter().take(NAMED_MAX).map(PeerName::to_string).collect();
-            who.extend((names.len() > NAMED_MAX).then(|| format!("{} more", names.len() - NAMED_MAX)));
-            if check.severity == Severity::Ok {
-                check
-            } else {
-                Check { text: format!("{} ({})", check.text, who.join(", ")), ..check }
+            for check in checks.unwrap_or_else(silent) {
+                found.entry(check).or_default().push(name.to_string());
             }
+        }
+        let named = |(check, names): (Check, Vec<String>)| match check.has_failed() {
+            true => Check { text: format!("{} ({})", check.text, some_of(&names)), ..check },
+            false => check,
         };
+        found.into_iter().map(named).chain(clocks).chain(self.check_lost()).collect()
+    }
+
+    pub(super) async fn check_clocks(&self) -> Vec<Check> {
+        let of_store = |id| async move {
+            let ahead_ms = timeout(CLOCK_TIMEOUT, self.stores.get(&id)?.clock_ahead_ms()).await.ok()?.ok()?;
+            Some(ClockReading { name: format!("store {id}"), ahead_ms })
+        };
+        let stores = join_all(self.store_ids().into_iter().map(of_store)).await;
+        let processes = self.directory.listings().into_iter().map(|(name, listing)| (name, listing.clock_ahead_ms()));
+        let processes = processes.chain([(self.setup.name(), 0)]);
+        let processes = processes.map(|(name, ahead_ms)| ClockReading { name: name.to_string(), ahead_ms });
+        check_clocks(processes.chain(stores.into_iter().flatten()).collect())
+    }
+
+    pub(super) fn check_lost(&self) -> Vec<Check> {
         let lost = |Lost { name, metrics_address, .. }| {
             let place = metrics_address.map(|address| format!(" at {address}")).unwrap_or_default();
             let text = format!("{name}{place} has stopped answering node-{}, without a shutdown", self.node);
@@ -140,7 +161,7 @@ impl Shared {
                 "start it again, and read the end of its log; if it runs, check UDP to the nodes",
             )
         };
-        found.into_iter().map(named).chain(self.directory.lost().into_iter().map(lost)).collect()
+        self.directory.lost().into_iter().map(lost).collect()
     }
 
     fn slots(&self) -> SlotCount {

@@ -26,6 +26,7 @@ mod relayed;
 mod reports;
 mod retention;
 mod rooms;
+mod routine;
 mod schedule;
 mod sign_ins;
 mod strangers;
@@ -82,7 +83,7 @@ use crate::{
     errors,
     fanout::{Backlog, FanoutHandle},
     features::{
-        audit::Audit, external_ids::ExternalIdsHandle, keys::KeysHandle, personal::PersonalHandle,
+        audit::Audit, external_ids::ExternalIdsHandle, keys::KeysHandle, monitor::Monitor, personal::PersonalHandle,
         reports::ReportsHandle, retention::RetentionHandle, schedule::ScheduleHandle, search::Search,
     },
     jobs::notify::NotifyHandle,
@@ -140,6 +141,7 @@ pub struct Parts {
     pub fanout: FanoutHandle,
     pub notify: NotifyHandle,
     pub keys: KeysHandle,
+    pub monitor: Monitor,
     pub reports: ReportsHandle,
     pub retention: RetentionHandle,
     pub personal: PersonalHandle,

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use tertulia_wire::cluster::{Check, CheckScope, MoveProgress, NodeLoad, NodeStatus};
+use tertulia_wire::cluster::{Check, CheckScope, MoveProgress, NodeLoad, NodeStatus, OpenFinding};
+use tokio_util::sync::CancellationToken;
 
 use super::{NodeService, Shared};
 use crate::cluster::directory::Directory;
@@ -33,6 +34,16 @@ impl Own {
     pub async fn findings(&self) -> Vec<Check> {
         let scopes = [CheckScope::Node, CheckScope::Processes, CheckScope::Serving];
         join_all(scopes.map(|scope| self.shared.check(scope))).await.concat()
+    }
+
+    pub fn open_findings(&self) -> Vec<OpenFinding> {
+        self.shared.monitor.state().open
+    }
+
+    /// Runs the routine checks until `stop`.
+    pub async fn monitor(self, stop: CancellationToken) -> anyhow::Result<()> {
+        stop.run_until_cancelled(self.shared.monitor.run(|| self.shared.routine_round())).await;
+        Ok(())
     }
 
     pub fn directory(&self) -> &Directory {

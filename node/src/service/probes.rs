@@ -14,11 +14,12 @@ use tertulia_runtime::PeerName;
 use tertulia_shard_map::{ClusterId, StoreId};
 use tertulia_wire::cluster::{Check, Severity};
 use tokio::{task::spawn_blocking, time::timeout};
+use tokio_postgres::error::SqlState;
 
 use super::Shared;
 use crate::{
     errors,
-    store::{Store, StoreError},
+    store::{BackupAge, Store, StoreError, WriteFailure},
 };
 
 const STORE_WITHIN: Duration = Duration::from_secs(8);
@@ -28,15 +29,20 @@ const REDIS_RETRY_WITHIN: Duration = Duration::from_secs(3);
 const DISK_TIMEOUT: Duration = Duration::from_secs(5);
 /// A healthy disk takes a few milliseconds.
 const SYNC_SLOW: Duration = Duration::from_millis(250);
-const DISK_FREE_MIN_BYTES: u64 = 100 * 1024 * 1024;
+/// A tenth of the disk should be free, within these bounds. On one machine, Postgres usually shares it.
+const DISK_FREE_MIN_BYTES: u64 = 100 << 20;
+const DISK_FREE_ENOUGH_BYTES: u64 = 5 << 30;
 /// Retries are normal, so they cause a warning only once the oldest job is this old.
 const RETRIES_LONG: Duration = Duration::from_secs(10);
+const UNBLOCK: &str = "wait for that work, or end it with SELECT pg_terminate_backend(PID); check Postgres's disk and its synchronous standbys";
 const START_A_WORKER: &str = "start a worker, with the same [redis] and [webhooks] as the nodes";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Depth {
     /// Writes nothing.
     Look,
+    /// Also finds slow faults and failing jobs, but gives no advice on the set-up.
+    Routine,
     Probe,
 }
 
@@ -47,21 +53,44 @@ impl Shared {
         let in_use =
             self.store_probe.seen(Some(&map)).into_iter().filter(|seen| map.held_by(seen.store).next().is_some());
         let stores: Vec<_> = in_use.filter_map(|seen| Some((self.stores.get(&seen.store)?, seen.copies?))).collect();
-        let (stores, queues) = tokio::join!(
+        let (slow, stores, queues) = tokio::join!(
+            join_all(stores.iter().map(|(store, _)| self.check_slow_faults(store, depth))),
             join_all(stores.iter().map(|(store, copies)| check_writes(store, map.cluster(), *copies, depth))),
             join_all(self.queues.iter().map(|queue| self.check_queue(*queue, depth))),
         );
-        stores.into_iter().chain(queues).flatten().collect()
+        stores.into_iter().chain(queues).flatten().chain(slow.concat()).collect()
     }
 
-    /// The stores that have just refused a write of this node for lack of resources.
+    async fn check_slow_faults(&self, store: &Store, depth: Depth) -> Vec<Check> {
+        if depth == Depth::Look {
+            return Vec::new();
+        }
+        let limits = &self.config.monitor;
+        let (mut checks, backup) =
+            match timeout(STORE_WITHIN, store.slow_faults(Duration::from_millis(limits.stall_ms))).await {
+                Ok(Ok(found)) => found,
+                Ok(Err(StoreError::Rejected(error))) => {
+                    let text =
+                        format!("its archive, slots and transactions are not checked: {}", errors::chain(&error));
+                    return vec![Check::warning(format!("store {}", store.id()), text, "mend that cause in Postgres")];
+                }
+                // Another check reports that.
+                _ => return Vec::new(),
+            };
+        checks.extend(check_backup(store.id(), &backup, limits.backup_age_max_hours, depth));
+        checks
+    }
+
+    /// The stores in which a write of this node has just failed.
     pub(super) fn refused_writes(&self) -> Vec<Check> {
         let fix = "give the store's machine more room, or replace its disk; Postgres's log has more";
-        self.stores
-            .all()
-            .values()
-            .filter_map(|store| Some(takes_no_writes(store.id(), &store.shortage()?, fix)))
-            .collect()
+        let check = |store: &Store| {
+            Some(match store.recent_write_failure()? {
+                WriteFailure::Shortage(cause) => takes_no_writes(store.id(), cause, fix),
+                WriteFailure::TimedOut => takes_no_writes(store.id(), "a write has just timed out", UNBLOCK),
+            })
+        };
+        self.stores.all().values().filter_map(|store| check(store)).collect()
     }
 
     async fn check_queue(&self, queue: QueueName, depth: Depth) -> Option<Check> {
@@ -71,6 +100,7 @@ impl Shared {
             let prober = Prober::new(self.redis.clone(), queue);
             let waiting = prober.waiting().await?;
             Ok::<_, QueueError>(match (has_worker, depth) {
+                (false, Depth::Routine) if queue == QueueName::Push && waiting == 0 => None,
                 // Only a warning: the push queue exists even if the app uses no push notifications.
                 (false, _) if queue == QueueName::Push && waiting == 0 => {
                     Some(Check::warning(&subject, "no worker runs, so no device is notified", START_A_WORKER))
@@ -79,10 +109,10 @@ impl Shared {
                     Some(Check::problem(&subject, format!("no worker runs, and {waiting} jobs wait"), START_A_WORKER))
                 }
                 (true, Depth::Look) => None,
-                (true, Depth::Probe) if prober.probe(WORKER_WITHIN).await? => {
+                (true, _) if depth == Depth::Routine || prober.probe(WORKER_WITHIN).await? => {
                     Some(check_jobs(&subject, &Operator::new(self.redis.clone(), queue).depth().await?))
                 }
-                (true, Depth::Probe) => {
+                (true, _) => {
                     let text = format!(
                         "no worker has taken a probe within {} s, and {waiting} jobs wait",
                         WORKER_WITHIN.as_secs()
@@ -140,13 +170,12 @@ async fn check_writes(store: &Store, cluster: ClusterId, copies: u32, depth: Dep
             return Ok(Some(Check::problem(&subject, text, fix)));
         }
         if let Some(cause) = store.blockage().await? {
-            let fix = "wait for that work or end it; check Postgres's disk and its synchronous standbys";
-            return Ok(Some(takes_no_writes(store.id(), &cause, fix)));
+            return Ok(Some(takes_no_writes(store.id(), &cause, UNBLOCK)));
         }
         if depth == Depth::Look {
             return Ok(None);
         }
-        let took = store.commit_probe().await?;
+        let took = if depth == Depth::Probe { store.commit_probe().await? } else { Duration::ZERO };
         Ok(if copies < wanted {
             let text = format!("acknowledges messages with {copies} of {wanted} configured copies");
             Some(Check::warning(&subject, text, "bring its standby back, or set synchronous_standby_names"))
@@ -157,7 +186,39 @@ async fn check_writes(store: &Store, cluster: ClusterId, copies: u32, depth: Dep
     };
     let outcome = timeout(STORE_WITHIN, checking).await.unwrap_or(Err(StoreError::Unavailable(None)));
     let fix = "mend that cause in Postgres, or in the password's file; Postgres's log has more";
-    outcome.unwrap_or_else(|error| Some(takes_no_writes(store.id(), &errors::chain(&error).to_string(), fix)))
+    outcome.unwrap_or_else(|error| match error {
+        // The node's open connections go on writing. The deeper checks have the remedy for each cause.
+        StoreError::Unavailable(Some(error)) if is_login_refused(&error) => (depth == Depth::Look).then(|| {
+            Check::warning(
+                &subject,
+                format!("refuses new connections: {}", errors::chain(&error)),
+                "see tertuliactl doctor",
+            )
+        }),
+        error => Some(takes_no_writes(store.id(), &errors::chain(&error), fix)),
+    })
+}
+
+fn is_login_refused(error: &tokio_postgres::Error) -> bool {
+    let codes =
+        [SqlState::TOO_MANY_CONNECTIONS, SqlState::INVALID_PASSWORD, SqlState::INVALID_AUTHORIZATION_SPECIFICATION];
+    error.code().is_some_and(|code| codes.contains(code))
+}
+
+/// The routine checks give a new cluster time for its first backup.
+fn check_backup(store: StoreId, backup: &BackupAge, hours_max: u64, depth: Depth) -> Option<Check> {
+    let hours = |age: &Duration| age.as_secs() / 3_600;
+    let text = match backup {
+        _ if hours_max == 0 => return None,
+        BackupAge::Recorded(age) if hours(age) >= hours_max => format!("its last backup is {} hours old", hours(age)),
+        BackupAge::Recorded(_) => return Some(Check::ok("backups", format!("less than {hours_max} hours old"))),
+        BackupAge::Missing(age) if depth == Depth::Probe || hours(age) >= hours_max => {
+            "no backup is recorded".to_owned()
+        }
+        BackupAge::Missing(_) | BackupAge::Managed => return None,
+    };
+    let fix = "schedule tertuliactl backup, or read the log of its job; after another tool's backup, run tertuliactl record-backup";
+    Some(Check::warning("backups", format!("store {store}: {text}"), fix))
 }
 
 /// Writes and syncs a file beside the Raft log, and deletes it.
@@ -165,22 +226,25 @@ pub(super) async fn check_disk(folder: PathBuf) -> Option<Check> {
     let fix = "check the disk of the node's data folder: changes of the shard map and fail-overs wait for it";
     let text = match timeout(DISK_TIMEOUT, spawn_blocking(move || probe_disk(&folder))).await {
         Ok(Ok(Err(error))) => return Some(Check::problem("disk", format!("takes no writes: {error}"), fix)),
-        Ok(Ok(Ok((_, free_bytes)))) if free_bytes < DISK_FREE_MIN_BYTES => "is nearly full".to_owned(),
+        Ok(Ok(Ok((_, true)))) => {
+            return Some(Check::warning("disk", "is nearly full", "enlarge it, or delete logs and old backups"));
+        }
         Ok(Ok(Ok((took, _)))) if took <= SYNC_SLOW => return None,
         _ => format!("is slow: a sync took over {} ms", SYNC_SLOW.as_millis()),
     };
     Some(Check::warning("disk", text, fix))
 }
 
-/// How long the sync took, and the free bytes.
-fn probe_disk(folder: &Path) -> io::Result<(Duration, u64)> {
+/// How long the sync took, and whether the disk is nearly full.
+fn probe_disk(folder: &Path) -> io::Result<(Duration, bool)> {
     let (path, began) = (folder.join("probe"), Instant::now());
     let synced = File::create(&path).and_then(|mut file| file.write_all(b"probe").and_then(|()| file.sync_data()));
     let took = began.elapsed();
     // Another check may have deleted it.
     let _gone = fs::remove_file(&path);
     let disk = statvfs(folder)?;
-    synced.map(|()| (took, disk.f_bavail.saturating_mul(disk.f_frsize)))
+    let [free, size] = [disk.f_bavail, disk.f_blocks].map(|blocks| blocks.saturating_mul(disk.f_frsize));
+    synced.map(|()| (took, free < (size / 10).clamp(DISK_FREE_MIN_BYTES, DISK_FREE_ENOUGH_BYTES)))
 }
 
 fn takes_no_writes(store: StoreId, cause: &str, fix: &str) -> Check {

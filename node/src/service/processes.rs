@@ -66,6 +66,7 @@ impl NodeService {
                     answer(reply, ProcessAnswer::Processes(shared.describe(with_others).await))
                 });
             }
+            ProcessCall::Monitor => answer(reply, ProcessAnswer::Monitor(shared.monitor.state())),
             ProcessCall::PlanRecovery { survivors } => self.spawn(trace, async move {
                 let planned = shared.plan_recovery(&survivors).await;
                 reply.send(planned.map_or_else(Answer::Refused, PlanRecovery::answer));
@@ -85,9 +86,10 @@ impl Shared {
             && self.directory.setting(from, Teams::KEY).is_none_or(|teams| teams == Teams::Off.as_str())
     }
 
-    async fn describe(&self, with_others: bool) -> Vec<ProcessEntry> {
-        let (sessions, troubles) = (Some(self.mailboxes.sessions()), self.refused_writes());
-        let own = ProcessFacts { sessions, troubles, ..self.setup.facts(&self.config) };
+    pub(super) async fn describe(&self, with_others: bool) -> Vec<ProcessEntry> {
+        let sessions = Some(self.mailboxes.sessions());
+        let mut own = ProcessFacts { sessions, ..self.setup.facts(&self.config, &self.endpoint) };
+        own.troubles.extend(self.refused_writes());
         let may_ask = with_others && self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES);
         let others = async { if may_ask { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
         let (own, mut facts) = tokio::join!(self.redis.add_location(own), others);

@@ -2,15 +2,42 @@
 
 use std::time::{Duration, Instant};
 
+use tertulia_runtime::clock::unix_ms;
 use tertulia_shard_map::ClusterId;
-use tokio::time::timeout;
-use tokio_postgres::error::SqlState;
+use tokio::time::{sleep, timeout};
+use tokio_postgres::{Client, error::SqlState};
 use uuid::Uuid;
 
 use super::{Store, StoreError};
 
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(4);
-const SHORTAGE_COUNTS: Duration = Duration::from_secs(10);
+/// Longer than a backup pauses writes.
+const BLOCKED_AFTER: Duration = Duration::from_secs(2);
+/// Patterns for `application_name`. A move's tables are copied by Postgres's own workers.
+const LANES: &str = "^tertulia node-.* lane ";
+pub(super) const MOVES: &str = "^tertulia node-.* move$|^pg_[0-9]+_sync_";
+
+/// Names the session `pid`, whose row of `pg_stat_activity` is `a`. Never its query, which can have a message's text.
+macro_rules! session_name {
+    () => {
+        "CASE WHEN pid > 0 THEN format('%s (pid %s%s)', coalesce(nullif(a.application_name, ''), 'a session'), pid, \
+         ', role ' || a.usename) ELSE 'a prepared transaction' END"
+    };
+}
+pub(super) use session_name;
+
+/// The session at the head of the longest wait for a lock, and that wait in seconds.
+const BLOCKER: &str = concat!(
+    "WITH RECURSIVE chain (pid, since) AS ( \
+         SELECT unnest(pg_blocking_pids(pid)), query_start FROM pg_stat_activity \
+         WHERE datname = current_database() AND application_name ~ $1 AND wait_event_type = 'Lock' \
+         UNION SELECT unnest(pg_blocking_pids(pid)), since FROM chain) SELECT ",
+    session_name!(),
+    ", coalesce(extract(epoch FROM now() - since), 0)::float8 FROM chain LEFT JOIN pg_stat_activity a USING (pid) \
+     WHERE pg_blocking_pids(pid) = '{}' AND coalesce(a.application_name, '') NOT LIKE 'tertulia node-%' \
+     ORDER BY since LIMIT 1"
+);
+const NOW_MS: &str = "SELECT (1000 * extract(epoch FROM clock_timestamp()))::int8";
 /// Finds what a lane's write has been waiting on for over 3 s. A batch normally takes milliseconds.
 const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event, 'the CPU') FROM pg_stat_activity \
      WHERE datname = current_database() AND application_name LIKE 'tertulia node-% lane %' \
@@ -18,11 +45,14 @@ const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event,
 /// Takes and releases the locks of an ordinary write. The timeout is longer than a backup pauses writes.
 const TRY_LOCKS: &str = "BEGIN; SET LOCAL lock_timeout = '2s'; \
      LOCK TABLE ONLY lane, ONLY conversation, ONLY event, ONLY inbox IN ROW EXCLUSIVE MODE; ROLLBACK";
-const LOCK_HOLDER: &str = "SELECT format('%s (pid %s)', coalesce(nullif(a.application_name, ''), 'a session'), l.pid) \
-     FROM pg_locks l LEFT JOIN pg_stat_activity a USING (pid) \
+const LOCK_HOLDER: &str = concat!(
+    "SELECT ",
+    session_name!(),
+    " FROM pg_locks l LEFT JOIN pg_stat_activity a USING (pid) \
      WHERE l.granted AND l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') \
          AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database()) \
-         AND l.relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) LIMIT 1";
+         AND l.relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) LIMIT 1"
+);
 const CLUSTER: &str = "SELECT cluster_id FROM store_identity";
 /// A probe write that changes no value, but is logged, synced and replicated like a message.
 const WRITE: &str = "UPDATE store_identity SET only_row = true";
@@ -53,6 +83,9 @@ impl Store {
             }
             outcome => outcome?,
         }
+        if let Some(session) = blocker(&client, LANES).await? {
+            return Ok(Some(format!("a write waits for a lock of {session}")));
+        }
         let awaited: Option<String> =
             client.query_opt(STUCK_WRITE, &[]).await?.map(|row| row.try_get(0)).transpose()?;
         Ok(awaited.map(|awaited| format!("a write has waited for over 3 s, for {awaited}")))
@@ -65,20 +98,26 @@ impl Store {
         Ok(began.elapsed())
     }
 
-    /// The resource whose shortage has failed a write in the last seconds, if any. A probe cannot detect a full disk,
-    /// because it needs no new page.
-    pub fn shortage(&self) -> Option<String> {
-        let last = self.last_shortage.lock();
-        last.as_ref().filter(|(at, _)| at.elapsed() < SHORTAGE_COUNTS).map(|(_, cause)| (*cause).to_owned())
+    /// The session that keeps a move from starting its replication.
+    pub async fn move_blocker(&self) -> Result<Option<String>, StoreError> {
+        blocker(&self.connect("check").await?, MOVES).await
     }
 
-    pub(super) fn note_refusal(&self, error: &tokio_postgres::Error) {
-        let cause = match error.code() {
-            Some(&SqlState::DISK_FULL) => "its disk is full",
-            Some(&SqlState::OUT_OF_MEMORY) => "it is out of memory",
-            Some(&SqlState::IO_ERROR) => "its disk fails",
-            _ => return,
-        };
-        *self.last_shortage.lock() = Some((Instant::now(), cause));
+    /// How far the server's clock is ahead of this machine's.
+    pub async fn clock_ahead_ms(&self) -> Result<i64, StoreError> {
+        Ok(self.connect("check").await?.query_one(NOW_MS, &[]).await?.try_get::<_, i64>(0)? - unix_ms())
     }
+}
+
+/// The outside session that has kept one of the `waiters` waiting for [`BLOCKED_AFTER`]. A statement that times out
+/// begins anew, so a shorter wait is looked at again.
+pub(super) async fn blocker(client: &Client, waiters: &str) -> Result<Option<String>, StoreError> {
+    for pause in [Duration::ZERO, BLOCKED_AFTER] {
+        sleep(pause).await;
+        let Some(row) = client.query_opt(BLOCKER, &[&waiters]).await? else { break };
+        if row.try_get::<_, f64>(1)? >= BLOCKED_AFTER.as_secs_f64() {
+            return Ok(Some(row.try_get(0)?));
+        }
+    }
+    Ok(None)
 }

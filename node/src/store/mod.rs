@@ -21,6 +21,7 @@ mod duplicates;
 pub mod entry;
 mod error;
 mod external_ids;
+mod failures;
 mod feed;
 mod fence;
 mod followers;
@@ -53,6 +54,7 @@ mod schema;
 mod search;
 mod search_step;
 mod size;
+mod slow_faults;
 mod standby;
 mod threads;
 mod turns;
@@ -89,6 +91,7 @@ pub use direct::Candidate;
 pub use directory::{Directory, DirectoryIds};
 pub use duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
 pub use error::StoreError;
+pub use failures::WriteFailure;
 pub use feed::FeedEnds;
 pub use fence::TakenSlot;
 pub use followers::{StoredFollower, StoredFollowers};
@@ -122,6 +125,7 @@ pub use reports::{Case, RemovalCursor};
 pub use retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
 pub use schema::Layout;
 pub use search::{IndexedText, Located, MessageQuery, Searchable};
+pub use slow_faults::BackupAge;
 use standby::Standbys;
 pub use threads::HOT_THREAD_STATEMENTS;
 use turns::{Turn, Turns};
@@ -189,7 +193,8 @@ pub struct Store {
     lane_clients: Arc<idle::LaneClients>,
     has_shared_tables: Arc<AtomicBool>,
     copies_wanted: Live<u32>,
-    last_shortage: Arc<parking_lot::Mutex<Option<(std::time::Instant, &'static str)>>>,
+    failures: Arc<parking_lot::Mutex<failures::RecentFailures>>,
+    sightings: Arc<parking_lot::Mutex<slow_faults::Sightings>>,
 }
 
 impl Store {
@@ -238,7 +243,8 @@ impl Store {
             feed_ends: Arc::default(),
             unwritten_marks: UnwrittenMarks::default(),
             lane_clients: Arc::default(),
-            last_shortage: Arc::default(),
+            failures: Arc::default(),
+            sightings: Arc::default(),
             has_shared_tables: Arc::default(),
             copies_wanted: Live::new(1),
         })

@@ -1,4 +1,4 @@
-//! Tries the bucket for `tertuliactl doctor`.
+//! Tries the bucket.
 
 use std::error::Error;
 
@@ -10,9 +10,9 @@ use super::{Attachments, path::UPLOADS, storage::StorageError};
 const SUBJECT: &str = "bucket";
 
 impl Attachments {
-    /// Writes, lists and deletes an empty object.
-    pub async fn check(&self) -> Check {
-        let (storage, key) = (&self.inner.storage, format!("{UPLOADS}doctor"));
+    /// Writes, lists and deletes an empty object. Checks that may run at the same time need different names.
+    pub async fn check(&self, name: &str) -> Check {
+        let (storage, key) = (&self.inner.storage, format!("{UPLOADS}{name}"));
         let tried = async {
             storage.put(&key, "text/plain", Vec::new()).await.map_err(|error| ("write", "s3:PutObject", error))?;
             storage.head(&key).await.map_err(|error| ("read", "s3:GetObject", error))?;
@@ -22,7 +22,7 @@ impl Attachments {
         let Err((step, right, error)) = tried.await else { return Check::ok(SUBJECT, storage.origin()) };
         let fix = match error {
             StorageError::Refused(StatusCode::FORBIDDEN) => {
-                format!("check the credentials and the region, and allow {right}")
+                format!("check the credentials, the region and the router's clock, and allow {right}")
             }
             StorageError::NoCredentials => "see the router's log for why it has not got its role".to_owned(),
             _ => "check attachments.endpoint, bucket and url_style".to_owned(),

@@ -10,6 +10,7 @@
 //! Deliberately absent: anything that reaches into a process. Tests see what clients, operators and the database see.
 
 pub mod actor;
+mod alert_sink;
 pub mod apns;
 pub mod app;
 mod balancer;
@@ -43,6 +44,7 @@ pub mod terminal;
 mod wait;
 mod watchdog;
 
+pub use alert_sink::AlertSink;
 pub use apns::FakeApns;
 pub use balancer::{Balancer, Balancing};
 pub use client::Client;

@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use redis::{InfoDict, RedisError, RedisResult, aio::MultiplexedConnection};
+use tertulia_runtime::diagnosis::REDIS_DATABASE;
 use tertulia_wire::cluster::{Check, ProcessFacts};
 
 use super::{RedisClient, RedisLink, link::within, server::RedisMode, servers::FoundServer};
 
-/// The name under which processes report the number of their Redis database.
-pub const REDIS_DATABASE: &str = "the database in redis.url";
 const SUBJECT: &str = "Redis";
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 

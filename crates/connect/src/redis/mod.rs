@@ -19,7 +19,7 @@ use tertulia_runtime::{
 };
 
 use self::servers::Servers;
-pub use self::{check::REDIS_DATABASE, link::RedisLink, scan::KeyScan};
+pub use self::{link::RedisLink, scan::KeyScan};
 
 /// Opens connections with the user and password that are configured at the time. Cheap to clone; clones share their
 /// state.

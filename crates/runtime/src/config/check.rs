@@ -56,6 +56,7 @@ impl Config {
         self.check_retention(&check)?;
         moderation::check(self, &check)?;
         self.check_cache(&check)?;
+        self.check_monitor(&check)?;
         self.check_traces(&check)?;
         self.check_log(&check)?;
         auth::check(&self.auth, &check)?;
@@ -237,6 +238,20 @@ impl Config {
         check.range("search.tidy_ms", self.search.tidy_ms, 100..=MILLISECONDS_MAX)?;
         check.range("cache.ttl_ms", self.cache.ttl_ms, 100..=MILLISECONDS_MAX)?;
         check.range("cache.bytes_max", self.cache.bytes_max, 1_048_576..=68_719_476_736)
+    }
+
+    fn check_monitor(&self, check: &Check<'_>) -> Result<(), ConfigError> {
+        let monitor = &self.monitor;
+        check.range("monitor.interval_ms", monitor.interval_ms, 100..=MILLISECONDS_MAX)?;
+        check.range("monitor.stall_ms", monitor.stall_ms, 1_000..=86_400_000)?;
+        check.range("monitor.backup_age_max_hours", monitor.backup_age_max_hours, 0..=8_760)?;
+        if monitor.name.len() > NAME_BYTES_MAX {
+            return check.refuse_because("monitor.name", "too long", &format!("at most {NAME_BYTES_MAX} bytes"));
+        }
+        if monitor.ignore.iter().any(|text| text.trim().is_empty()) {
+            return check.refuse_because("monitor.ignore", "an empty text hides every finding", "a finding's words");
+        }
+        Ok(())
     }
 
     fn check_traces(&self, check: &Check<'_>) -> Result<(), ConfigError> {

@@ -39,9 +39,10 @@ pub use push_templates::{Language, PushTemplates, TemplateSet, fill_template};
 pub use secret_files::{read_text, read_text_from};
 pub use sections::{
     AndroidMessages, ApiKeyConfig, AttachmentsConfig, AuthConfig, BucketCredentials, BucketUrlStyle, CacheConfig,
-    ClusterConfig, IssuerConfig, LimitsConfig, LogConfig, LogFormat, MetricsConfig, NodeConfig, NodeTuning, PushConfig,
-    QueueConfig, RedisConfig, ReportsConfig, RouterConfig, RouterTuning, SearchConfig, ServerSideEncryption,
-    StoreConfig, TlsConfig, TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
+    ClusterConfig, IssuerConfig, LimitsConfig, LogConfig, LogFormat, MetricsConfig, MonitorConfig, NodeConfig,
+    NodeTuning, PushConfig, QueueConfig, RedisConfig, ReportsConfig, RouterConfig, RouterTuning, SearchConfig,
+    ServerSideEncryption, StoreConfig, TlsConfig, TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig,
+    WorkerTuning,
 };
 pub use sections::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
 pub use sections::{ConversationsConfig, DeskConfig, JoinConfig, ProfilesConfig, RoleHolders, Teams};
@@ -142,6 +143,8 @@ pub struct Config {
     pub log: LogConfig,
     #[serde(default)]
     pub metrics: MetricsConfig,
+    #[serde(default)]
+    pub monitor: MonitorConfig,
     #[serde(default)]
     pub traces: TracesConfig,
     #[serde(skip)]

@@ -27,6 +27,8 @@ pub(super) const SECRETS: &[&str] = &[
     "desk.session_key",
     "join.token",
     "moderation.hook.secret",
+    "monitor.heartbeat_url",
+    "monitor.webhook_url",
     "node.operator_token",
     "push.apns.key",
     "push.apns.sandbox_key",

@@ -32,5 +32,5 @@ pub use processes::{
 pub use profiles::ProfilesConfig;
 pub use push_apps::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
 pub use retention::{KindRetention, RetentionConfig};
-pub use telemetry::{LogConfig, LogFormat, MetricsConfig, TracesConfig};
+pub use telemetry::{LogConfig, LogFormat, MetricsConfig, MonitorConfig, TracesConfig};
 pub use webhooks::{ReceiverConfig, WebhookReceiver, WebhooksConfig};

@@ -137,6 +137,10 @@ impl Endpoint {
         self.client_counters.network.checks(std::time::Instant::now())
     }
 
+    pub(crate) fn supervisor(&self) -> &Supervisor {
+        &self.supervisor
+    }
+
     /// A client of one peer. The connection is made at the first call (or [`Client::watch_state`]) and kept from then on.
     pub fn peer(&self, peer: PeerAddress, class: Class, inbox: Arc<dyn Inbox>) -> Client {
         let stop = self.stop.child_token();

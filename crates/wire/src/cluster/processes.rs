@@ -20,6 +20,7 @@ pub enum ProcessAnswer {
     Checks(Vec<Check>),
     Processes(Vec<ProcessEntry>),
     Map(Box<ShardMap>),
+    Monitor(MonitorState),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +41,7 @@ pub struct ProcessFacts {
     pub sessions: Option<u64>,
     /// Settings that must be the same in all processes that report them. None is secret.
     pub settings: BTreeMap<String, String>,
-    /// Faults that the process has met in its normal work. One with the severity `Problem` keeps people from chatting.
+    /// Faults that the process has met in its normal work. One with the severity `Problem` keeps people from chatting or sending files.
     pub troubles: Vec<Check>,
 }
 
@@ -81,7 +82,8 @@ impl ProcessCall {
             | Self::CheckLocation { .. }
             | Self::Describe { .. }
             | Self::PlanRecovery { .. }
-            | Self::Recover(_) => true,
+            | Self::Recover(_)
+            | Self::Monitor => true,
         }
     }
 }
@@ -105,6 +107,10 @@ pub enum CheckScope {
     Probe,
     /// Whether slots can leave this store.
     MoveFrom(StoreId),
+    /// The node's disk and issuer. This scope and the following one need level 18.
+    Machine,
+    /// Posts a test message to the monitor's webhook, and calls its heartbeat URL.
+    TestAlert,
 }
 
 /// The result of one check.
@@ -114,8 +120,24 @@ pub struct Check {
     /// Such as `store 2`, `Redis` or `bucket`.
     pub subject: String,
     pub text: String,
-    /// The command or step that fixes the problem.
+    /// The command or step that fixes the problem. With the subject it identifies the fault, so it has no changing figure.
     pub fix: Option<String>,
+}
+
+/// What the routine checks have found. All nodes have a copy, so that any can take the checks over.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MonitorState {
+    /// The worst first.
+    pub open: Vec<OpenFinding>,
+    /// What the webhook's readers know to be open.
+    pub announced: Vec<Check>,
+}
+
+/// A check that keeps failing.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct OpenFinding {
+    pub check: Check,
+    pub since_ms: i64,
 }
 
 /// Ordered from worst to best.
@@ -127,6 +149,16 @@ pub enum Severity {
     /// Something will stop working, or works only until the next failure.
     Warning,
     Ok,
+}
+
+impl Severity {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Problem => "problem",
+            Self::Warning => "warning",
+            Self::Ok => "ok",
+        }
+    }
 }
 
 impl Check {
@@ -143,6 +175,20 @@ impl Check {
 
     pub fn problem(subject: impl Into<String>, text: impl Into<String>, fix: impl Into<String>) -> Self {
         Self { severity: Severity::Problem, ..Self::warning(subject, text, fix) }
+    }
+
+    pub fn has_failed(&self) -> bool {
+        self.severity != Severity::Ok
+    }
+
+    pub fn is_same_fault(&self, other: &Self) -> bool {
+        self.subject == other.subject && self.fix == other.fix
+    }
+
+    /// Adds another case of the same fault.
+    pub fn absorb(&mut self, other: &Self) {
+        self.severity = self.severity.min(other.severity);
+        self.text = bounded(format!("{}; {}", self.text, other.text));
     }
 
     /// Sorts checks, worst first, and removes duplicates. A subject keeps one passing check, and only if none of its

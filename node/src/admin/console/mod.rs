@@ -233,6 +233,7 @@ impl Console {
             measured: &measured,
             timeline,
             doctor,
+            findings: sources.own.open_findings(),
         })
     }
 

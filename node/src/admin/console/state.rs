@@ -11,7 +11,7 @@ use tertulia_shard_map::{
     ClusterId, Epoch, Level, MoveId, MoveStep, NodeEntry, NodeId, NodeState, Outages, Rebalance, ShardMap, Slot,
     StoreId, StoreState, plan,
 };
-use tertulia_wire::cluster::{Check, MoveProgress, StoreLoad};
+use tertulia_wire::cluster::{Check, MoveProgress, OpenFinding, StoreLoad};
 
 use self::processes::{Latency, ProcessLine, Processes};
 use super::{
@@ -41,6 +41,7 @@ pub struct Seen<'a> {
     pub measured: &'a BTreeMap<PeerName, Option<Measured>>,
     pub timeline: Vec<TimelineEntry>,
     pub doctor: Option<Checked>,
+    pub findings: Vec<OpenFinding>,
 }
 
 /// The results of the `doctor` checks of this node and its connected processes.
@@ -79,6 +80,8 @@ pub struct State {
     rebalance: Option<RebalanceLine>,
     /// `None` until the first checks are done.
     doctor: Option<Checked>,
+    /// Of the routine checks.
+    findings: Vec<OpenFinding>,
 }
 
 #[derive(Debug, Serialize)]
@@ -206,6 +209,7 @@ impl State {
             measured,
             timeline,
             doctor,
+            findings,
         } = seen;
         let processes = Processes::new(map, nodes, targets, measured);
         let rates = rates(nodes);
@@ -230,6 +234,7 @@ impl State {
             timeline,
             rebalance: map.and_then(RebalanceLine::new),
             doctor,
+            findings,
         }
     }
 }

@@ -17,6 +17,7 @@ use crate::{
 
 /// How long a copy may keep failing without progress before it is aborted.
 pub const GIVE_UP_AFTER: Duration = Duration::from_secs(60);
+const BLOCKER_POLL: Duration = Duration::from_secs(5);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// The pause between retries while slots are sealed.
 const RETRY_PAUSE_SEALED: Duration = Duration::from_millis(10);
@@ -71,6 +72,7 @@ impl Driver {
                 biased;
                 () = leaves(map.clone(), self.id, entry.step) => continue,
                 done = self.carry_out(&current, entry, since, &mut compared) => done,
+                () = self.report_blockers(entry), if entry.step == MoveStep::Copying => continue,
             };
             let change = match done {
                 Ok(change) => change,
@@ -97,6 +99,19 @@ impl Driver {
                 }
             };
             self.propose(change, entry, since).await;
+        }
+    }
+
+    /// A replication slot waits for every older transaction, without an error. Never returns.
+    async fn report_blockers(&self, entry: &MoveEntry) {
+        loop {
+            sleep(BLOCKER_POLL).await;
+            if let Some(source) = self.stores.get(&entry.source)
+                && let Ok(Some(session)) = source.move_blocker().await
+            {
+                let error = format!("waiting for the transaction of {session} in store {}", entry.source);
+                self.progresses.update(self.id, |progress| progress.error = Some(error));
+            }
         }
     }
 

@@ -15,10 +15,7 @@ use tokio::sync::Semaphore;
 use tokio_util::task::TaskTracker;
 
 use super::{backlog::Command, log::answer_duplicate};
-use crate::{
-    errors,
-    store::{DuplicateKey, Store, StoreError},
-};
+use crate::store::{DuplicateKey, Store, StoreError};
 
 /// The most concurrent look-ups per lane. At the limit the lane waits.
 const LOOK_UPS_MAX: usize = 4;
@@ -125,7 +122,7 @@ fn unavailable(
     commands: Vec<(Command, Refusal)>,
     respond: impl Fn(Command, Result<Answer, Refusal>),
 ) {
-    tracing::warn!(store = %store.id(), error = %errors::chain(error), "failed to confirm slot ownership before refusing commands");
+    store.warn("failed to confirm slot ownership before refusing commands", error);
     for (command, _) in commands {
         respond(command, Err(Refusal::StoreUnavailable));
     }

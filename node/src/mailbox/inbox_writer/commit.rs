@@ -10,10 +10,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{InboxWriter, InboxWriterInputs};
-use crate::{
-    errors,
-    store::{FoldBatch, Recovery},
-};
+use crate::store::{FoldBatch, Recovery};
 
 /// If a commit is still reconnecting after this time, new jobs are refused instead of queuing behind it.
 const REFUSE_AFTER: Duration = Duration::from_millis(500);
@@ -95,7 +92,7 @@ impl InboxWriter {
                 }
                 Recovery::Deposed(slots) => return Ok(Committed::Fenced(slots)),
                 Recovery::Refused(error) => {
-                    tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(&error), rows = batch.rows.len(), "the store rejected an inbox update");
+                    self.lane.store().warn("the store rejected an inbox update", &error);
                     return Ok(Committed::Refused);
                 }
             }

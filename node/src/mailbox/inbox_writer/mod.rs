@@ -40,7 +40,6 @@ use self::{
 use super::{presence::PresenceHandle, updates::SessionUpdate};
 use crate::{
     cluster::{losses::Losses, peers::Peers},
-    errors,
     jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
     store::{LaneConnection, WatchPair, cache::Cache},
 };
@@ -170,7 +169,7 @@ impl InboxWriter {
         self.drop_stale(&mut round);
         let syncs: Vec<(Slot, UserId)> = round.flushes.iter().filter_map(|flush| self.syncing(flush)).collect();
         if let Err(error) = self.memory.load(self.lane.store(), &round, &syncs).await {
-            tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(&error), "failed to load mailboxes");
+            self.lane.store().warn("failed to load mailboxes", &error);
             self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
             self.unwritten.write_by(Instant::now());
             round.refuse(&Refusal::StoreUnavailable);

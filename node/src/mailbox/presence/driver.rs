@@ -22,10 +22,7 @@ use super::{
     board::{Board, Effect, Load, Now, Ticket},
     loads::Loads,
 };
-use crate::{
-    errors,
-    store::{Store, StoreError, Stores},
-};
+use crate::store::{Store, StoreError, Stores};
 
 const TICK: Duration = Duration::from_millis(250);
 const FACTS_AT_ONCE: usize = 1024;
@@ -122,7 +119,7 @@ async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
         Ok(Ok(found)) => Ok(found),
         Ok(Err(StoreError::NotOwner)) => Err(Refusal::NotServing),
         Ok(Err(error)) => {
-            tracing::warn!(store = %store.id(), error = %errors::chain(&error), "failed to look up presence permissions");
+            store.warn("failed to look up presence permissions", &error);
             Err(Refusal::StoreUnavailable)
         }
         Err(_) => Err(Refusal::StoreUnavailable),

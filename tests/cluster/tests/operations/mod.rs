@@ -7,6 +7,7 @@ pub mod joining;
 pub mod load;
 pub mod logs;
 pub mod membership;
+pub mod monitor;
 pub mod moves;
 pub mod one_process;
 pub mod operator;

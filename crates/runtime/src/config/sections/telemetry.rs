@@ -1,6 +1,8 @@
-//! The configuration of logs, metrics and traces.
+//! The configuration of logs, metrics, traces and routine checks.
 
 use serde::Deserialize;
+
+use crate::config::Secret;
 
 /// `[log]`: to stderr.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -26,6 +28,33 @@ pub struct MetricsConfig {
 impl Default for MetricsConfig {
     fn default() -> Self {
         Self { enabled: true }
+    }
+}
+
+/// `[monitor]`: the routine checks, and where their findings go.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct MonitorConfig {
+    pub webhook_url: Option<Secret>,
+    pub heartbeat_url: Option<Secret>,
+    pub name: String,
+    pub ignore: Vec<String>,
+    pub interval_ms: u64,
+    pub stall_ms: u64,
+    pub backup_age_max_hours: u64,
+}
+
+impl Default for MonitorConfig {
+    fn default() -> Self {
+        Self {
+            webhook_url: None,
+            heartbeat_url: None,
+            name: "Tertulia".to_owned(),
+            ignore: Vec::new(),
+            interval_ms: 30_000,
+            stall_ms: 300_000,
+            backup_age_max_hours: 36,
+        }
     }
 }
 

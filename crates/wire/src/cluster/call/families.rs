@@ -295,7 +295,7 @@ pub mod processes {
             Routers -> ProcessAnswer::Routers(Vec<(RouterId, String)>)
                 => { from: ROUTERS, level: ANY, rate: None, users: [] }
             Check(scope: CheckScope) -> ProcessAnswer::Checks(Vec<Check>)
-                => { from: OPERATORS, level: ANY, rate: None, users: [] }
+                => { from: OPERATORS | NODES, level: ANY, rate: None, users: [] }
             /// Checks a store that is about to be added or to get another address.
             CheckLocation { store: StoreId, location: StoreLocation } -> ProcessAnswer::Checks(Vec<Check>)
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
@@ -304,13 +304,16 @@ pub mod processes {
                 => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
             /// Describes the node itself, and if asked the routers and workers that are connected to it.
             Describe { with_others: bool } -> ProcessAnswer::Processes(Vec<ProcessEntry>)
-                => { from: OPERATORS, level: ANY, rate: None, users: [] }
+                => { from: OPERATORS | NODES, level: ANY, rate: None, users: [] }
             /// The map with which these nodes can continue without the others. Changes nothing.
             PlanRecovery { survivors: BTreeSet<NodeId> } -> ProcessAnswer::Map(Box<ShardMap>)
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
             /// Replaces the node's Raft state. It is harmless to repeat.
             Recover(state: Box<RecoveredState>) -> ProcessAnswer::Report
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            /// The findings of the routine checks. The node must support level 18.
+            Monitor -> ProcessAnswer::Monitor(crate::cluster::MonitorState)
+                => { from: NODES, level: ANY, rate: None, users: [] }
         }
     }
 }

@@ -132,6 +132,7 @@ fn shown(map: Option<&ShardMap>) -> State {
         targets: &Targets::new([(name("router-2"), "10.0.1.2:8000".to_owned())]),
         measured: &measured(),
         doctor: Some(Checked { at_ms: NOW_MS, checks: vec![Check::ok("Redis", "7.0")] }),
+        findings: vec![OpenFinding { check: Check::warning("disk", "is full", "enlarge it"), since_ms: NOW_MS }],
     })
 }
 

@@ -9,7 +9,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Committer, RETRY_WINDOW, with_nothing, without};
 use crate::{
-    errors,
     log::append::{Committed, backlog::Command, handle::Control, settle::answer_known},
     store::{AppendBatch, Recovery, StoreError},
 };
@@ -51,7 +50,7 @@ impl Committer {
 
     /// Handles a failed commit. If the store rejected the data, retries each command alone to find the bad one.
     pub(super) fn refused(&mut self, commands: Vec<Command>, error: &StoreError) {
-        tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(error), events = commands.len(), "the store rejected a commit");
+        self.lane.store().warn("the store rejected a commit", error);
         if commands.len() > 1 && matches!(error, StoreError::Rejected(_)) {
             let given_up = self.backlog.try_one_by_one(commands);
             return self.give_up(given_up);

@@ -8,7 +8,6 @@ use tertulia_wire::cluster::Refusal;
 
 use super::Committer;
 use crate::{
-    errors,
     log::append::{Details, Log, Lookups, Request, backlog::Command, import::Past},
     store::{ConversationKey, DuplicateKey, StoreError, StoredConversation, StoredMember, StoredTarget},
 };
@@ -55,7 +54,7 @@ impl Committer {
     }
 
     pub(super) fn failed_to_load(&self, commands: Vec<Command>, error: &StoreError) {
-        tracing::warn!(store = %self.lane.store_id(), error = %errors::chain(error), "failed to load conversations");
+        self.lane.store().warn("failed to load conversations", error);
         for command in commands {
             self.answer(command, Err(Refusal::StoreUnavailable));
         }

@@ -1,0 +1,78 @@
+//! Words the webhook's messages. Pure.
+
+use tertulia_wire::cluster::Check;
+
+/// Discord's limit, which is the lowest among the tools that take Slack's format.
+const MESSAGE_BYTES_MAX: usize = 2_000;
+
+pub(super) enum FindingChange {
+    /// Or has become worse.
+    Began(Check),
+    Ended(Check),
+}
+
+pub(super) fn changes(before: &[Check], now: &[Check]) -> Vec<FindingChange> {
+    let began = now.iter().filter(|it| !before.iter().any(|old| old.is_same_fault(it) && old.severity <= it.severity));
+    let ended = before.iter().filter(|old| !now.iter().any(|it| it.is_same_fault(old)));
+    began.cloned().map(FindingChange::Began).chain(ended.cloned().map(FindingChange::Ended)).collect()
+}
+
+/// The next message for readers who know of `announced`, which is updated. Empty if nothing has changed.
+pub(super) fn next(cluster: &str, announced: &mut Vec<Check>, open: &[Check]) -> String {
+    let mut message = String::new();
+    for change in changes(announced, open) {
+        let (FindingChange::Began(check) | FindingChange::Ended(check)) = &change;
+        let Check { severity, subject, text, fix } = check;
+        let lines = match change {
+            FindingChange::Began(_) => {
+                let (first, fix) = (format!("{cluster}, {}: {subject}: {text}", severity.as_str()), fix.as_deref());
+                format!("{}\nFix: {}\n", escaped(&first), escaped(fix.unwrap_or_default()))
+            }
+            FindingChange::Ended(_) => escaped(&format!("{cluster}, resolved: {subject}: {text}")) + "\n",
+        };
+        if !message.is_empty() && message.len() + lines.len() > MESSAGE_BYTES_MAX {
+            break;
+        }
+        message += &lines[..lines.floor_char_boundary(MESSAGE_BYTES_MAX)];
+        announced.retain(|it| !it.is_same_fault(check));
+        if let FindingChange::Began(check) = change {
+            announced.push(check);
+        }
+    }
+    message
+}
+
+/// Findings quote names that others choose, which must not become mentions or labelled links.
+pub(super) fn escaped(text: &str) -> String {
+    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    text.replace('@', "@\u{200b}").replace("](", "] (").replace(char::is_control, " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_finding_is_announced_when_it_begins_worsens_and_ends() {
+        let mut announced = Vec::new();
+        let mut after = |open: &[Check]| next("Chat", &mut announced, open);
+        assert_eq!(
+            after(&[Check::warning("TLS", "<!here>\n@all", "renew")]),
+            "Chat, warning: TLS: &lt;!here&gt; @\u{200b}all\nFix: renew\n"
+        );
+        assert_eq!(after(&[Check::warning("TLS", "other words", "renew")]), "");
+        assert_eq!(after(&[Check::problem("TLS", "expired", "renew")]), "Chat, problem: TLS: expired\nFix: renew\n");
+        assert_eq!(after(&[]), "Chat, resolved: TLS: expired\n");
+        assert_eq!(after(&[]), "");
+    }
+
+    #[test]
+    fn what_does_not_fit_goes_into_the_next_message() {
+        let (open, mut announced) =
+            (["a", "b"].map(|subject| Check::problem(subject, "é&".repeat(400), "")), Vec::new());
+        for count in 1..=2 {
+            assert!((1..=MESSAGE_BYTES_MAX).contains(&next("Chat", &mut announced, &open).len()));
+            assert_eq!(announced, open[..count]);
+        }
+    }
+}

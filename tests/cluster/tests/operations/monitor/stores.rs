@@ -1,0 +1,115 @@
+//! Slow faults of a store.
+
+use tertulia_shard_map::UserId;
+use tertulia_test_support::{Cluster, Member, SLOTS_RETURN, client::message, eventually_within, succeeded};
+use tertulia_wire::client::Command;
+use tokio_postgres::Client;
+
+use super::{NODE, beats, monitored, prints, small};
+
+/// Leaves a transaction open, and returns how findings name its session.
+async fn forget_transaction(sql: &Client, statement: &str) -> String {
+    let pid: i32 = sql.query_one("SELECT pg_backend_pid()", &[]).await.unwrap().get(0);
+    sql.batch_execute(&format!("SET application_name = psql; BEGIN; {statement}")).await.unwrap();
+    format!("psql (pid {pid}, role tertulia)")
+}
+
+async fn configure(cluster: &Cluster, setting: &str) {
+    let sql = cluster.sql(1).await;
+    sql.batch_execute(&format!("ALTER SYSTEM SET {setting}")).await.unwrap();
+    sql.batch_execute("SELECT pg_reload_conf()").await.unwrap();
+}
+
+#[tokio::test]
+async fn a_locked_row_fails_status_throughout_and_its_holder_is_named() {
+    let (cluster, sink) = monitored(small()).await;
+    let (mut ana, sql) = (cluster.connect(1, "ana").await, cluster.sql(1).await);
+    ana.send(UserId::from_u128(1), "1", "hello").await;
+    eventually_within("an inbox row", SLOTS_RETURN, async || sql.query("SELECT FROM inbox", &[]).await.unwrap().pop())
+        .await;
+    let session = forget_transaction(&sql, "SELECT FROM inbox FOR UPDATE").await;
+    ana.begin(&Command::Send(message(UserId::from_u128(1), "2", "again"))).await;
+    sink.wait_for(&["problem: store 1", "waits for a lock of", &session]).await;
+    // Until the write has timed out, and a few times after it has begun anew.
+    let mut runs_left = 4;
+    eventually_within("the write's retry", 2 * SLOTS_RETURN, async || {
+        prints(&cluster, "status", 1, "takes no writes").await;
+        runs_left -= u32::from(cluster.log(NODE).contains("statement timeout"));
+        (runs_left == 0).then_some(())
+    })
+    .await;
+    assert_eq!(sink.count(&["takes no writes"]), 1);
+    sql.batch_execute("ROLLBACK").await.unwrap();
+    sink.wait_for(&["resolved", "takes no writes"]).await;
+    prints(&cluster, "status", 0, "").await;
+}
+
+#[tokio::test]
+async fn the_transaction_that_holds_up_a_move_is_named() {
+    let (cluster, sink) = monitored(small().stores(2)).await;
+    let sql = cluster.sql(1).await;
+    let session = forget_transaction(&sql, "SELECT pg_current_xact_id()").await;
+    sink.wait_for(&["has had a transaction open", &session]).await;
+    let (moved, ()) = tokio::join!(cluster.ctl_async(&["move", "0,1", "--to", "2"]), async {
+        let is_named = async || succeeded(&cluster.ctl_async(&["moves"]).await).contains(&session).then_some(());
+        eventually_within("the cause in `moves`", SLOTS_RETURN, is_named).await;
+        prints(&cluster, "doctor", 0, &format!("a move waits for the transaction of {session}")).await;
+        sql.batch_execute("ROLLBACK").await.unwrap();
+    });
+    succeeded(&moved);
+    sink.wait_for(&["resolved", &session]).await;
+}
+
+#[tokio::test]
+async fn a_role_without_rights_finds_an_administrators_transaction_and_used_up_connections() {
+    let (cluster, sink) = monitored(small()).await;
+    let sql = cluster.sql(1).await;
+    // It inherits the ownership of the tables, but cannot see what `admin` does.
+    sql.batch_execute("CREATE ROLE chat LOGIN IN ROLE tertulia; CREATE ROLE admin LOGIN").await.unwrap();
+    cluster.kill(NODE);
+    cluster.start_with(NODE, &[("stores.1.dsn", &format!("{} user=chat", cluster.dsn(1)))]);
+    cluster.wait_ready(NODE).await;
+    let admin =
+        tertulia_connect::Dsn::parse(&format!("{} user=admin", cluster.dsn(1))).unwrap().connect().await.unwrap();
+    forget_transaction(&admin, "SELECT pg_current_xact_id()").await;
+    sink.wait_for(&["role admin) has had a transaction open"]).await;
+
+    sql.batch_execute("ALTER ROLE chat CONNECTION LIMIT 1").await.unwrap();
+    sink.wait_for(&["problem: store 1", "too many connections"]).await;
+    prints(&cluster, "status", 0, "refuses new connections").await;
+}
+
+#[tokio::test]
+async fn an_archive_that_fails_or_hangs_is_found_and_fails_a_restore_point() {
+    let (cluster, sink) = monitored(small()).await;
+    prints(&cluster, "restore-point", 0, "is in no archive").await;
+    configure(&cluster, "archive_mode = on").await;
+    cluster.restart(Member::Postgres).await;
+    // Without a command, Postgres keeps all WAL, and counts no failure.
+    for (command, state) in [("false", "WAL archive fails"), ("", "WAL archive makes no progress")] {
+        beats(&sink, 2).await;
+        configure(&cluster, &format!("archive_command = '{command}'")).await;
+        prints(&cluster, "restore-point --wait 1", 1, "is not in the WAL archive").await;
+        sink.wait_for(&["problem: store 1", state]).await;
+        prints(&cluster, "doctor", 1, state).await;
+        configure(&cluster, "archive_command = 'true'").await;
+        prints(&cluster, "restore-point", 0, "writes paused").await;
+        sink.wait_for(&["resolved", state]).await;
+    }
+}
+
+#[tokio::test]
+async fn a_missing_backup_and_an_old_one_are_found() {
+    let (cluster, sink) = monitored(small()).await;
+    prints(&cluster, "doctor", 0, "no backup is recorded").await;
+    for (column, text, remedy) in [
+        ("backups_expected_since", "no backup is recorded", "record-backup"),
+        ("backed_up_at", "its last backup is 40 hours old", "backup saved"),
+    ] {
+        let age = format!("UPDATE store_identity SET {column} = now() - interval '40 hours'");
+        cluster.sql(1).await.batch_execute(&age).await.unwrap();
+        sink.wait_for(&["warning: backups", text]).await;
+        prints(&cluster, remedy, 0, "").await;
+        sink.wait_for(&["resolved", text]).await;
+    }
+}
