@@ -479,7 +479,7 @@ def faults():
     yield from strangers_to_the_cluster()
     rows = re.findall(r"(?m)^\| (\**)`(Tertulia\w+)`\** \|", (REPOSITORY / "docs" / "operate" / "recovery.md").read_text())
     documented = {(name, "critical" if bold else "warning") for bold, name in rows}
-    defined = set(re.findall(r"(?s)- alert: (\w+).*?severity: (\w+)", (PROMETHEUS / "alerts.yml").read_text()))
+    defined = set(re.findall(r"(?s)- alert: (\w+).*?severity: .*?(critical|warning)", (PROMETHEUS / "alerts.yml").read_text()))
     for name, severity in sorted(documented ^ defined):
         yield f"{name} ({severity}): either alerts.yml or the section Alerts of docs/operate/recovery.md does not have it"
 

@@ -13,6 +13,15 @@ groups:
           description: "Scrapes of {{ $labels.instance }} have failed for a minute. Other processes with the same role, if any, have taken over its work. Restart it."
           runbook: docs/operate/recovery.md#alerts
 
+      # The nodes have already waited for the fault to last.
+      - alert: TertuliaFinding
+        expr: max by (subject, kind) (tertulia_node_findings) > 0
+        labels: {severity: '{{ if eq $labels.kind "problem" }}critical{{ else }}warning{{ end }}'}
+        annotations:
+          summary: "The cluster reports a {{ $labels.kind }}: {{ $labels.subject }}"
+          description: "The console and tertuliactl doctor have its cause and its fix."
+          runbook: docs/operate/recovery.md#alerts
+
       - alert: TertuliaCertificateExpires
         expr: min by (process) ({__name__=~"tertulia_(certificate|router_tls)_expiry_timestamp_seconds"}) - time() < 14 * 86400
         labels: {severity: warning}

@@ -471,6 +471,31 @@ tests:
               description: Syncs of its Raft log take over 250 ms, which delays fail-overs, or less than 100 MiB are free. A node exits when its disk is full.
               runbook: docs/operate/recovery.md#alerts
 
+  - name: a finding that all nodes report is one alert, as severe as the finding
+    interval: 15s
+    input_series:
+      - series: tertulia_node_findings{process="node-1",subject="bucket",kind="problem"}
+        values: 0 1 0
+      - series: tertulia_node_findings{process="node-2",subject="bucket",kind="problem"}
+        values: 0 1 0
+      - series: tertulia_node_findings{process="node-1",subject="backups",kind="warning"}
+        values: 0 1 0
+    alert_rule_test:
+      - alertname: TertuliaFinding
+        eval_time: 15s
+        exp_alerts:
+          - exp_labels: {severity: critical, subject: bucket, kind: problem}
+            exp_annotations:
+              summary: "The cluster reports a problem: bucket"
+              description: The console and tertuliactl doctor have its cause and its fix.
+              runbook: docs/operate/recovery.md#alerts
+          - exp_labels: {severity: warning, subject: backups, kind: warning}
+            exp_annotations:
+              summary: "The cluster reports a warning: backups"
+              description: The console and tertuliactl doctor have its cause and its fix.
+              runbook: docs/operate/recovery.md#alerts
+      - {alertname: TertuliaFinding, eval_time: 30s}
+
   - name: a move is aborted and retried successfully, and later only aborted
     interval: 15s
     input_series:

@@ -1,7 +1,7 @@
 // Entry point: lays the page out, and polls the node while the page is visible.
 
 import { chartsPane } from "./charts.js";
-import { checksPane } from "./checks.js";
+import { checksPane, findingsPane } from "./checks.js";
 import { countWaiting, findings } from "./cluster.js";
 import { h, rows, setText } from "./dom.js";
 import { NO_HISTORY, RANGES, periodOf } from "./history.js";
@@ -48,13 +48,16 @@ const panes = {
   queues: queuesPane(),
   busy: busyPane(),
   checks: checksPane(),
+  findings: findingsPane(),
 };
 const move = h("button", { type: "button", class: "small for-operator", testid: "move-slots" }, "Move slots…");
 move.addEventListener("click", () => state && operator.move(ring.slot, state));
+const findingsCard = card("Findings", panes.findings.element);
 const main = h(
   "main",
   { hidden: true },
   verdict,
+  findingsCard,
   panes.charts.element,
   h(
     "div",
@@ -122,6 +125,7 @@ function switchOperator() {
 
 /** @param {State} now */
 function show(now) {
+  findingsCard.toggleAttribute("hidden", now.findings.length === 0);
   if (now.at_ms !== state?.at_ms) waiting = countWaiting(waiting, now);
   state = now;
   const found = findings(now, waiting);

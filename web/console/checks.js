@@ -1,9 +1,20 @@
-// The findings of `tertuliactl doctor`, as this node and the processes that are connected to it report them.
+// The open findings of the cluster's routine checks, and the checks of `tertuliactl doctor` as this node sees them.
 
 import { h, rows, setText } from "./dom.js";
 import { time } from "./words.js";
 
 const LABELS = { problem: "Problem", warning: "Warning", ok: "OK" };
+
+/** @returns {Pane} */
+export function findingsPane() {
+  const list = h("ul", { class: "checks", testid: "findings" });
+  const show = rows(list, (/** @type {Check} */ check) => JSON.stringify(check), checkRow);
+  return {
+    element: list,
+    update: ({ findings, at_ms: nowMs }) =>
+      show(findings.map(({ check, since_ms }) => ({ ...check, text: `${check.text}. Since ${time(since_ms, nowMs)}.` }))),
+  };
+}
 
 /** @returns {Pane} */
 export function checksPane() {

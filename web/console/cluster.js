@@ -63,6 +63,10 @@ export function findings(state, waiting) {
   }
   if (state.rebalance?.end === null) add("note", "The cluster is rebalancing its stores.");
   ofQueues(state.queues, add);
+  if (state.findings.length > 0) {
+    const hasProblem = state.findings.some(({ check }) => check.severity === "problem");
+    add(hasProblem ? "bad" : "warn", `The routine checks have ${count(state.findings.length, "open finding")}.`);
+  }
   if (found.every(({ level }) => level === "note")) add("good", allIsWell(state));
   return found.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }

@@ -19,6 +19,7 @@ interface State {
   timeline: TimelineEntry[];
   rebalance: { slots_moved: number; slots_left: number; end: string | null } | null;
   doctor: { at_ms: number; checks: Check[] } | null;
+  findings: { check: Check; since_ms: number }[];
 }
 
 interface Check {

@@ -16,7 +16,8 @@ use crate::schedule::{Kind, Planned};
 const WITHIN: Duration = Duration::from_secs(90);
 const POLL: Duration = Duration::from_millis(500);
 /// These follow the load of the machine, or remember a fault on purpose.
-const MAY_FIRE: [&str; 6] = [
+const MAY_FIRE: [&str; 7] = [
+    "TertuliaFinding",
     "TertuliaDeliverySlow",
     "TertuliaApiSlow",
     "TertuliaPushSlow",

@@ -44,6 +44,7 @@ const state = (more = {}) => ({
   nodes: [node(1), node(2), node(3)],
   stores: [store()],
   moves: [],
+  findings: [],
   queues: [queue()],
   processes: [process("node-1"), process("router-1"), process("router-2"), process("worker-1")],
   latency: { ack: null, delivery: null, commit: null },
@@ -156,4 +157,10 @@ test("a running plan is a note, and says how far it is", () => {
 
 test("a cluster whose routers have all left has none", () => {
   assert.deepEqual(levels({ processes: [process("node-1")] }), ["bad"]);
+});
+
+test("all is not well while the routine checks have a finding", () => {
+  const verdict = (severity) => findings(state({ findings: [{ check: { severity } }] }), new Map());
+  assert.deepEqual(verdict("warning"), [{ level: "warn", text: "The routine checks have 1 open finding." }]);
+  assert.equal(verdict("problem")[0].level, "bad");
 });

@@ -50,6 +50,7 @@ const FCM_IS_DOWN: [&str; 1] = ["TertuliaDeadLetters"];
 const EXPO_REFUSES: [&str; 1] = ["TertuliaPushRefused"];
 const FCM_IS_SLOW: [&str; 2] = ["TertuliaJobsLate", "TertuliaPushSlow"];
 const KEYS_ARE_GONE: [&str; 1] = ["TertuliaKeysNotFetched"];
+const SLOT_IS_UNUSED: [&str; 1] = ["TertuliaFinding"];
 const WORKER_HAS_ANOTHER_REDIS: [&str; 1] = ["TertuliaQueueStalled"];
 const STORE_IS_LOCKED: [&str; 1] = ["TertuliaStoreStalled"];
 const ROUTERS_ARE_CUT_OFF: [&str; 4] =
@@ -60,7 +61,8 @@ const HARDWARE_IS_POOR: [&str; 2] = ["TertuliaNetworkPoor", "TertuliaNodeDiskPoo
 #[test]
 fn every_alert_has_its_fault_here() {
     let there: BTreeSet<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
-    let faults: [&[&str]; 23] = [
+    let faults: [&[&str]; 24] = [
+        &SLOT_IS_UNUSED,
         &HARDWARE_IS_POOR,
         &ISSUER_IS_GONE,
         &EXPO_REFUSES,

@@ -4,7 +4,9 @@ use std::future::pending;
 
 use tertulia_test_support::{Cluster, Member, Receiver};
 
-use super::{KEYS_ARE_GONE, ROUTERS_ARE_CUT_OFF, STORE_IS_LOCKED, WORKER_HAS_ANOTHER_REDIS, watched::Watched};
+use super::{
+    KEYS_ARE_GONE, ROUTERS_ARE_CUT_OFF, SLOT_IS_UNUSED, STORE_IS_LOCKED, WORKER_HAS_ANOTHER_REDIS, watched::Watched,
+};
 
 fn restart_with(cluster: &Cluster, member: Member, key: &str, value: &str) {
     cluster.kill(member);
@@ -58,4 +60,18 @@ async fn a_router_that_trusts_no_node_raises_alerts_and_spends_the_error_budget(
     watched.measures(r#"tertulia:slo_budget_left:ratio{slo="uptime"} < 1"#).await;
     cluster.restart(Member::Router(1)).await;
     watched.cleared(&ROUTERS_ARE_CUT_OFF).await;
+}
+
+#[tokio::test]
+async fn a_finding_of_the_routine_checks_raises_an_alert() {
+    let builder = Cluster::builder().nodes(1).stores(1).routers(1).set("monitor.interval_ms", 300);
+    let watched = Watched::start(builder.set("monitor.ignore", "disk: is")).await;
+    let sql = watched.cluster.sql(1).await;
+    let forget = async {
+        sql.batch_execute("SELECT pg_create_physical_replication_slot('forgotten', true)").await.unwrap();
+        pending::<()>().await;
+    };
+    watched.raised_by(forget, &SLOT_IS_UNUSED).await;
+    sql.batch_execute("SELECT pg_drop_replication_slot('forgotten')").await.unwrap();
+    watched.cleared(&SLOT_IS_UNUSED).await;
 }
