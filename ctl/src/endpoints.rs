@@ -4,7 +4,9 @@ use std::fmt::Write as _;
 
 use anyhow::Context as _;
 use tertulia_runtime::config::{Config, Unusable};
-use tokio_postgres::config::Host;
+use tokio_postgres::{config::Host, error::SqlState};
+
+use crate::pause::connect_all;
 
 /// Lines of `node ID ADMIN`, `router ID CLIENT`, `worker ID ADMIN`, `store ID HOST PORT USER DATABASE` and `redis HOST:PORT`. If the
 /// configuration names a bucket, also `bucket NAME ENDPOINT`, or `bucket NAME off` while attachments are disabled. A router with an
@@ -35,6 +37,19 @@ pub fn text(config: &Config) -> anyhow::Result<String> {
     let files = &config.attachments;
     if !files.bucket.is_empty() {
         writeln!(text, "bucket {} {}", files.bucket, if files.enabled { &files.endpoint } else { "off" })?;
+    }
+    Ok(text)
+}
+
+/// Lines of `store-cluster ID UUID`, with `none` for a store that was never in a cluster.
+pub async fn clusters(config: &Config) -> anyhow::Result<String> {
+    let mut text = String::new();
+    for (id, client) in connect_all(config, "-c statement_timeout=10000").await? {
+        let row = match client.query_opt("SELECT cluster_id::text FROM store_identity", &[]).await {
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => None,
+            outcome => outcome.with_context(|| format!("store {id}"))?,
+        };
+        writeln!(text, "store-cluster {id} {}", row.as_ref().map_or(Ok("none"), |row| row.try_get(0))?)?;
     }
     Ok(text)
 }

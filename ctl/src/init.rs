@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use tertulia_connect::may_be_starting;
 use tertulia_runtime::{
     config::{Config, StoreConfig},
     rpc::CallError,
@@ -14,7 +15,7 @@ use tertulia_wire::cluster::{Founding, NodeStatus, call};
 use crate::{
     adoption,
     found::{found, wait_for_first_seed},
-    location::{LocationArgs, store_and_dsn},
+    location::{LocationArgs, Redacted, store_and_dsn},
     membership::with_nodes,
     nodes::Nodes,
     output,
@@ -33,15 +34,15 @@ pub struct InitArgs {
     #[command(flatten)]
     location: LocationArgs,
     /// With --adopt: a further store, if it has a new address or the others do not know it; can be repeated
-    #[arg(long, value_name = "STORE=DSN", requires_all = ["adopt", "dsn"], value_parser = store_and_dsn)]
+    #[arg(long, value_name = "STORE=DSN", requires_all = ["adopt", "dsn"], value_parser = Redacted(store_and_dsn))]
     store: Vec<(StoreId, String)>,
     /// With --adopt: connect to the stores that the given ones name, without asking for confirmation
     #[arg(long, requires = "adopt")]
     yes: bool,
 }
 
-/// The call waits for an election and for the first map to be applied.
-const INITIALISE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The call waits for the check of the stores, for an election and for the first map to be applied.
+const INITIALISE_TIMEOUT: Duration = Duration::from_secs(20);
 /// Adopting takes longer than initialising, because the node first reads every store.
 pub const ADOPT_TIMEOUT: Duration = Duration::from_secs(60);
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(200);
@@ -109,7 +110,7 @@ pub enum Initialisation {
 
 async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::Result<Initialisation> {
     let first = nodes.ids().next().context("the configuration has no nodes")?;
-    let mut asked = false;
+    let (mut asked, mut has_hinted) = (false, false);
     loop {
         let problem = match survey(nodes).await {
             Survey::Initialised(cluster) if asked => return Ok(Initialisation::Made(cluster)),
@@ -127,6 +128,12 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
                 };
                 match made {
                     Ok(cluster) => return Ok(Initialisation::Made(cluster)),
+                    Err(CallError::Refused(refusal)) if may_be_starting(&refusal.to_string()) => {
+                        if !std::mem::replace(&mut has_hinted, true) {
+                            eprintln!("waiting for the stores: {refusal}");
+                        }
+                        refusal.to_string()
+                    }
                     Err(CallError::Refused(refusal)) if !refusal.is_transient() => match survey(nodes).await {
                         // An earlier attempt succeeded, but its answer was lost.
                         Survey::Initialised(cluster) => return Ok(Initialisation::Made(cluster)),

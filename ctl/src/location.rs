@@ -1,22 +1,22 @@
 //! The flags that say where a store is.
 
-use std::num::NonZeroU32;
+use std::{ffi::OsStr, num::NonZeroU32};
 
 use anyhow::{Context as _, ensure};
-use clap::Args;
-use tertulia_connect::has_password;
+use clap::{Arg, Args, Command, builder::TypedValueParser, error::ErrorKind};
+use tertulia_connect::{has_password, normalise_dsn};
 use tertulia_shard_map::{StoreId, StoreLocation, is_label};
 
 #[derive(Debug, Clone, Default, Args)]
 pub struct LocationArgs {
     /// The store's connection string, without a password; the shard map keeps it
-    #[arg(long, value_name = "DSN", value_parser = dsn)]
+    #[arg(long, value_name = "DSN", value_parser = Redacted(dsn))]
     pub dsn: Option<String>,
     /// The name of the file with the store's password, in cluster.secrets_dir on every node
     #[arg(long, value_name = "NAME", value_parser = secret)]
     password_secret: Option<String>,
     /// How the other stores reach this one while slots move, if not by --dsn
-    #[arg(long, value_name = "DSN", value_parser = dsn)]
+    #[arg(long, value_name = "DSN", value_parser = Redacted(dsn))]
     replication_dsn: Option<String>,
     /// The expected copies of each commit: 1 plus the synchronous standbys; tertuliactl status reports a shortfall
     #[arg(long, value_name = "N")]
@@ -52,10 +52,28 @@ impl LocationArgs {
     }
 }
 
+/// A flag's parser whose error does not repeat the value, which may have a password.
+#[derive(Clone)]
+pub struct Redacted<T>(pub fn(&str) -> anyhow::Result<T>);
+
+impl<T: Clone + Send + Sync + 'static> TypedValueParser for Redacted<T> {
+    type Value = T;
+
+    fn parse_ref(&self, command: &Command, flag: Option<&Arg>, value: &OsStr) -> Result<T, clap::Error> {
+        value.to_str().context("expected UTF-8").and_then(self.0).map_err(|error| {
+            let text = format!("invalid value for '{}': {error:#}\n", flag.map(Arg::to_string).unwrap_or_default());
+            clap::Error::raw(ErrorKind::ValueValidation, text).with_cmd(command)
+        })
+    }
+}
+
 /// Rejects a DSN with a password while parsing, before the audit log records the command.
 pub fn dsn(text: &str) -> anyhow::Result<String> {
-    ensure!(!has_password(text)?, "it has a password: put that into a file on every node, and give --password-secret");
-    Ok(text.to_owned())
+    ensure!(
+        !has_password(text)?,
+        "it has a password: move that into a file in cluster.secrets_dir on every node, and name the file with --password-secret"
+    );
+    Ok(normalise_dsn(text))
 }
 
 fn secret(text: &str) -> Result<String, &'static str> {

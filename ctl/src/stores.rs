@@ -5,7 +5,7 @@ use std::{process::ExitCode, time::Duration};
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use futures_util::future::join_all;
-use tertulia_connect::{Dsn, locate_store};
+use tertulia_connect::{Dsn, is_about_moves, locate_store};
 use tertulia_runtime::config::{Config, StoreConfig};
 use tertulia_shard_map::{
     Change, NewStore, NodeId, ShardMap, StoreId, StoreLocation, StoreState, TopologyChange, Weight,
@@ -169,7 +169,9 @@ async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<E
     } else {
         let entry =
             config.stores.get(&id).with_context(|| format!("the configuration has no [stores.{id}]; or give --dsn"))?;
-        until_open(nodes, id, OPENED_WITHIN).await?;
+        let opened = until_open(nodes, id, OPENED_WITHIN).await;
+        // Check it even if it is unreachable, to print the cause.
+        opened.and(doctor::refuse(check_configured(nodes, id).await))?;
         nodes.propose(Change::AddStore(NewStore { id, name: entry.name.clone(), weight: entry.weight })).await?;
     }
     if args.rebalance {
@@ -215,6 +217,15 @@ async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation)
     Ok(doctor::findings(nodes, &asked, call::processes::CheckLocation { store, location: location.clone() }).await)
 }
 
+/// Checks that a store of the nodes' configuration can serve. Only the scopes of moves can name a store that is not in
+/// the map.
+async fn check_configured(nodes: &Nodes, store: StoreId) -> Vec<Check> {
+    let asked = supporting(&nodes.statuses().await, PROBES);
+    let mut checks = doctor::findings(nodes, &asked, CheckScope::MoveFrom(store)).await;
+    checks.retain(|check| !is_about_moves(check));
+    checks
+}
+
 /// Checks that the existing stores can be the sources of moves.
 async fn check_sources(nodes: &Nodes, map: &ShardMap) -> Vec<Check> {
     let asked = supporting(&nodes.statuses().await, PROBES);
@@ -236,7 +247,8 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
     {
         ensure!(
             Some(old) == new,
-            "another server or database still takes writes for store {id} at its old address: stop it first"
+            "another server or database still takes writes for store {id} at its old address: stop it first. \
+             To go back to a restored copy, stop every process, and run init --adopt with new nodes"
         );
     }
     nodes.change_topology(TopologyChange::SetStoreLocation { store: id, location }).await?;
@@ -247,8 +259,9 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
 async fn primary_of(store: &StoreConfig) -> Option<String> {
     let mut dsn = Dsn::parse(store.dsn.expose()).ok()?;
     dsn.target_session_attrs(TargetSessionAttrs::ReadWrite);
-    let ask = async { dsn.connect().await?.query_one(PRIMARY_IDENTITY, &[]).await?.try_get(0) };
-    timeout(PRIMARY_TIMEOUT, ask).await.ok()?.ok()
+    // An unnamed statement also works if the old address is a transaction pooler.
+    let ask = async { dsn.connect().await?.query_typed(PRIMARY_IDENTITY, &[]).await };
+    timeout(PRIMARY_TIMEOUT, ask).await.ok()?.ok()?.first()?.try_get(0).ok()
 }
 
 async fn remove(nodes: &Nodes, args: &RemoveArgs) -> anyhow::Result<ExitCode> {

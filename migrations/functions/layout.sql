@@ -37,6 +37,7 @@ BEGIN
     FOREACH definition IN ARRAY dependents LOOP
         EXECUTE definition;
     END LOOP;
+    PERFORM revoke_default_grants(string_to_array(dropped, ', ')::regprocedure[]::oid[]);
 
     CREATE INDEX ON member (slot, standing_id) WHERE standing_id IS NOT NULL;
     CREATE INDEX ON key_message (sender_id, slot) WHERE body <> '';
@@ -61,6 +62,7 @@ BEGIN
     SELECT c.relowner, c.relacl INTO before FROM pg_class c WHERE c.oid = p_table::regclass;
     EXECUTE format('ALTER TABLE %I RENAME TO partitioned', p_table);
     EXECUTE format('CREATE TABLE %I (LIKE partitioned INCLUDING ALL EXCLUDING INDEXES) WITH (fillfactor = %s)', p_table, fill_factor(p_table));
+    PERFORM revoke_default_grants(ARRAY[p_table::regclass::oid]);
     EXECUTE format('INSERT INTO %I SELECT * FROM partitioned', p_table);
     GET DIAGNOSTICS copied = ROW_COUNT;
     DROP TABLE partitioned;

@@ -43,6 +43,7 @@ BEGIN
         RETURN p_table;
     END IF;
     EXECUTE format('CREATE TABLE %I (LIKE %I INCLUDING ALL) PARTITION BY LIST (slot)', grouped, p_table);
+    PERFORM revoke_default_grants(ARRAY[grouped::regclass::oid]);
     EXECUTE format('ALTER TABLE %I ATTACH PARTITION %I FOR VALUES IN (%s)', p_table, grouped,
                    (SELECT string_agg(s::text, ', ') FROM generate_series(first_slot, first_slot + 63) AS s));
     RETURN grouped;
@@ -62,6 +63,7 @@ BEGIN
         leaf := parent || '_s' || p_slot;
         CONTINUE WHEN to_regclass(leaf) IS NOT NULL;
         EXECUTE format('CREATE TABLE %I (LIKE %I INCLUDING ALL) WITH (fillfactor = %s)', leaf, parent, fill_factor(parent));
+        PERFORM revoke_default_grants(ARRAY[leaf::regclass::oid]);
         IF parent = 'event' THEN
             EXECUTE format('ALTER TABLE %I ADD PRIMARY KEY (conversation_id, seq)', leaf);
             EXECUTE format('CREATE UNIQUE INDEX %I ON %I (conversation_id, sender_id, temp_id)', leaf || '_temp_id', leaf);

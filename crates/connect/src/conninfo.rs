@@ -21,8 +21,8 @@ impl Dsn {
         let now = self.current();
         let path = |path: &PathBuf| path.display().to_string();
         let mode = match now.options.mode {
-            SslMode::Unset | SslMode::Disable => "disable",
-            SslMode::Prefer => "prefer",
+            SslMode::Disable => "disable",
+            SslMode::Unset | SslMode::Prefer => "prefer",
             SslMode::Require => "require",
             SslMode::VerifyCa => "verify-ca",
             SslMode::VerifyFull => "verify-full",

@@ -2,7 +2,7 @@
 
 use std::{
     ops::{Deref, DerefMut},
-    sync::{Arc, Once},
+    sync::{Arc, Once, atomic::AtomicBool},
     time::Duration,
 };
 
@@ -11,16 +11,16 @@ use tokio_postgres::{
     Client,
     config::{self, Config, Host, LoadBalanceHosts, TargetSessionAttrs},
 };
-use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
-    drive::drive,
     lineage::PrimaryRefused,
+    normalise_dsn,
     options::{self, InvalidOption, SslMode, TlsOptions},
     primary::Newest,
     schema,
-    trust::{Untrusted, client_config},
+    transport::Transport,
+    trust::Untrusted,
 };
 
 /// How long Postgres has to accept a new user and password.
@@ -35,7 +35,9 @@ pub struct Dsn {
     pub(crate) given_options: Option<String>,
     own_options: Option<String>,
     schema_warning: Arc<Once>,
-    tls: MakeRustlsConnect,
+    transport: Transport,
+    /// Set once this address is known to have no transaction pooler. Shared by all clones.
+    pub(crate) keeps_sessions: Arc<AtomicBool>,
     newest: Newest,
     /// The current user and password, which override those in `config`. Shared by all clones.
     login: watch::Sender<Login>,
@@ -77,7 +79,7 @@ pub enum InvalidDsn {
 impl Dsn {
     pub fn parse(text: &str) -> Result<Self, InvalidDsn> {
         let (config, options) = read(text)?;
-        let tls = MakeRustlsConnect::new(client_config(&options)?);
+        let transport = Transport::new(&options)?;
         let login =
             Login { user: config.get_user().map(str::to_owned), password: config.get_password().map(Vec::from) };
         let (given_options, login) = (config.get_options().map(str::to_owned), watch::Sender::new(login));
@@ -87,7 +89,8 @@ impl Dsn {
             given_options,
             own_options: None,
             schema_warning: Arc::new(Once::new()),
-            tls,
+            transport,
+            keeps_sessions: Arc::default(),
             newest: Newest::default(),
             login,
             moved_to: watch::Sender::new(None),
@@ -194,12 +197,12 @@ impl Dsn {
         client.batch_execute(&statements).await
     }
 
-    async fn open_here(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
+    /// Connects without changing anything in the session.
+    pub(crate) async fn open_here(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
         if self.wants_primary_of_several() {
-            return self.newest.connect(&self.hosts(TargetSessionAttrs::ReadWrite), &self.tls).await;
+            return self.newest.connect(&self.hosts(TargetSessionAttrs::ReadWrite), &self.transport).await;
         }
-        let (client, connection) = self.config.connect(self.tls.clone()).await?;
-        Ok((client, tokio::spawn(drive(connection))))
+        self.transport.connect(&self.config).await
     }
 
     /// Why the last attempt to connect rejected a host that claims to be the primary.
@@ -214,7 +217,7 @@ impl Dsn {
             let now = self.current();
             let hosts = now.hosts(TargetSessionAttrs::Any);
             tokio::select! {
-                () = now.newest.follow(&hosts, &now.tls), if now.wants_primary_of_several() => return,
+                () = now.newest.follow(&hosts, &now.transport), if now.wants_primary_of_several() => return,
                 _renewed = logins.changed() => {}
                 _moved = moves.changed() => {}
             }
@@ -254,7 +257,7 @@ impl DerefMut for Dsn {
 }
 
 fn read(text: &str) -> Result<(Config, TlsOptions), InvalidDsn> {
-    let (rest, options) = options::part(text)?;
+    let (rest, options) = options::part(&normalise_dsn(text))?;
     let mut config: Config = rest.parse().map_err(InvalidDsn::Rest)?;
     // An `sslmode` that was not split off would be overwritten below.
     if config.get_ssl_mode() == config::SslMode::Require {

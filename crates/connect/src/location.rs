@@ -6,7 +6,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use tertulia_runtime::config::{Secret, StoreConfig, Unusable, read_text};
 use tertulia_shard_map::{StoreLocation, Weight};
 
-use crate::{Dsn, InvalidDsn, options::is_url};
+use crate::{Dsn, InvalidDsn, normalise_dsn, options::is_url};
 
 /// Builds a store's configuration from its location in the shard map and its password file.
 pub fn locate_store(name: &str, location: &StoreLocation, secrets_dir: &Path) -> Result<StoreConfig, Unusable> {
@@ -36,7 +36,8 @@ pub fn has_password(dsn: &str) -> Result<bool, InvalidDsn> {
 }
 
 fn with_password(dsn: &str, password: &str) -> String {
-    if is_url(dsn) {
+    let dsn = normalise_dsn(dsn);
+    if is_url(&dsn) {
         let separator = if dsn.contains('?') { '&' } else { '?' };
         format!("{dsn}{separator}password={}", utf8_percent_encode(password, NON_ALPHANUMERIC))
     } else {

@@ -7,8 +7,7 @@ use percent_encoding::percent_decode_str;
 /// `sslmode`, as libpq has it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum SslMode {
-    /// No `sslmode` is given, so TLS is off. libpq would try it, but rustls may reject a certificate that libpq
-    /// accepts.
+    /// No `sslmode` is given: whatever the server accepts.
     #[default]
     Unset,
     Disable,
@@ -69,6 +68,9 @@ fn is_about_tls(key: &str) -> bool {
 type Pairs = Vec<(String, String)>;
 
 fn split_url(text: &str) -> Result<(String, Pairs), InvalidOption> {
+    if text.lines().skip(1).any(|line| line.contains("://")) {
+        return Err(InvalidOption::Form);
+    }
     // A password may contain a question mark.
     let has_login = text.split('/').nth(2).is_some_and(|authority| authority.contains('@'));
     let (login, address) = text.split_at(text.find('@').filter(|_| has_login).unwrap_or(0));
@@ -93,6 +95,10 @@ fn split_keywords(text: &str) -> Result<(String, Pairs), InvalidOption> {
     while !left.is_empty() {
         let (key, after) = left.split_once('=').ok_or(InvalidOption::Form)?;
         let (key, after) = (key.trim_end(), after.trim_start());
+        // The driver's error would quote the key, which in another syntax may include the password.
+        if !key.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_') {
+            return Err(InvalidOption::Form);
+        }
         let length = value_length(after);
         let (value, after) = after.split_at(length);
         if is_about_tls(key) {
@@ -202,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_word_of_tls_there_is_none() {
+    fn a_client_certificate_implies_prefer() {
         let mode = |text| part(text).unwrap().1.mode;
         assert_eq!(mode("host=db"), SslMode::Unset);
         assert_eq!(mode("host=db sslcert=c.pem sslkey=k.pem"), SslMode::Prefer);

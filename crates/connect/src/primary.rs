@@ -1,6 +1,13 @@
 //! Finds the primary among several hosts, even if a deposed one still claims the role. [`Lineage`] decides.
 
-use std::{pin::pin, time::Duration};
+use std::{
+    pin::pin,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
 use tokio::{
@@ -9,18 +16,22 @@ use tokio::{
     time::{Instant, sleep, timeout, timeout_at},
 };
 use tokio_postgres::{Client, Config, Error, SimpleQueryMessage};
-use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
-    drive::drive,
+    failure::Cause,
+    is_managed,
     lineage::{Identity, Lineage, PrimaryRefused},
+    transport::Transport,
 };
 
 /// The timeline is eight hexadecimal digits, and null on a standby.
 const IDENTITY: &str = "SELECT system_identifier, \
      CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END, \
      EXISTS (SELECT 1 FROM pg_class WHERE relname = 'slot_fence') FROM pg_control_system()";
+/// Aurora refuses the WAL functions. A provider fences a deposed primary itself, so any host that takes writes will do.
+const IDENTITY_WITHOUT_TIMELINE: &str = "SELECT 0, CASE WHEN NOT pg_is_in_recovery() THEN 1 END, \
+     EXISTS (SELECT 1 FROM pg_class WHERE relname = 'slot_fence')";
 /// How long to wait for the other hosts once a primary has answered.
 const GRACE: Duration = Duration::from_millis(300);
 /// Replaces `GRACE` if the primary that answered has another system identifier than the one in use.
@@ -34,6 +45,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Newest {
     lineage: watch::Sender<Lineage>,
     refusal: watch::Sender<Option<PrimaryRefused>>,
+    hides_timeline: Arc<AtomicBool>,
 }
 
 struct Primary {
@@ -44,9 +56,9 @@ struct Primary {
 
 impl Newest {
     /// Connects to the newest primary. It waits while only refused ones answer.
-    pub async fn connect(&self, hosts: &[Config], tls: &MakeRustlsConnect) -> Result<(Client, JoinHandle<()>), Error> {
+    pub async fn connect(&self, hosts: &[Config], transport: &Transport) -> Result<(Client, JoinHandle<()>), Error> {
         loop {
-            let best = self.best_of(hosts, tls).await;
+            let best = self.best_of(hosts, transport).await;
             let mut refusal = None;
             if let Ok(Some(found)) = &best {
                 self.lineage.send_modify(|lineage| refusal = lineage.accept(found.identity).err());
@@ -65,19 +77,19 @@ impl Newest {
     }
 
     /// Keeps a connection to each host, and polls it.
-    pub async fn follow(&self, hosts: &[Config], tls: &MakeRustlsConnect) {
-        join_all(hosts.iter().map(|host| self.follow_host(host, tls))).await;
+    pub async fn follow(&self, hosts: &[Config], transport: &Transport) {
+        join_all(hosts.iter().map(|host| self.follow_host(host, transport))).await;
     }
 
-    async fn follow_host(&self, host: &Config, tls: &MakeRustlsConnect) {
+    async fn follow_host(&self, host: &Config, transport: &Transport) {
         let mut kept: Option<Client> = None;
         loop {
             let asking = async {
                 let client = match kept.take().filter(|client| !client.is_closed()) {
                     Some(client) => client,
-                    None => connect(host, tls).await?.0,
+                    None => transport.connect(host).await?.0,
                 };
-                let identity = identity(&client).await?;
+                let identity = self.identity(&client).await?;
                 Ok::<_, Error>((client, identity))
             };
             if let Ok(Ok((client, identity))) = timeout(ANSWER_TIMEOUT, asking).await {
@@ -103,8 +115,8 @@ impl Newest {
         })
     }
 
-    async fn best_of(&self, hosts: &[Config], tls: &MakeRustlsConnect) -> Result<Option<Primary>, Error> {
-        let mut asked: FuturesUnordered<_> = hosts.iter().map(|host| primary(host, tls)).collect();
+    async fn best_of(&self, hosts: &[Config], transport: &Transport) -> Result<Option<Primary>, Error> {
+        let mut asked: FuturesUnordered<_> = hosts.iter().map(|host| self.primary(host, transport)).collect();
         let (mut primaries, mut failure, mut deadline) = (Vec::new(), None, None);
         loop {
             let next = match deadline {
@@ -118,6 +130,8 @@ impl Newest {
                     primaries.push(found);
                 }
                 Some(Ok(None)) => {}
+                // A standby's refusal says nothing about why the primary failed.
+                Some(Err(error)) if failure.is_some() && Cause::of(&error) == Cause::ReadOnly => {}
                 Some(Err(error)) => failure = Some(error),
                 None => break,
             }
@@ -127,23 +141,34 @@ impl Newest {
             (best, _) => Ok(best),
         }
     }
+
+    /// Fails for a standby, which takes no writes. `None` if the host has just become one.
+    async fn primary(&self, host: &Config, transport: &Transport) -> Result<Option<Primary>, Error> {
+        let (client, driver) = transport.connect(host).await?;
+        let identity = self.identity(&client).await?;
+        Ok(identity.map(|identity| Primary { client, driver, identity }))
+    }
+
+    /// Returns `None` for a standby.
+    async fn identity(&self, client: &Client) -> Result<Option<Identity>, Error> {
+        if !self.hides_timeline.load(Ordering::Relaxed) {
+            match read_identity(client, IDENTITY).await {
+                Err(error) if is_unsupported(&error) && is_managed(client).await? => {
+                    self.hides_timeline.store(true, Ordering::Relaxed);
+                }
+                outcome => return outcome,
+            }
+        }
+        read_identity(client, IDENTITY_WITHOUT_TIMELINE).await
+    }
 }
 
-/// Fails for a standby, which takes no writes. `None` if the host has just become one.
-async fn primary(host: &Config, tls: &MakeRustlsConnect) -> Result<Option<Primary>, Error> {
-    let (client, driver) = connect(host, tls).await?;
-    let identity = identity(&client).await?;
-    Ok(identity.map(|identity| Primary { client, driver, identity }))
+fn is_unsupported(error: &Error) -> bool {
+    error.code().is_some_and(|code| ["0A000", "42501", "42883", "55000", "XX000"].contains(&code.code()))
 }
 
-async fn connect(host: &Config, tls: &MakeRustlsConnect) -> Result<(Client, JoinHandle<()>), Error> {
-    let (client, connection) = host.connect(tls.clone()).await?;
-    Ok((client, tokio::spawn(drive(connection))))
-}
-
-/// Returns `None` for a standby.
-async fn identity(client: &Client) -> Result<Option<Identity>, Error> {
-    Ok(client.simple_query(IDENTITY).await?.iter().find_map(|message| match message {
+async fn read_identity(client: &Client, query: &str) -> Result<Option<Identity>, Error> {
+    Ok(client.simple_query(query).await?.iter().find_map(|message| match message {
         SimpleQueryMessage::Row(row) => Some(Identity {
             system: row.get(0)?.parse().ok()?,
             timeline: u32::from_str_radix(row.get(1)?, 16).ok()?,

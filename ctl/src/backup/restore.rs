@@ -8,6 +8,7 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use futures_util::future::try_join_all;
+use tertulia_connect::{StoreUse, check_store, revoke_after_restore};
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{StoreId, StoreLocation};
 use tokio::process::Command;
@@ -20,9 +21,10 @@ use super::{
 };
 use crate::{
     discover::{Passwords, add_store},
+    doctor,
     init::{self, Initialisation},
     location, output,
-    pause::connect_all,
+    pause::{connect_all, primary_of},
 };
 
 const HAS_TABLES: &str = "SELECT to_regclass('store_identity') IS NOT NULL";
@@ -36,7 +38,7 @@ pub struct RestoreArgs {
     #[arg(long, conflicts_with_all = ["dsn", "keep_data"])]
     pub check: bool,
     /// A store's new connection string, without a password; can be repeated
-    #[arg(long, value_name = "STORE=DSN", value_parser = location::store_and_dsn)]
+    #[arg(long, value_name = "STORE=DSN", value_parser = location::Redacted(location::store_and_dsn))]
     dsn: Vec<(StoreId, String)>,
     /// Leave stores that have data as they are: those that another tool, or an interrupted run, has restored
     #[arg(long)]
@@ -63,6 +65,13 @@ pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> 
              Only to replace that cluster and lose what it has stored since, stop all its processes and delete its nodes' folders"
         );
     }
+    let mut checks = Vec::new();
+    for (id, store) in &with_stores.stores {
+        checks.extend(
+            check_store(&format!("store {id}"), &primary_of(*id, store)?, StoreUse::Sole, manifest.slots).await,
+        );
+    }
+    doctor::refuse(checks)?;
     let clients = connect_all(&with_stores, NO_TIMEOUTS).await?;
     let mut loads = Vec::new();
     for (id, client) in &clients {
@@ -129,6 +138,7 @@ async fn load(config: &Config, (id, client): (StoreId, &Client), schema: &str, f
     // Without `--dbname`, `pg_restore` only prints the SQL. The real name comes from the environment.
     command.args(["--dbname", "", "--exit-on-error"]).arg(dump_of(folder, id));
     run_on(config, id, command).await?;
+    revoke_after_restore(client).await.with_context(|| format!("store {id}"))?;
     // A dump has no statistics.
     client.batch_execute("ANALYZE").await.with_context(|| format!("store {id}"))
 }

@@ -121,7 +121,11 @@ impl Store {
     /// slot.
     pub async fn snapshot_of_standby(&self, slot: Slot) -> Option<Snapshot<'_>> {
         let standby = self.standby.as_ref()?;
-        self.has_caught_up(standby).await.ok().filter(|has_it| *has_it)?;
+        // Aurora has no WAL positions, so there the question itself fails.
+        if !self.has_caught_up(standby).await.unwrap_or(false) {
+            self.standby_is_behind.store(true, Ordering::Relaxed);
+            return None;
+        }
         Snapshot::begin(standby, slot).await.ok()?
     }
 
@@ -138,7 +142,6 @@ impl Store {
             }
             sleep(POLL_INTERVAL).await;
         }
-        self.standby_is_behind.store(true, Ordering::Relaxed);
         Ok(false)
     }
 

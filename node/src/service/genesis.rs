@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use futures_util::future::join_all;
+use tertulia_connect::StoreUse;
 use tertulia_runtime::{
     clock,
     config::{Config, StoreConfig},
@@ -10,7 +12,7 @@ use tertulia_shard_map::{
     Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount,
     StoreId, Topology, TopologyCopy, last_token_after_loss,
 };
-use tertulia_wire::cluster::{Founding, LEVEL, Refusal, TOPOLOGY, join::StoreRecord};
+use tertulia_wire::cluster::{Check, Founding, LEVEL, Refusal, Severity, TOPOLOGY, join::StoreRecord};
 use tokio::time::timeout;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -30,7 +32,7 @@ const NAME_ALL_STORES: &str = "Nothing was changed: name every store, with init 
 
 /// Makes a cluster of the configured nodes and stores.
 pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
-    let stores = configured_stores(&shared)?;
+    let stores = configured_stores(&shared).await?;
     let cluster = new_cluster(&stores).await?;
     begin(&shared, cluster, None).await
 }
@@ -38,7 +40,7 @@ pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
 /// Makes a cluster from the stores of one that lost all its nodes.
 pub async fn adopt(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
     let (cluster, mut inherited) =
-        take_over(&shared, &configured_stores(&shared)?, shared.config.cluster.slots).await?;
+        take_over(&shared, &configured_stores(&shared).await?, shared.config.cluster.slots).await?;
     inherited.topology =
         (inherited.level >= Some(TOPOLOGY)).then(|| Box::new(void_unknown_tokens(Topology::default())));
     begin(&shared, cluster, Some(inherited)).await
@@ -85,9 +87,21 @@ fn void_unknown_tokens(topology: Topology) -> Topology {
     Topology { last_token: last_token_after_loss(topology.last_token, clock::unix_time().as_secs()), ..topology }
 }
 
-fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
+/// Refused, with every cause and its fix, if a store cannot serve.
+async fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
     require_uninitialised(shared)?;
-    Ok(shared.config.stores.keys().filter_map(|id| Some((*id, shared.stores.get(id)?))).collect())
+    let stores: OpenStores = shared.config.stores.keys().filter_map(|id| Some((*id, shared.stores.get(id)?))).collect();
+    let checks = join_all(stores.values().map(|store| store.check(StoreUse::Sole, shared.config.cluster.slots))).await;
+    let problems: Vec<String> = checks
+        .into_iter()
+        .flatten()
+        .filter(|check| check.severity == Severity::Problem)
+        .map(|Check { subject, text, fix, .. }| format!("{subject}: {text}\nfix: {}", fix.unwrap_or_default()))
+        .collect();
+    match problems.is_empty() {
+        true => Ok(stores),
+        false => Err(Refusal::Invalid(format!("nothing was changed\n{}", problems.join("\n")))),
+    }
 }
 
 /// Returns a new cluster id. Refused if a store already belongs to a cluster.

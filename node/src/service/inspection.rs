@@ -27,7 +27,7 @@ pub fn inspect_store(config: Config, id: StoreId, location: Option<StoreLocation
             Ok(store) => store,
             Err(error) => return failed(vec![unopened(subject, &errors::chain(&error).to_string())]),
         };
-        let mut problems = store.check(StoreUse::Serve, config.cluster.slots).await;
+        let mut problems = store.check(StoreUse::Sole, config.cluster.slots).await;
         problems.retain(|check| check.severity == Severity::Problem);
         if !problems.is_empty() {
             return failed(problems);

@@ -1,14 +1,15 @@
 //! Applies migrations and SQL functions, and records which cluster a store belongs to.
 
-use std::sync::atomic::Ordering;
+use std::{sync::atomic::Ordering, time::Duration};
 
 use refinery_core::{Migration, Runner};
 use tertulia_runtime::config::Teams;
-use tokio_postgres::Client;
+use tokio::time::timeout;
+use tokio_postgres::{Client, types::Oid};
 use uuid::Uuid;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{Stamp, Store, StoreError, column};
+use super::{CONNECT_TIMEOUT, Stamp, Store, StoreError, column, writer_name};
 use crate::known_faults::{FENCE_BY_JOIN, KnownFault};
 
 macro_rules! migrations {
@@ -37,6 +38,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V27__teams"
     "V28__followers"
     "V29__answers"
+    "V30__backup_time"
 );
 
 macro_rules! functions {
@@ -51,7 +53,7 @@ macro_rules! functions {
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
     "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
-    "bans" "directory" "journal" "followers"
+    "bans" "directory" "journal" "followers" "access"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -76,6 +78,16 @@ const CREATE_SCHEMA: &str = "DO $$ BEGIN IF current_schema() IS NULL THEN EXECUT
      replace((parse_ident(current_setting('search_path'), false))[1], '$user', current_user)); END IF; END $$";
 const UNLOCK: &str = "SELECT pg_advisory_unlock($1)";
 const READ_STAMP: &str = "SELECT cluster_id, store_id, slots FROM store_identity";
+/// The tables and functions of the schema, which an application may share.
+const OBJECTS: &str = "SELECT ARRAY(SELECT oid FROM pg_class WHERE relnamespace = schema AND relkind IN ('r', 'p') \
+     UNION ALL SELECT oid FROM pg_proc WHERE pronamespace = schema) FROM to_regnamespace(quote_ident(current_schema())) schema";
+/// For the tables, and the functions of the script `$2`, that are not among `$1`. In a new store it is for all tables,
+/// because an interrupted run may have created some.
+const REVOKE_DEFAULT_GRANTS: &str = "SELECT revoke_default_grants(ARRAY( \
+         (SELECT unnest(store_tables()) UNION SELECT oid FROM pg_proc \
+          WHERE pronamespace = quote_ident(current_schema())::regnamespace AND strpos($2, 'FUNCTION ' || proname || '(') > 0) \
+         EXCEPT SELECT unnest($1::oid[]) UNION SELECT unnest(store_tables()) WHERE is_new), is_new) \
+     FROM (SELECT NOT EXISTS (SELECT FROM store_identity)) store (is_new)";
 const SHARE_IF_NEW: &str = "SELECT share_tables() WHERE NOT EXISTS (SELECT 1 FROM slot_fence)";
 
 /// Which of a store's tables have a partition for each slot.
@@ -91,13 +103,19 @@ pub enum Layout {
 /// which stay compatible with the previous release.
 pub(super) async fn migrate(client: &mut Client) -> Result<(), StoreError> {
     client.batch_execute(CREATE_SCHEMA).await?;
+    let before: Vec<Oid> = client.query_one(OBJECTS, &[]).await?.try_get(0)?;
     let newest = apply_migrations(client).await.map_err(StoreError::Migration)?;
     let applied = client.query_one(APPLIED, &[]).await?;
     let is_ahead = applied.try_get::<_, Option<i32>>(0)? > newest;
     let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
     if !is_ahead && applied.try_get::<_, Option<&str>>(1)? != Some(&hash) {
-        // A single batch runs as one transaction, so the functions and their hash change together.
-        client.batch_execute(&format!("{FUNCTIONS} COMMENT ON FUNCTION slot_parents IS '{hash}'")).await?;
+        let transaction = client.transaction().await?;
+        // A node that freezes here holds the schema's lock.
+        transaction.batch_execute("SET LOCAL idle_in_transaction_session_timeout = '15s'").await?;
+        transaction.batch_execute(&format!("{FUNCTIONS} COMMENT ON FUNCTION slot_parents IS '{hash}'")).await?;
+        let scripts: String = MIGRATIONS.iter().map(|(_, sql)| *sql).chain([FUNCTIONS]).collect();
+        transaction.execute(REVOKE_DEFAULT_GRANTS, &[&before, &scripts]).await?;
+        transaction.commit().await?;
     }
     Ok(())
 }
@@ -116,6 +134,7 @@ impl Store {
     /// Brings the schema up to date, and stamps the store for this cluster or refuses it as foreign. A store that never had a
     /// slot gets the layout `if_new`.
     pub async fn prepare(&self, stamp: Stamp, if_new: Layout) -> Result<(), StoreError> {
+        self.refuse_pooler(CONNECT_TIMEOUT).await?;
         // The advisory lock lives as long as this connection.
         let mut client = self.connect("schema").await?;
         client.batch_execute(SET_LONG_TIMEOUT).await?;
@@ -141,6 +160,17 @@ impl Store {
         let are_shared = client.query_one("SELECT tables_are_shared()", &[]).await?.try_get(0)?;
         self.has_shared_tables.store(are_shared, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Fails behind a transaction pooler, where a session's locks and settings would stay with other clients' backends.
+    /// Any other failure is left to the connection that follows.
+    pub(super) async fn refuse_pooler(&self, within: Duration) -> Result<(), StoreError> {
+        let mut dsn = self.dsn.clone();
+        dsn.application_name(format!("{} probe", writer_name(self.writer)));
+        match timeout(within, dsn.has_transaction_pooler()).await {
+            Ok(Ok(true)) => Err(StoreError::TransactionPooler),
+            _ => Ok(()),
+        }
     }
 
     /// Records whether teams are on. Fails if they were, and the key is now missing: that would open all teams to each other.
@@ -214,6 +244,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (29, "c630225bc34581e5"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (30, "90488322d7f83894"), "the hash may change only with the number");
     }
 }

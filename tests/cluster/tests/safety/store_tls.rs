@@ -106,7 +106,7 @@ async fn postgres_is_reached_as_sslmode_says_and_in_no_other_way() {
         (here(&format!("sslmode=require {me}")), None),
         (here(&me), None),
         (here(&format!("sslmode=verify-full sslrootcert={folder}/ca.pem {me}")).replace("host=", "hostaddr="), None),
-        (here(""), Some("pg_hba.conf rejects")),
+        (here(""), Some("client certificate")),
         (here(&format!("sslmode=verify-full sslrootcert={folder}/ca.pem {me}")), None),
         (named(&format!("sslmode=verify-ca sslrootcert={folder}/ca.pem {me}")), None),
         (named(&format!("sslmode=verify-full sslrootcert={folder}/ca.pem {me}")), Some("not valid for name")),

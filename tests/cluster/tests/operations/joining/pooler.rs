@@ -1,5 +1,7 @@
 //! Every command that talks to Postgres, with PgBouncer in between and a role that has only the rights that the manual asks for.
 
+mod transaction;
+
 use std::{fs, time::Duration};
 
 use tertulia_test_support::{
