@@ -160,7 +160,10 @@ async fn first_seed(config: &Config) -> anyhow::Result<(SocketAddr, Members)> {
         ports.contains(&address.port()) && answers.iter().any(|(other, _)| is_other_port(other))
     };
     if let Some((_, error)) = silent.into_iter().find(|(address, _)| !has_member && !is_guess(address)) {
-        return Err(error);
+        let Some((answering, _)) = answers.first() else { return Err(error) };
+        bail!(
+            "{error:#}. Start that node; or, if it belongs to no running cluster, repeat this with only --join {answering}"
+        );
     }
     answers.into_iter().next().context("there is no seed")
 }
