@@ -8,7 +8,7 @@
 # `cargo nextest list --message-format oneline` prints it.
 NEEDS=(
     'servers' '^tertulia-(test-cluster|test-model|test-support|node|router|worker|queue)::'
-    'program faketime' '^tertulia-test-model::| (app::direct::rooms|encryption::lives)::'
+    'program faketime' '^tertulia-test-model::| (app::direct::rooms|encryption::lives|operations::monitor::processes)::'
     'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(dev|operator|packages))::'
     'program jq' '::docs | (faults::recovery|operations::(dev|operator|packages))::'
     'program git' '::docs | operations::packages::'
@@ -41,12 +41,14 @@ NEEDS=(
     'schemathesis' ' edge::openapi::'
     'sandbox' ' operations::(dev|packages)::'
     'package_tests' ' operations::packages::'
+    'setup_tools' ' operations::packages::'
     'conda_postgres' ' operations::packages::an_ordinary_user'
     'chart' ' operations::packages::the_(image|chart|release)'
     'program docker-registry' ' operations::packages::the_release'
     'program openssl' ' operations::packages::(the_release|the_one_machine|nginx)'
     'program skopeo' ' operations::packages::the_release'
-    'compose' ' operations::packages::the_image'
+    'compose' ' operations::packages::(the_image|a_lost_machine|mistakes_and_drills)'
+    'program pebble' ' operations::packages::a_lost_machine'
     'api_server' ' operations::packages::the_chart'
     'baseline' '^tertulia-test-instructions::baseline '
     'faults disks' ' (clients::phone_disk|faults::(disks|chaos))::'
@@ -74,6 +76,8 @@ need_schemathesis() { install_schemathesis; }
 need_chart() { want pkill procps && install_wanted && install_chart_tools; }
 need_compose() { install_compose_tools; }
 need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
+# The Debian package recommends these, and apt has no network in the sandbox.
+need_setup_tools() { want certbot certbot && want openssl openssl && want_backups && install_wanted; }
 need_conda_postgres() { conda_tools conda-postgres postgresql; }
 # Otherwise these tests would run the pages as they were before a change.
 need_current_bundle() { "$ROOT/scripts/bundle-web" --check; }

@@ -5,7 +5,6 @@ source "$(dirname "$0")/lib.sh"
 CONFIG=/etc/tertulia/cluster.toml
 KEY=jwt.secret
 listeners() { ss --no-header --listening --numeric --tcp --udp | awk '{ print $5 }'; }
-server_pid() { cat /run/tertulia-server.pid; }
 
 step "installing starts nothing"
 prints "run tertulia-setup" apt install ./tertulia.deb
@@ -13,9 +12,8 @@ equal "" "$(listeners)"
 has_contents / usr/share/doc/tertulia tokio aws-lc-sys linkify-it
 prints "usage: tertulia-from-slack" tertulia-from-slack --help
 prints "no symbols" nm /usr/bin/tertulia-server
-if command -v systemd-analyze >/dev/null; then
-    equal "" "$(systemd-analyze verify tertulia-{node,router,worker,server}{@1,}.service tertulia-backup.{service,timer} 2>&1 | grep tertulia)"
-fi
+units_are_valid tertulia-{node,router,worker,server}{@1,}.service tertulia-backup.{service,timer} \
+    tertulia-job@backup.service tertulia-job-{backup,certificate,configuration}.timer
 
 step "one command makes a cluster"
 echo "$SECRET" >"$KEY"
@@ -25,6 +23,8 @@ prints "ready at $ROUTER" tertulia-setup --secret-file "$KEY" "${CLAIMS[@]}"
 tertuliactl status
 equal 2 "$(chat "$KEY")"
 tertuliactl verify
+grep -qx 'appendonly yes' /etc/redis/redis.conf
+tertuliactl restore-point
 prints bruno@example.org curl --fail --silent -H "Authorization: Bearer $(tertuliactl token --user 42)" "$ROUTER/v1/conversations"
 
 step "it is closed to others"
@@ -47,7 +47,7 @@ refuses pool_sise tertulia-setup
 cp good.toml "$CONFIG"
 equal "$pid" "$(server_pid)"
 
-step "a key that the router refuses is taken back"
+step "a key that the router refuses is not applied"
 refuses "not applied" tertulia-setup --secret-file <(echo short) --issuer 'a "b" \c'
 cmp good.toml "$CONFIG"
 cmp "$KEY" /etc/tertulia/app.secret
@@ -72,6 +72,7 @@ backup=$("$HERE/run-unit" tertulia-backup | sed -n 's/^saved //p')
 equal "2002-01-01T000000Z ${backup##*/} mine" "$(cd "$backups" && echo *)"
 refuses denied runuser -u tertulia -- ls "$backup"
 rm /etc/tertulia/backup.env
+has_no_warning tertuliactl doctor
 
 step "the backup is restored into an empty database"
 equal 6 "$(chat "$KEY")"

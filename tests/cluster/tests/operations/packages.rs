@@ -30,6 +30,21 @@ fn the_debian_package_is_installed_upgraded_and_purged_without_losing_a_message(
 }
 
 #[test]
+fn setup_refuses_a_bad_change_or_goes_back_to_what_ran() {
+    run_in_sandbox(&["--deb"], "changes.sh");
+}
+
+#[test]
+fn a_lost_machine_with_https_is_restored_from_its_bucket() {
+    run_in_sandbox(&["--deb"], "lost-machine.sh");
+}
+
+#[test]
+fn mistakes_and_drills_do_not_spoil_the_backups_in_a_bucket() {
+    run_in_sandbox(&["--deb"], "bucket-guards.sh");
+}
+
+#[test]
 fn the_one_machine_package_grows_to_three_machines_as_the_manual_says() {
     run_in_sandbox(&["--deb"], "second-machine.sh");
 }
