@@ -58,7 +58,10 @@ pub fn founding(config: &Config) -> Founding {
 pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
     let (wait, location) = (Duration::from_secs(args.wait), args.location.over(None)?);
     let has_sections = !config.nodes.is_empty() || !config.stores.is_empty();
-    ensure!(location.is_none() || !has_sections, "--dsn is for a configuration without [nodes] and [stores]");
+    ensure!(
+        location.is_none() || !has_sections,
+        "--dsn is for a configuration without [nodes] and [stores]: set the store's dsn there, and leave --dsn out"
+    );
     ensure!(location.is_some() || has_sections, "the cluster needs a store: give --dsn");
     let mut founding = Founding { adopts: args.adopt, ..founding(config) };
     if let Some(location) = location {

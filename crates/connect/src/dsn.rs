@@ -2,7 +2,7 @@
 
 use std::{
     ops::{Deref, DerefMut},
-    sync::{Arc, Once, atomic::AtomicBool},
+    sync::{Arc, Once},
     time::Duration,
 };
 
@@ -17,6 +17,7 @@ use crate::{
     lineage::PrimaryRefused,
     normalise_dsn,
     options::{self, InvalidOption, SslMode, TlsOptions},
+    pooler::PoolerProbes,
     primary::Newest,
     schema,
     transport::Transport,
@@ -36,8 +37,8 @@ pub struct Dsn {
     own_options: Option<String>,
     schema_warning: Arc<Once>,
     transport: Transport,
-    /// Set once this address is known to have no transaction pooler. Shared by all clones.
-    pub(crate) keeps_sessions: Arc<AtomicBool>,
+    /// Shared by all clones.
+    pub(crate) pooler: Arc<PoolerProbes>,
     newest: Newest,
     /// The current user and password, which override those in `config`. Shared by all clones.
     login: watch::Sender<Login>,
@@ -90,7 +91,7 @@ impl Dsn {
             own_options: None,
             schema_warning: Arc::new(Once::new()),
             transport,
-            keeps_sessions: Arc::default(),
+            pooler: Arc::default(),
             newest: Newest::default(),
             login,
             moved_to: watch::Sender::new(None),

@@ -28,6 +28,7 @@ pub enum Cause {
     NotAdmitted,
     NeedsTls,
     LacksTls,
+    Handshake,
     Certificate,
     ClientCertificate,
     ChannelBinding,
@@ -85,6 +86,7 @@ impl Cause {
             (Some("28P01"), ..) | (Some("28000"), None, _) => Self::Login,
             (_, Some((_, cause)), _) => cause,
             (.., Some(io::ErrorKind::NetworkUnreachable | io::ErrorKind::AddrNotAvailable)) => Self::NoRoute,
+            (.., Some(io::ErrorKind::InvalidData)) => Self::Handshake,
             (Some("57P01" | "57P02" | "57P03" | "57014"), ..) | (.., Some(_)) => Self::Down,
             _ => Self::Other,
         }
@@ -125,6 +127,7 @@ impl Cause {
             Self::NotAdmitted => &format!("set sslmode=require, and admit the nodes in {list}"),
             Self::NeedsTls => "set sslmode=require in the DSN",
             Self::LacksTls => "turn TLS on in Postgres; behind a local proxy that encrypts, set sslmode=disable",
+            Self::Handshake => "check that the port is Postgres's, and that it accepts TLS 1.2 or 1.3 and any sslcert",
             Self::Certificate => {
                 "name the file of the server's CA in sslrootcert, and use the host name that its certificate has; \
                  that must be a current X.509 v3 certificate"
@@ -166,6 +169,7 @@ mod tests {
         let (no_route, timed_out) = (Some(io::ErrorKind::NetworkUnreachable), Some(io::ErrorKind::TimedOut));
         for (host, code, kind, message, remedy) in [
             ("db.x.supabase.co", None, no_route, "Network is unreachable", "session pooler"),
+            ("db", None, Some(io::ErrorKind::InvalidData), "received fatal alert: ProtocolVersion", "TLS 1.2"),
             ("db", None, no_route, "Network is unreachable", "only IPv6"),
             ("db", None, Some(io::ErrorKind::Other), "failed to lookup address information", "host's name"),
             ("x.pooler.supabase.com", Some("XX000"), None, "Tenant or user not found", "postgres.PROJECT"),

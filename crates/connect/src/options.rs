@@ -61,6 +61,11 @@ pub fn is_url(text: &str) -> bool {
     ["postgres://", "postgresql://"].iter().any(|scheme| text.starts_with(scheme))
 }
 
+/// Whether several lines of an environment file were pasted.
+pub fn has_second_url(text: &str) -> bool {
+    text.lines().skip(1).any(|line| line.contains("://"))
+}
+
 fn is_about_tls(key: &str) -> bool {
     matches!(key, "sslmode" | "sslrootcert" | "sslcert" | "sslkey" | "sslsni" | "gssencmode")
 }
@@ -68,7 +73,7 @@ fn is_about_tls(key: &str) -> bool {
 type Pairs = Vec<(String, String)>;
 
 fn split_url(text: &str) -> Result<(String, Pairs), InvalidOption> {
-    if text.lines().skip(1).any(|line| line.contains("://")) {
+    if has_second_url(text) {
         return Err(InvalidOption::Form);
     }
     // A password may contain a question mark.

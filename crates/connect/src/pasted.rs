@@ -1,5 +1,7 @@
 //! Turns a connection string as a provider's console shows it into libpq's syntax. Pure.
 
+use crate::options::has_second_url;
+
 /// Parameters that only configure other drivers. Whether there is a pooler is found out by trying.
 const FOREIGN: [&str; 5] = ["pgbouncer", "connection_limit", "pool_timeout", "prepareThreshold", "supa"];
 
@@ -10,7 +12,7 @@ pub fn normalise_dsn(text: &str) -> String {
     let text = unquoted(["psql ", "export "].iter().find_map(|word| text.strip_prefix(word)).unwrap_or(text));
     let is_variable = |name: &str| name.trim_end().bytes().all(|it| matches!(it, b'A'..=b'Z' | b'0'..=b'9' | b'_'));
     let assigned = || url(unquoted(text.split_once('=').filter(|(name, _)| is_variable(name))?.1));
-    url(text).or_else(assigned).unwrap_or_else(|| text.to_owned())
+    url(text).or_else(assigned).filter(|_| !has_second_url(text)).unwrap_or_else(|| text.to_owned())
 }
 
 fn unquoted(text: &str) -> &str {

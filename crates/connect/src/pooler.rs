@@ -3,31 +3,49 @@
 //!
 //! The probe uses only simple queries that read, so it leaves nothing on backends that other applications will get.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
+use tokio::sync::Mutex;
 use tokio_postgres::{Client, Error, SimpleQueryMessage};
 
 use crate::Dsn;
 
-const ROUNDS: usize = 2;
+const ROUNDS: usize = 3;
+/// A pooler can pass a few rounds by chance, and a refused node tries again and again.
+const ROUNDS_AFTER_DETECTION: usize = 16;
+
+/// What is known of one address.
+#[derive(Default)]
+pub(crate) struct PoolerProbes {
+    has_passed: AtomicBool,
+    /// Locked during a probe's queries, because two that run in step can each keep their backends.
+    was_detected: Mutex<bool>,
+}
 
 impl Dsn {
     /// Opens two connections to find out. An address that has passed once is not probed again.
     pub async fn has_transaction_pooler(&self) -> Result<bool, Error> {
-        Ok(!self.current().keeps_sessions.load(Ordering::Relaxed) && self.probe_pooler().await?)
+        Ok(!self.current().pooler.has_passed.load(Ordering::Relaxed) && self.probe_pooler().await?)
     }
 
     /// A pool that reuses its newest backend gives two sessions the same one. A pool that rotates changes a session's.
     pub(crate) async fn probe_pooler(&self) -> Result<bool, Error> {
         let now = self.current();
+        let had_passed = now.pooler.has_passed.load(Ordering::Relaxed);
         let ((first, _), (second, _)) = tokio::try_join!(now.open_here(), now.open_here())?;
+        let mut was_detected = now.pooler.was_detected.lock().await;
+        if !had_passed && now.pooler.has_passed.load(Ordering::Relaxed) {
+            return Ok(false);
+        }
         let own = backend(&first).await?;
-        for _ in 0..ROUNDS {
+        for _ in 0..if *was_detected { ROUNDS_AFTER_DETECTION } else { ROUNDS } {
             if backend(&second).await? == own || backend(&first).await? != own || backend(&first).await? != own {
+                *was_detected = true;
+                now.pooler.has_passed.store(false, Ordering::Relaxed);
                 return Ok(true);
             }
         }
-        now.keeps_sessions.store(true, Ordering::Relaxed);
+        now.pooler.has_passed.store(true, Ordering::Relaxed);
         Ok(false)
     }
 }

@@ -33,9 +33,6 @@ impl HealthCheck {
     /// time.
     pub async fn ask(&mut self, within: Duration) -> Result<u32, StoreError> {
         let kept = self.connection.take();
-        if kept.is_none() {
-            self.store.refuse_pooler(within).await?;
-        }
         let asking = async {
             // The old connection may have closed although the store is up, so a failure here leads to a reconnect.
             if let Some(client) = kept

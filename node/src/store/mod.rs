@@ -329,6 +329,7 @@ impl Store {
     async fn connect(&self, for_what: &str) -> Result<Client, StoreError> {
         let mut dsn = self.dsn.clone();
         dsn.application_name(format!("{} {for_what}", writer_name(self.writer)));
+        refuse_pooler(&dsn).await?;
         let connecting = timeout(2 * CONNECT_TIMEOUT, dsn.connect()).await;
         let client = connecting.map_err(|_| StoreError::Unavailable(None))??;
         let lowered = timeout(REPLY_TIMEOUT, client.execute(DURABLE, &[])).await;
@@ -351,6 +352,12 @@ impl Store {
     async fn loader(&self) -> Result<Object, StoreError> {
         Ok(self.loads.get().await?)
     }
+}
+
+/// Fails behind a transaction pooler, where a session's locks and settings would stay on other clients' backends.
+async fn refuse_pooler(dsn: &Dsn) -> Result<(), StoreError> {
+    let probed = timeout(2 * CONNECT_TIMEOUT, dsn.has_transaction_pooler().boxed()).await;
+    if probed.map_err(|_| StoreError::Unavailable(None))?? { Err(StoreError::TransactionPooler) } else { Ok(()) }
 }
 
 /// The parameters of a DSN that a node replaces, because fencing and the time that a fail-over takes depend on them.

@@ -1,15 +1,14 @@
 //! Applies migrations and SQL functions, and records which cluster a store belongs to.
 
-use std::{sync::atomic::Ordering, time::Duration};
+use std::sync::atomic::Ordering;
 
 use refinery_core::{Migration, Runner};
 use tertulia_runtime::config::Teams;
-use tokio::time::timeout;
 use tokio_postgres::{Client, types::Oid};
 use uuid::Uuid;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{CONNECT_TIMEOUT, Stamp, Store, StoreError, column, writer_name};
+use super::{Stamp, Store, StoreError, column};
 use crate::known_faults::{FENCE_BY_JOIN, KnownFault};
 
 macro_rules! migrations {
@@ -134,7 +133,6 @@ impl Store {
     /// Brings the schema up to date, and stamps the store for this cluster or refuses it as foreign. A store that never had a
     /// slot gets the layout `if_new`.
     pub async fn prepare(&self, stamp: Stamp, if_new: Layout) -> Result<(), StoreError> {
-        self.refuse_pooler(CONNECT_TIMEOUT).await?;
         // The advisory lock lives as long as this connection.
         let mut client = self.connect("schema").await?;
         client.batch_execute(SET_LONG_TIMEOUT).await?;
@@ -160,17 +158,6 @@ impl Store {
         let are_shared = client.query_one("SELECT tables_are_shared()", &[]).await?.try_get(0)?;
         self.has_shared_tables.store(are_shared, Ordering::Relaxed);
         Ok(())
-    }
-
-    /// Fails behind a transaction pooler, where a session's locks and settings would stay with other clients' backends.
-    /// Any other failure is left to the connection that follows.
-    pub(super) async fn refuse_pooler(&self, within: Duration) -> Result<(), StoreError> {
-        let mut dsn = self.dsn.clone();
-        dsn.application_name(format!("{} probe", writer_name(self.writer)));
-        match timeout(within, dsn.has_transaction_pooler()).await {
-            Ok(Ok(true)) => Err(StoreError::TransactionPooler),
-            _ => Ok(()),
-        }
     }
 
     /// Records whether teams are on. Fails if they were, and the key is now missing: that would open all teams to each other.

@@ -9,6 +9,8 @@ const SIZE: &str = "SELECT pg_database_size(current_database())";
 
 impl Store {
     pub async fn size_bytes(&self) -> Result<u64, StoreError> {
+        // This also runs before `init` has accepted the store.
+        super::refuse_pooler(&self.dsn).await?;
         let _turn = self.turn(None).await?;
         let client = self.reader().await?;
         let row = timeout(REPLY_TIMEOUT, client.query_one(SIZE, &[])).await;

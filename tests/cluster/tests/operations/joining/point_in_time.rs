@@ -1,4 +1,5 @@
 //! The way back from a provider's point-in-time restore: an earlier physical copy of the store, at a new address.
+//! The steps are those of `docs/reference/stores.md`.
 
 use tertulia_test_support::{
     Device, Fleet,
