@@ -14,11 +14,13 @@ use tertulia_wire::cluster::Check;
 use tokio::{task::spawn_blocking, time::timeout};
 
 use crate::{
-    config::{Config, Unusable},
+    config::{Config, ConfigError, Unusable, ValueOrigin},
     tasks::{Supervisor, TaskSpec},
     telemetry::{Recurring, Trouble},
 };
 
+/// Of the checks that report a failed reload.
+pub const SUBJECT: &str = "configuration";
 /// The interval at which the configuration is read again.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 /// A changed configuration must read the same after this time, or else it is still being written.
@@ -116,21 +118,30 @@ pub(crate) fn repeat(
                     owner.failed_reloads().remove(&what);
                 }
                 Err(error) => {
-                    let error = format!("{error:#}");
-                    owner.failed_reloads().insert(what.clone(), error.clone());
                     if let Some(Trouble { failures, .. }) = trouble.failed(Instant::now()) {
+                        let error = format!("{error:#}");
                         tracing::warn!(what, error, failures, "cannot reload: the old values stay in use");
                     }
+                    owner.failed_reloads().insert(what.clone(), without_values(error));
                 }
             }
         }
     });
 }
 
+/// A check leaves the machine, and any value may be a secret that was pasted in the wrong place.
+fn without_values(error: anyhow::Error) -> String {
+    match error.downcast_ref::<ConfigError>().map(|it| &it.origin) {
+        Some(ValueOrigin::Flag(_)) => "a --set flag is invalid".to_owned(),
+        Some(origin) => format!("{origin} is invalid or unreadable; the log says why"),
+        None => format!("{:#}", error.downcast::<Unusable>().map_or_else(|other| other, |it| it.without_file().into())),
+    }
+}
+
 /// The reloads that keep failing.
 pub(crate) fn check(supervisor: &Supervisor) -> Vec<Check> {
-    let fix = "correct it before the next restart; the service's user must be able to read every file";
-    let check = |error: &String| Check::warning("configuration", format!("cannot reload: {error}"), fix);
+    let fix = "correct it, or restart if the change requires that; the service's user must be able to read every file";
+    let check = |error: &String| Check::warning(SUBJECT, format!("cannot reload: {error}"), fix);
     Check::tidy(supervisor.failed_reloads().values().map(check).collect())
 }
 
@@ -152,6 +163,22 @@ mod tests {
         for _ in 0..2 {
             supervisor.reload();
             timeout(Duration::from_secs(30), runs.recv()).await.unwrap().unwrap();
+        }
+    }
+
+    #[test]
+    fn a_secret_in_the_wrong_place_is_in_no_check() {
+        let read = |line: &str| {
+            let text = format!("[redis]\nurl = 'redis://a'\n[join]\nseeds = ['a:1']\n[monitor]\n{line}");
+            anyhow::Ok(Config::read(&text, "cluster.toml".as_ref(), [], &[])?.require_secrets("monitor")?)
+        };
+        for value in ["https://a/hunter2", "host=a password=hunter2", "hunter2hunter2hunter2"] {
+            let logged = format!("{:#}", read(&format!("webhook_url_file = '{value}'")).unwrap_err());
+            assert!(logged.contains("not its contents") && !logged.contains("hunter2"), "{logged}");
+        }
+        for (key, place) in [("webhook_url_file", "monitor.webhook_url_file"), ("stall_ms", "cluster.toml")] {
+            let shown = without_values(read(&format!("{key} = 'hunter2'")).unwrap_err());
+            assert!(shown.contains(place) && !shown.contains("hunter2"), "{shown}");
         }
     }
 

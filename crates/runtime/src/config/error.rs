@@ -58,6 +58,10 @@ impl Unusable {
         Self { key: key.into(), file: None, source: source.into() }
     }
 
+    pub(crate) fn without_file(self) -> Self {
+        Self { file: None, ..self }
+    }
+
     /// An unusable file that a key names.
     pub fn file(
         key: impl Into<String>,
@@ -72,8 +76,19 @@ struct Shown<'a>(&'a Option<PathBuf>);
 
 impl fmt::Display for Shown<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.as_ref().map_or(Ok(()), |file| write!(f, " = {}", file.display()))
+        match self.0 {
+            None => Ok(()),
+            Some(file) if may_be_secret(file) => f.write_str(", which must be a file's path and not its contents,"),
+            Some(file) => write!(f, " = {}", file.display()),
+        }
     }
+}
+
+/// Whether a URL, a connection string, a PEM key or a random token seems to stand in place of a path.
+fn may_be_secret(file: &Path) -> bool {
+    let (path, name) = (file.to_string_lossy(), file.file_name().unwrap_or_default().to_string_lossy());
+    let is_token = name.len() >= 16 && file.extension().is_none() && name.contains(|it: char| it.is_ascii_digit());
+    (path.contains("://") || path.contains(['=', '\n']) || is_token) && !file.exists()
 }
 
 /// An error from serde. The location and the dotted key are added as it propagates.
