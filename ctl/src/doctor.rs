@@ -124,12 +124,13 @@ async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
         sleep(RETRY_INTERVAL).await;
     };
     let (asked, probers) = (supporting(&statuses, TOPOLOGY), supporting(&statuses, PROBES));
-    let (of_nodes, of_others, of_paths, processes) = tokio::join!(
+    let (of_nodes, of_others, of_paths) = tokio::join!(
         ask_each(nodes, &asked, CheckScope::Node),
         findings(nodes, &asked[..asked.len().min(1)], CheckScope::Processes),
         findings(nodes, &probers[..probers.len().min(1)], CheckScope::Probe),
-        processes::list(nodes, &statuses),
     );
+    // Afterwards, as in `status`.
+    let processes = processes::list(nodes, &statuses).await;
     let mut of_cluster = cluster_faults(&statuses, map.as_deref(), issuers(&of_nodes).len());
     if let (Some(status), Some(map)) = (answering(&statuses).max_by_key(|status| status.raft_applied), &map) {
         of_cluster.extend(advise(status, map));

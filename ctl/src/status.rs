@@ -70,11 +70,9 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
         Some(node) => nodes.check(*node, scope).await.unwrap_or_default(),
         None => Vec::new(),
     };
-    let (mut redis, paths, processes) = tokio::join!(
-        check(TOPOLOGY, CheckScope::Redis),
-        check(PROBES, CheckScope::Serving),
-        processes::list(&nodes, &statuses)
-    );
+    let (mut redis, paths) = tokio::join!(check(TOPOLOGY, CheckScope::Redis), check(PROBES, CheckScope::Serving),);
+    // Afterwards, so that a write that the check misses because it has just timed out is among the troubles.
+    let processes = processes::list(&nodes, &statuses).await;
     redis.truncate(1);
     nodes.close().await;
     let takes_part = |store: StoreId| map.as_ref().is_ok_and(|map| map.store(store).is_some());

@@ -238,7 +238,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     };
     supervisor.spawn(TaskSpec::fatal("slots"), ownership::run(ownership, raft.map(), token.clone()));
 
-    let store_probe = StoreProbe::start(&stores, raft.map(), table.clone(), losses);
+    let store_probe = StoreProbe::start(&stores, raft.map(), table.clone(), losses.clone());
     stored_level::start(&stores, raft.map());
     let arrival = Arrival::new(node, raft.clone(), stores.clone());
     supervisor
@@ -300,6 +300,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         notify,
         keys,
         monitor,
+        losses,
         retention: retention::start(&config, retention),
         personal: personal::start(&stores, &reports, &personal_webhooks),
         reports,

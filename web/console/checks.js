@@ -12,7 +12,9 @@ export function findingsPane() {
   return {
     element: list,
     update: ({ findings, at_ms: nowMs }) =>
-      show(findings.map(({ check, since_ms }) => ({ ...check, text: `${check.text}. Since ${time(since_ms, nowMs)}.` }))),
+      show(
+        findings.map(({ check, since_ms }) => ({ ...check, text: `${check.text}. Since ${time(since_ms, nowMs)}.` })),
+      ),
   };
 }
 

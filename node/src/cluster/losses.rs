@@ -7,8 +7,9 @@
 use std::time::Duration;
 
 use anyhow::ensure;
-use tertulia_runtime::clock;
+use tertulia_runtime::{clock, reload::Live};
 use tertulia_shard_map::{Change, Epoch, Level, Rev, Slot};
+use tertulia_wire::cluster::Check;
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep},
@@ -21,13 +22,17 @@ use crate::{cluster::raft::Raft, errors};
 const WAITING: usize = 8;
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
+const REPORTED_FOR: Duration = Duration::from_secs(3_600);
 const SINCE_LEVEL: Level = Level::new(1);
 /// How long to wait for the cluster to reach [`SINCE_LEVEL`], which it does if all processes support it.
 const LEVEL_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Reports lost commits. Cheap to clone.
 #[derive(Clone)]
-pub struct Losses(mpsc::Sender<(Slot, Epoch)>);
+pub struct Losses {
+    reports: mpsc::Sender<(Slot, Epoch)>,
+    last_at: Live<Option<Instant>>,
+}
 
 /// Receives reports of losses.
 pub struct Found(mpsc::Receiver<(Slot, Epoch)>);
@@ -35,13 +40,21 @@ pub struct Found(mpsc::Receiver<(Slot, Epoch)>);
 impl Losses {
     pub fn new() -> (Self, Found) {
         let (sender, receiver) = mpsc::channel(WAITING);
-        (Self(sender), Found(receiver))
+        (Self { reports: sender, last_at: Live::default() }, Found(receiver))
     }
 
     /// Reports a loss that the slot's owner found at this epoch.
     pub fn found(&self, slot: Slot, epoch: Epoch) {
         // If the channel is full, a queued report has the same effect. It is closed only during shutdown.
-        let _ = self.0.try_send((slot, epoch));
+        let _ = self.reports.try_send((slot, epoch));
+        self.last_at.set(Some(Instant::now()));
+    }
+
+    /// Only a warning, because the chat goes on.
+    pub fn check(&self) -> Option<Check> {
+        let text = "within the last hour, a store has gone back in time, and may have lost acknowledged messages";
+        let fix = "see whether a lagging standby was promoted or a backup restored, and follow \"After data loss\" in the manual";
+        (*self.last_at.get()).filter(|at| at.elapsed() < REPORTED_FOR).map(|_| Check::warning("data loss", text, fix))
     }
 }
 

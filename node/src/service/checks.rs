@@ -7,6 +7,7 @@ use tertulia_connect::StoreUse;
 use tertulia_runtime::{
     diagnosis::{ClockReading, check_clocks, some_of},
     issuer::Issuer,
+    reload,
     report::check_expiry,
 };
 use tertulia_shard_map::{SlotCount, StoreId, StoreLocation};
@@ -31,7 +32,14 @@ impl Shared {
                 [stores, redis, machine, vec![self.endpoint.identity().check()], self.endpoint.check_network()].concat()
             }
             CheckScope::Machine => self.check_machine().await,
-            CheckScope::TestAlert => self.monitor.test_alert().await,
+            CheckScope::TestAlert => {
+                // After a failed reload, the URLs in use are not those in the files.
+                let stale = self.setup.facts(&self.config, &self.endpoint).troubles.into_iter();
+                let stale = stale
+                    .filter(|it| it.subject == reload::SUBJECT)
+                    .map(|it| Check { severity: Severity::Problem, ..it });
+                self.monitor.test_alert().await.into_iter().chain(stale).collect()
+            }
             CheckScope::Processes => self.check_processes().await,
             CheckScope::Redis => vec![self.redis.check_presence().await],
             CheckScope::Serving => self.check_paths(Depth::Look).await,

@@ -34,7 +34,7 @@ const DISK_FREE_MIN_BYTES: u64 = 100 << 20;
 const DISK_FREE_ENOUGH_BYTES: u64 = 5 << 30;
 /// Retries are normal, so they cause a warning only once the oldest job is this old.
 const RETRIES_LONG: Duration = Duration::from_secs(10);
-const UNBLOCK: &str = "wait for that work, or end it with SELECT pg_terminate_backend(PID); check Postgres's disk and its synchronous standbys";
+const UNBLOCK: &str = "wait for that work, or have an administrator end the named pid with pg_terminate_backend; if none is named, check Postgres's disk and its synchronous standbys";
 const START_A_WORKER: &str = "start a worker, with the same [redis] and [webhooks] as the nodes";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,9 +65,9 @@ impl Shared {
         if depth == Depth::Look {
             return Vec::new();
         }
-        let limits = &self.config.monitor;
+        let (limits, open) = (&self.config.monitor, self.monitor.state().open);
         let (mut checks, backup) =
-            match timeout(STORE_WITHIN, store.slow_faults(Duration::from_millis(limits.stall_ms))).await {
+            match timeout(STORE_WITHIN, store.slow_faults(Duration::from_millis(limits.stall_ms), &open)).await {
                 Ok(Ok(found)) => found,
                 Ok(Err(StoreError::Rejected(error))) => {
                     let text =
@@ -81,14 +81,21 @@ impl Shared {
         checks
     }
 
-    /// The stores in which a write of this node has just failed.
+    /// The stores in which the last writes of this node have failed.
     pub(super) fn refused_writes(&self) -> Vec<Check> {
         let fix = "give the store's machine more room, or replace its disk; Postgres's log has more";
         let check = |store: &Store| {
-            Some(match store.recent_write_failure()? {
+            let (severity, failure) = store.write_failure()?;
+            let check = match failure {
                 WriteFailure::Shortage(cause) => takes_no_writes(store.id(), cause, fix),
-                WriteFailure::TimedOut => takes_no_writes(store.id(), "a write has just timed out", UNBLOCK),
-            })
+                WriteFailure::TimedOut => takes_no_writes(store.id(), "a write has timed out", UNBLOCK),
+                WriteFailure::Rejected(cause) => takes_no_writes(
+                    store.id(),
+                    &cause,
+                    "undo that change to its tables or privileges, and send a message",
+                ),
+            };
+            Some(Check { severity, ..check })
         };
         self.stores.all().values().filter_map(|store| check(store)).collect()
     }
@@ -185,7 +192,7 @@ async fn check_writes(store: &Store, cluster: ClusterId, copies: u32, depth: Dep
         })
     };
     let outcome = timeout(STORE_WITHIN, checking).await.unwrap_or(Err(StoreError::Unavailable(None)));
-    let fix = "mend that cause in Postgres, or in the password's file; Postgres's log has more";
+    let fix = "mend that cause in Postgres, whose log has more";
     outcome.unwrap_or_else(|error| match error {
         // The node's open connections go on writing. The deeper checks have the remedy for each cause.
         StoreError::Unavailable(Some(error)) if is_login_refused(&error) => (depth == Depth::Look).then(|| {

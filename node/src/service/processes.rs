@@ -89,7 +89,7 @@ impl Shared {
     pub(super) async fn describe(&self, with_others: bool) -> Vec<ProcessEntry> {
         let sessions = Some(self.mailboxes.sessions());
         let mut own = ProcessFacts { sessions, ..self.setup.facts(&self.config, &self.endpoint) };
-        own.troubles.extend(self.refused_writes());
+        own.troubles.extend(self.refused_writes().into_iter().chain(self.losses.check()));
         let may_ask = with_others && self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES);
         let others = async { if may_ask { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
         let (own, mut facts) = tokio::join!(self.redis.add_location(own), others);

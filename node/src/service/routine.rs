@@ -38,7 +38,7 @@ impl Shared {
     }
 
     async fn check_cluster(&self, map: &ShardMap) -> Vec<Check> {
-        let (nodes, stores, mut redis, paths, clocks) = tokio::join!(
+        let (nodes, stores, mut redis, mut paths, clocks) = tokio::join!(
             self.check_nodes(map),
             self.check_stores(StoreUse::Routine),
             self.redis.check(),
@@ -46,6 +46,11 @@ impl Shared {
             self.check_clocks(),
         );
         redis.retain(is_problem);
+        // One cause is one finding: what cannot be reached takes no writes either.
+        paths.retain(|path| match path.subject.starts_with("queue ") {
+            true => redis.is_empty(),
+            false => !stores.iter().any(|it| is_problem(it) && it.subject == path.subject),
+        });
         [nodes, stores, redis, paths, clocks, self.check_lost()].concat()
     }
 

@@ -45,13 +45,15 @@ const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event,
 /// Takes and releases the locks of an ordinary write. The timeout is longer than a backup pauses writes.
 const TRY_LOCKS: &str = "BEGIN; SET LOCAL lock_timeout = '2s'; \
      LOCK TABLE ONLY lane, ONLY conversation, ONLY event, ONLY inbox IN ROW EXCLUSIVE MODE; ROLLBACK";
+/// A lock that is only requested blocks writes too. Then the session that it waits for is named.
 const LOCK_HOLDER: &str = concat!(
-    "SELECT ",
+    "WITH RECURSIVE chain (pid) AS (SELECT coalesce(pid, 0) FROM pg_locks \
+         WHERE mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') AND locktype = 'relation' \
+             AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) \
+             AND relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) \
+         UNION SELECT unnest(pg_blocking_pids(pid)) FROM chain) SELECT ",
     session_name!(),
-    " FROM pg_locks l LEFT JOIN pg_stat_activity a USING (pid) \
-     WHERE l.granted AND l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') \
-         AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database()) \
-         AND l.relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) LIMIT 1"
+    " FROM chain LEFT JOIN pg_stat_activity a USING (pid) WHERE pg_blocking_pids(pid) = '{}' LIMIT 1"
 );
 const CLUSTER: &str = "SELECT cluster_id FROM store_identity";
 /// A probe write that changes no value, but is logged, synced and replicated like a message.

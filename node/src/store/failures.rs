@@ -6,6 +6,7 @@ use std::{
 };
 
 use tertulia_runtime::telemetry::{Recurring, Trouble};
+use tertulia_wire::cluster::Severity;
 use tokio_postgres::error::SqlState;
 
 use super::{STATEMENT_TIMEOUT, Store, StoreError};
@@ -13,35 +14,83 @@ use crate::errors;
 
 /// Long enough for the retry of a write to time out too.
 const REMEMBERED_FOR: Duration = STATEMENT_TIMEOUT.saturating_add(Duration::from_secs(3));
+/// A router's retries of one message are more.
+const STREAK_MIN: u32 = 3;
+const STREAK_EXPIRES: Duration = Duration::from_secs(86_400);
+/// Of SQLSTATE: constraints, privileges and missing objects, a table's state, triggers, and corruption.
+const REJECTING_CLASSES: [&str; 5] = ["23", "42", "55", "P0", "XX"];
 const LOGGED_MAX: usize = 64;
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub enum WriteFailure {
     /// A probe cannot detect a full disk, because it needs no new page.
     Shortage(&'static str),
     TimedOut,
+    /// Somebody has changed a table or its privileges. Has Postgres's message.
+    Rejected(String),
 }
 
 #[derive(Default)]
 pub(super) struct RecentFailures {
     write: Option<(Instant, WriteFailure)>,
+    /// By the kind of commit, since the last that succeeded.
+    streaks: HashMap<&'static str, FailedCommits>,
     logged: HashMap<(&'static str, String), Recurring>,
 }
 
+struct FailedCommits {
+    count: u32,
+    last_at: Instant,
+    failure: WriteFailure,
+}
+
+impl WriteFailure {
+    fn of(error: &tokio_postgres::Error) -> Option<Self> {
+        let error = error.as_db_error()?;
+        Some(match *error.code() {
+            SqlState::DISK_FULL => Self::Shortage("its disk is full"),
+            SqlState::OUT_OF_MEMORY => Self::Shortage("it is out of memory"),
+            SqlState::IO_ERROR => Self::Shortage("its disk fails"),
+            SqlState::QUERY_CANCELED => Self::TimedOut,
+            // A client's retry.
+            SqlState::UNIQUE_VIOLATION => return None,
+            _ if REJECTING_CLASSES.iter().any(|it| error.code().code().starts_with(it)) => {
+                Self::Rejected(error.message().to_owned())
+            }
+            _ => return None,
+        })
+    }
+}
+
 impl Store {
-    pub fn recent_write_failure(&self) -> Option<WriteFailure> {
-        self.failures.lock().write.filter(|(at, _)| at.elapsed() < REMEMBERED_FOR).map(|(_, failure)| failure)
+    /// A problem if it has just happened. While nobody writes, it is not known to be over, and stays as a warning.
+    pub fn write_failure(&self) -> Option<(Severity, WriteFailure)> {
+        let failures = self.failures.lock();
+        let streaks =
+            failures.streaks.values().filter(|it| it.count >= STREAK_MIN && it.last_at.elapsed() < STREAK_EXPIRES);
+        let single = failures.write.clone().filter(|(at, _)| at.elapsed() < REMEMBERED_FOR);
+        let (at, failure) =
+            streaks.map(|it| (it.last_at, it.failure.clone())).chain(single).max_by_key(|(at, _)| *at)?;
+        Some((if at.elapsed() < REMEMBERED_FOR { Severity::Problem } else { Severity::Warning }, failure))
     }
 
+    /// For any write of a lane.
     pub(super) fn note_refusal(&self, error: &tokio_postgres::Error) {
-        let failure = match error.code() {
-            Some(&SqlState::DISK_FULL) => WriteFailure::Shortage("its disk is full"),
-            Some(&SqlState::OUT_OF_MEMORY) => WriteFailure::Shortage("it is out of memory"),
-            Some(&SqlState::IO_ERROR) => WriteFailure::Shortage("its disk fails"),
-            Some(&SqlState::QUERY_CANCELED) => WriteFailure::TimedOut,
-            _ => return,
-        };
-        self.failures.lock().write = Some((Instant::now(), failure));
+        if let Some(failure @ (WriteFailure::Shortage(_) | WriteFailure::TimedOut)) = WriteFailure::of(error) {
+            self.failures.lock().write = Some((Instant::now(), failure));
+        }
+    }
+
+    pub(super) fn note_commit(&self, kind: &'static str, outcome: &Result<(), StoreError>) {
+        let streaks = &mut self.failures.lock().streaks;
+        if outcome.is_ok() {
+            streaks.remove(kind);
+        } else if let Err(StoreError::Rejected(error)) = outcome
+            && let Some(failure) = WriteFailure::of(error)
+        {
+            let count = streaks.get(kind).map_or(1, |it| it.count.saturating_add(1));
+            streaks.insert(kind, FailedCommits { count, last_at: Instant::now(), failure });
+        }
     }
 
     /// Logs a warning, but one with the same message and kind of error only once a minute.

@@ -6,7 +6,7 @@ use std::{
 };
 
 use tertulia_connect::is_managed;
-use tertulia_wire::cluster::Check;
+use tertulia_wire::cluster::{Check, OpenFinding};
 use tokio_postgres::Client;
 
 use super::{
@@ -14,24 +14,26 @@ use super::{
     blockage::{MOVES, blocker, session_name},
 };
 
-/// The transactions that hold back vacuum or moves, oldest first, without those of backups and of Postgres itself. The
-/// age of another role's transaction is hidden, and then 0.
+/// The transactions that can hold back vacuum, locks or moves, without those that wait, and those of backups and of
+/// Postgres itself. The age of another role's transaction is hidden, and then 0.
 const TRANSACTIONS: &str = concat!(
     "SELECT pid || ' ' || l.virtualxid, ",
     session_name!(),
     ", greatest(extract(epoch FROM now() - a.xact_start), 0)::int8, greatest(age(a.backend_xid), age(a.backend_xmin)) \
      FROM pg_locks l JOIN pg_stat_activity a USING (pid) \
      WHERE l.virtualxid = l.virtualtransaction AND a.usename IS NOT NULL \
-         AND (a.backend_xid IS NOT NULL OR a.backend_xmin IS NOT NULL AND a.datname = current_database()) \
+         AND (a.backend_xid IS NOT NULL OR a.datname = current_database()) AND pid NOT IN (SELECT pid FROM pg_locks WHERE NOT granted) \
          AND coalesce(a.backend_type, 'client backend') = 'client backend' \
          AND a.application_name !~ '^(tertulia|pg_dump|pgBackRest)' \
-     UNION ALL SELECT gid, format('the prepared transaction %L', gid), \
+     UNION ALL SELECT gid, format('PREPARE TRANSACTION %L', gid), \
          greatest(extract(epoch FROM now() - prepared), 0)::int8, age(transaction) FROM pg_prepared_xacts \
-     ORDER BY 4 DESC, 3 DESC LIMIT 16"
+     ORDER BY 3 DESC, 4 DESC LIMIT 256"
 );
-/// Whether the last attempt has failed, the files archived, and the number of the segment that is being written.
+/// Whether the last attempt has failed, the files archived, the number of the segment that is being written, and the
+/// Unix time of the last success.
 const ARCHIVE: &str = "SELECT coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false), archived_count, \
-         div(pg_current_wal_lsn() - '0/0', pg_size_bytes(current_setting('wal_segment_size')))::int8 \
+         div(pg_current_wal_lsn() - '0/0', pg_size_bytes(current_setting('wal_segment_size')))::int8, \
+         coalesce(1000 * extract(epoch FROM last_archived_time), 0)::int8 \
      FROM pg_stat_archiver WHERE current_setting('archive_mode') <> 'off'";
 /// Leaves out the slots of moves, which the leader removes, and the physical slots of a provider (`$1`).
 const UNUSED_SLOTS: &str = "SELECT slot_name::text FROM pg_replication_slots \
@@ -46,10 +48,15 @@ const HAS_SLOTS: &str = "SELECT FROM pg_replication_slots LIMIT 1";
 const BACKUP: &str = "SELECT backed_up_at IS NOT NULL, \
      greatest(extract(epoch FROM now() - coalesce(backed_up_at, backups_expected_since)), 0)::int8 FROM store_identity";
 
+const REPAIR_ARCHIVE: &str = "repair archive_command; Postgres's log has its error";
+
 /// When this node first saw what Postgres gives no age for.
 #[derive(Default)]
 pub(super) struct Sightings {
-    transactions: HashMap<String, Instant>,
+    /// With the age that each was known to have then.
+    transactions: HashMap<String, (Instant, Duration)>,
+    /// The session of the last long transaction.
+    reported: Option<String>,
     archive: Option<ArchiveProgress>,
 }
 
@@ -70,18 +77,28 @@ pub enum BackupAge {
 }
 
 impl Store {
-    /// `stall`: how long a transaction may stay open, and the archive may hang.
-    pub async fn slow_faults(&self, stall: Duration) -> Result<(Vec<Check>, BackupAge), StoreError> {
+    /// `stall`: how long a transaction may stay open, and the archive may hang. What is `open` may have been
+    /// watched for that long by another node, or before a restart.
+    pub async fn slow_faults(
+        &self,
+        stall: Duration,
+        open: &[OpenFinding],
+    ) -> Result<(Vec<Check>, BackupAge), StoreError> {
         let (client, subject) = (self.connect("check").await?, format!("store {}", self.id));
+        let open = Vec::from_iter(open.iter().filter(|it| it.check.subject == subject));
         let is_managed = is_managed(&client).await?;
         let mut checks = check_slots(&client, &subject, is_managed).await?;
-        if !is_managed && let Some(state) = self.archive_fault(&client, stall).await? {
+        if !is_managed && let Some(state) = self.archive_fault(&client, stall, &open).await? {
             let text = format!("its WAL archive {state}, so new messages are in no backup, and the disk fills");
-            checks.push(Check::problem(&subject, text, "repair archive_command; Postgres's log has its error"));
+            checks.push(Check::problem(&subject, text, REPAIR_ARCHIVE));
         }
-        let fix = "end it: SELECT pg_terminate_backend(PID), or ROLLBACK PREPARED for a prepared transaction";
-        if let Some((session, age)) = self.oldest_transaction(&client).await?.filter(|(_, age)| *age >= stall) {
-            let text = format!("{session} has had a transaction open for {} min, so tables bloat", age.as_secs() / 60);
+        let fix =
+            "have an administrator end that pid with pg_terminate_backend, or a prepared one with ROLLBACK PREPARED";
+        if let Some((session, age)) = self.long_transaction(&client, stall, &open).await? {
+            let text = format!(
+                "{session} has had a transaction open for {} min, which holds up vacuum or locks",
+                age.as_secs() / 60
+            );
             checks.push(Check::warning(&subject, text, fix));
         }
         if let Some(session) = blocker(&client, MOVES).await? {
@@ -96,21 +113,34 @@ impl Store {
         Ok((checks, backup))
     }
 
-    async fn oldest_transaction(&self, client: &Client) -> Result<Option<(String, Duration)>, StoreError> {
+    async fn long_transaction(
+        &self,
+        client: &Client,
+        stall: Duration,
+        open: &[&OpenFinding],
+    ) -> Result<Option<(String, Duration)>, StoreError> {
         let rows = client.query(TRANSACTIONS, &[]).await?;
-        let seen = &mut self.sightings.lock().transactions;
+        let Sightings { transactions: seen, reported, .. } = &mut *self.sightings.lock();
         let (before, mut ages) = (std::mem::take(seen), Vec::new());
         for row in rows {
-            let id: String = row.try_get(0)?;
-            let since = before.get(&id).copied().unwrap_or_else(Instant::now);
-            seen.insert(id, since);
-            ages.push((row.try_get(1)?, since.elapsed().max(seconds(row.try_get(2)?))));
+            let (id, session): (String, String) = (row.try_get(0)?, row.try_get(1)?);
+            let is_inherited = reported.as_ref() != Some(&session)
+                && open.iter().any(|it| it.check.text.contains(&format!("{session} has had")));
+            let first = (Instant::now(), if is_inherited { stall } else { Duration::ZERO });
+            let (at, age) = *seen.entry(id.clone()).or_insert(before.get(&id).copied().unwrap_or(first));
+            ages.push((session, (age + at.elapsed()).max(seconds(row.try_get(2)?))));
         }
-        Ok(ages.into_iter().max_by_key(|(_, age)| *age))
+        let long = ages.into_iter().filter(|(_, age)| *age >= stall).max_by_key(|(_, age)| *age);
+        Ok(long.inspect(|(session, _)| *reported = Some(session.clone())))
     }
 
     /// Postgres counts no failure for a command that hangs, is killed or does not exist.
-    async fn archive_fault(&self, client: &Client, stall: Duration) -> Result<Option<&'static str>, StoreError> {
+    async fn archive_fault(
+        &self,
+        client: &Client,
+        stall: Duration,
+        open: &[&OpenFinding],
+    ) -> Result<Option<&'static str>, StoreError> {
         let Some(row) = client.query_opt(ARCHIVE, &[]).await? else { return Ok(None) };
         let (has_failed, archived, segment): (bool, i64, i64) = (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?);
         let known = &mut self.sightings.lock().archive;
@@ -118,7 +148,10 @@ impl Store {
         let progress = known.get_or_insert(ArchiveProgress { archived, segment, due_since: None });
         let hangs =
             segment > progress.segment && progress.due_since.get_or_insert_with(Instant::now).elapsed() >= stall;
-        Ok(has_failed.then_some("fails").or(hangs.then_some("makes no progress")))
+        let success_ms: i64 = row.try_get(3)?;
+        let has_hung =
+            open.iter().any(|it| it.check.fix.as_deref() == Some(REPAIR_ARCHIVE) && success_ms < it.since_ms);
+        Ok(has_failed.then_some("fails").or((hangs || has_hung).then_some("makes no progress")))
     }
 }
 
@@ -128,8 +161,9 @@ async fn check_slots(client: &Client, subject: &str, is_managed: bool) -> Result
         return Ok(checks);
     }
     let mut add = |name: &str, state: &str| {
-        let fix =
-            format!("repair its standby or subscriber; if that is gone: SELECT pg_drop_replication_slot('{name}')");
+        let fix = format!(
+            "repair its standby or subscriber; if that is gone, run as an administrator: SELECT pg_drop_replication_slot('{name}')"
+        );
         checks.push(Check::warning(subject, format!("the replication slot {name} {state}"), fix));
     };
     for row in client.query(UNUSED_SLOTS, &[&is_managed]).await? {

@@ -40,6 +40,8 @@ impl Alerts {
 
     /// Posts what has changed. After a failure `announced` stays, so the next round tries again.
     pub(super) async fn announce(&self, announced: &mut Vec<Check>, open: &[Check]) -> Option<Check> {
+        self.webhook.as_ref()?;
+        message::note_pending(announced, open);
         let mut afterwards = announced.clone();
         let text = Some(message::next(&self.config.name, &mut afterwards, open)).filter(|it| !it.is_empty())?;
         let check = self.post(&text).await?;
@@ -79,8 +81,10 @@ impl Alerts {
 impl AlertUrl {
     fn new(key: &'static str, url: Option<&Secret>) -> Result<Option<Self>, Unusable> {
         let Some(url) = url.map(|it| it.expose().trim()).filter(|it| !it.is_empty()) else { return Ok(None) };
-        let url = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        let url = url.ok_or_else(|| Unusable::value(key, "expected an http or https URL"))?;
+        let url = Url::parse(url)
+            .ok()
+            .filter(|it| matches!(it.scheme(), "http" | "https") && !url.contains(char::is_whitespace));
+        let url = url.ok_or_else(|| Unusable::value(key, "expected an http or https URL, and nothing else"))?;
         // Slack redirects a mistyped URL to a page that answers 200.
         let http = Client::builder().timeout(RESPONSE_TIMEOUT).redirect(Policy::none()).pool_max_idle_per_host(0);
         let http = http.user_agent(concat!("tertulia/", env!("CARGO_PKG_VERSION"))).build();

@@ -1,9 +1,10 @@
 //! Words the webhook's messages. Pure.
 
-use tertulia_wire::cluster::Check;
+use tertulia_wire::cluster::{Check, Severity};
 
 /// Discord's limit, which is the lowest among the tools that take Slack's format.
 const MESSAGE_BYTES_MAX: usize = 2_000;
+const ANNOUNCED_MAX: usize = 128;
 
 pub(super) enum FindingChange {
     /// Or has become worse.
@@ -17,6 +18,16 @@ pub(super) fn changes(before: &[Check], now: &[Check]) -> Vec<FindingChange> {
     began.cloned().map(FindingChange::Began).chain(ended.cloned().map(FindingChange::Ended)).collect()
 }
 
+/// Lists unannounced findings as passing, which is what readers believe. So one that ends before a post succeeds is still
+/// reported.
+pub(super) fn note_pending(announced: &mut Vec<Check>, open: &[Check]) {
+    for check in open {
+        if announced.len() < ANNOUNCED_MAX && !announced.iter().any(|it| it.is_same_fault(check)) {
+            announced.push(Check { severity: Severity::Ok, ..check.clone() });
+        }
+    }
+}
+
 /// The next message for readers who know of `announced`, which is updated. Empty if nothing has changed.
 pub(super) fn next(cluster: &str, announced: &mut Vec<Check>, open: &[Check]) -> String {
     let mut message = String::new();
@@ -28,7 +39,10 @@ pub(super) fn next(cluster: &str, announced: &mut Vec<Check>, open: &[Check]) ->
                 let (first, fix) = (format!("{cluster}, {}: {subject}: {text}", severity.as_str()), fix.as_deref());
                 format!("{}\nFix: {}\n", escaped(&first), escaped(fix.unwrap_or_default()))
             }
-            FindingChange::Ended(_) => escaped(&format!("{cluster}, resolved: {subject}: {text}")) + "\n",
+            FindingChange::Ended(_) => {
+                let state = if check.has_failed() { "resolved" } else { "resolved before it could be reported" };
+                escaped(&format!("{cluster}, {state}: {subject}: {text}")) + "\n"
+            }
         };
         if !message.is_empty() && message.len() + lines.len() > MESSAGE_BYTES_MAX {
             break;
@@ -64,6 +78,15 @@ mod tests {
         assert_eq!(after(&[Check::problem("TLS", "expired", "renew")]), "Chat, problem: TLS: expired\nFix: renew\n");
         assert_eq!(after(&[]), "Chat, resolved: TLS: expired\n");
         assert_eq!(after(&[]), "");
+    }
+
+    #[test]
+    fn a_finding_that_ends_while_the_webhook_is_down_is_reported_afterwards() {
+        let (open, mut announced) = ([Check::problem("Redis", "is down", "start it")], Vec::new());
+        note_pending(&mut announced, &open);
+        assert!(next("Chat", &mut announced.clone(), &open).starts_with("Chat, problem: Redis"));
+        assert_eq!(next("Chat", &mut announced, &[]), "Chat, resolved before it could be reported: Redis: is down\n");
+        assert_eq!(announced, []);
     }
 
     #[test]

@@ -81,7 +81,14 @@ impl Monitor {
                 None => {}
                 Some(Round::Copied(copy)) => (state, debounce) = (copy, Debounce::default()),
                 Some(Round::Checked(mut checks)) => {
-                    let (alerts, before) = (self.alerts.get(), checks_of(&state.open));
+                    let alerts = self.alerts.get();
+                    // A finding that is newly ignored has not ended, so it goes without a message.
+                    if state.open.iter().any(|it| alerts.ignores(&it.check)) {
+                        state.open.retain(|it| !alerts.ignores(&it.check));
+                        state.announced.retain(|it| !alerts.ignores(it));
+                        debounce = Debounce::default();
+                    }
+                    let before = checks_of(&state.open);
                     checks.append(&mut of_alerts);
                     checks.retain(|check| !alerts.ignores(check));
                     debounce.step(&mut state.open, checks, unix_ms());

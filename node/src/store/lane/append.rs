@@ -271,7 +271,7 @@ impl LaneConnection {
             return Box::pin(self.append_expiring(batch, &params)).await;
         }
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
-        self.run(&open.append, &params).await
+        self.run("append", &open.append, &params).await
     }
 
     async fn append_messages(&self, batch: &AppendBatch) -> Result<(), StoreError> {
@@ -300,7 +300,7 @@ impl LaneConnection {
             &collect(events, |e| e.record.keeps_unread()),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
-        self.run(&open.messages, &params).await
+        self.run("append", &open.messages, &params).await
     }
 }
 

@@ -125,6 +125,6 @@ impl LaneConnection {
             &collect(profiles, |p| p.1.record.fields.bytes()),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
-        self.run(&open.fold, &params).await
+        self.run("fold", &open.fold, &params).await
     }
 }

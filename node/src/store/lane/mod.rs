@@ -182,8 +182,15 @@ impl LaneConnection {
         Ok(())
     }
 
-    async fn run(&self, statement: &Statement, params: &[&(dyn ToSql + Sync)]) -> Result<(), StoreError> {
-        self.execute(statement, params).await.map(drop)
+    async fn run(
+        &self,
+        kind: &'static str,
+        statement: &Statement,
+        params: &[&(dyn ToSql + Sync)],
+    ) -> Result<(), StoreError> {
+        let outcome = self.execute(statement, params).await.map(drop);
+        self.store.note_commit(kind, &outcome);
+        outcome
     }
 
     /// Returns the number of rows that the statement changed.

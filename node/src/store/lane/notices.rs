@@ -67,6 +67,6 @@ impl LaneConnection {
             &(PUSH_ATTEMPTS_KEPT as i32),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
-        self.run(&open.notices, &params).await
+        self.run("notices", &open.notices, &params).await
     }
 }

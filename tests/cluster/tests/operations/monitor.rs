@@ -3,6 +3,8 @@
 mod processes;
 mod stores;
 
+use std::fs;
+
 use tertulia_test_support::{AlertSink, Builder, Cluster, Member, SLOTS_RETURN, eventually, eventually_within};
 
 const NODE: Member = Member::Node(1);
@@ -109,4 +111,22 @@ async fn the_next_leader_repeats_no_finding_and_a_last_node_reports_the_lost_maj
     }
     sink.wait_for(&["have no leader with a majority"]).await;
     assert_eq!(sink.count(&["store 1", "forgotten"]), 1);
+}
+
+#[tokio::test]
+async fn an_edit_applies_without_a_restart_and_a_broken_one_fails_the_test_alert() {
+    let sink = AlertSink::start().await;
+    let cluster = small().set("monitor.interval_ms", 300).start().await;
+    let original = fs::read_to_string(cluster.config_path()).unwrap();
+    let urls = String::from_iter(sink.settings().iter().map(|(key, url)| format!("{key} = '{url}'\n")));
+    let configure = |lines: &str| fs::write(cluster.config_path(), format!("{lines}\n{original}")).unwrap();
+    cluster.sql(1).await.batch_execute(ADD_SLOT).await.unwrap();
+    configure(&urls);
+    sink.wait_for(&["warning", "forgotten"]).await;
+    configure(&format!("{urls}monitor.ignore = ['slot forgotten', 'disk: is']"));
+    has_findings(&cluster, NODE, 0.0).await;
+    configure(&urls.replace("'\n", " # a comment'\n"));
+    sink.wait_for(&["cannot reload: monitor.webhook_url"]).await;
+    prints(&cluster, "doctor --test-alert", 1, "expected an http or https URL").await;
+    assert_eq!(sink.count(&["resolved", "forgotten"]) + sink.count(&[AlertSink::SECRET]), 0);
 }

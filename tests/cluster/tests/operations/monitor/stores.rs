@@ -73,6 +73,12 @@ async fn a_role_without_rights_finds_an_administrators_transaction_and_used_up_c
         tertulia_connect::Dsn::parse(&format!("{} user=admin", cluster.dsn(1))).unwrap().connect().await.unwrap();
     forget_transaction(&admin, "SELECT pg_current_xact_id()").await;
     sink.wait_for(&["role admin) has had a transaction open"]).await;
+    // A new process has not watched it for long enough.
+    cluster.terminate(NODE).await;
+    cluster.start_with(NODE, &[("stores.1.dsn", &format!("{} user=chat", cluster.dsn(1)))]);
+    cluster.wait_ready(NODE).await;
+    beats(&sink, 10).await;
+    assert_eq!(sink.count(&["role admin"]), 1);
 
     sql.batch_execute("ALTER ROLE chat CONNECTION LIMIT 1").await.unwrap();
     sink.wait_for(&["problem: store 1", "too many connections"]).await;
@@ -91,6 +97,8 @@ async fn an_archive_that_fails_or_hangs_is_found_and_fails_a_restore_point() {
         configure(&cluster, &format!("archive_command = '{command}'")).await;
         prints(&cluster, "restore-point --wait 1", 1, "is not in the WAL archive").await;
         sink.wait_for(&["problem: store 1", state]).await;
+        cluster.terminate(NODE).await;
+        cluster.restart(NODE).await;
         prints(&cluster, "doctor", 1, state).await;
         configure(&cluster, "archive_command = 'true'").await;
         prints(&cluster, "restore-point", 0, "writes paused").await;
@@ -112,4 +120,42 @@ async fn a_missing_backup_and_an_old_one_are_found() {
         prints(&cluster, remedy, 0, "").await;
         sink.wait_for(&["resolved", text]).await;
     }
+}
+
+#[tokio::test]
+async fn a_foreign_migration_that_breaks_sends_is_found_and_leaks_no_message() {
+    let (cluster, sink) = monitored(small()).await;
+    let (mut ana, sql, bea) = (cluster.connect(1, "ana").await, cluster.sql(1).await, UserId::from_u128(1));
+    sql.batch_execute("ALTER TABLE event ADD venue text NOT NULL").await.unwrap();
+    ana.try_send(message(bea, "1", "hello")).await.unwrap_err();
+    sink.wait_for(&["store 1: takes no writes", "venue"]).await;
+    let log = cluster.log(NODE);
+    assert!(log.matches("the store rejected a commit").count() == 1 && !log.contains("Failing row"), "{log}");
+    sql.batch_execute("ALTER TABLE event DROP venue").await.unwrap();
+    ana.send(bea, "1", "hello").await;
+    sink.wait_for(&["resolved", "venue"]).await;
+}
+
+#[tokio::test]
+async fn the_reader_that_a_migration_waits_for_is_named() {
+    let (cluster, sink) = monitored(small()).await;
+    let (reader, migration) = (cluster.sql(1).await, cluster.sql(1).await);
+    let session = forget_transaction(&reader, "SELECT count(*) FROM event").await;
+    let (altered, ()) = tokio::join!(migration.batch_execute("ALTER TABLE event ADD venue text"), async {
+        sink.wait_for(&["its tables are locked by", &session]).await;
+        sink.wait_for(&["has had a transaction open", &session]).await;
+        reader.batch_execute("ROLLBACK").await.unwrap();
+    });
+    altered.unwrap();
+}
+
+#[tokio::test]
+async fn a_store_that_goes_back_in_time_is_reported() {
+    let (cluster, sink) = monitored(small()).await;
+    let (mut ana, bea) = (cluster.connect(1, "ana").await, UserId::from_u128(1));
+    let copy = cluster.copy_stores().await;
+    ana.send(bea, "1", "lost").await;
+    cluster.put_stores_back(copy).await;
+    ana.begin(&Command::Send(message(bea, "2", "later"))).await;
+    sink.wait_for(&["data loss", "acknowledged messages"]).await;
 }
