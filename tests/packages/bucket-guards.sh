@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 source "$HERE/machines.sh"
 
 # with LINE MACHINE OPTION: runs tertulia-setup with one line of the bucket's file replaced.
-with() { { cat bucket.env && echo "$1"; } | on "$2" tertulia-setup "$3" -; }
+with() { { grep -v "${1%%=*}" bucket.env && echo "$1"; } | on "$2" tertulia-setup "$3" -; }
 restore() { on "$1" tertulia-setup --restore bucket.env "${@:2}"; }
 is_empty() { equal "" "$(on "$1" pg_lsclusters --no-header; on "$1" ls /var/lib/postgresql)"; }
 backrest() { on "$1" runuser -u postgres -- pgbackrest --config="/etc/postgresql/$VERSION/tertulia/pgbackrest.conf" --stanza=tertulia "${@:2}"; }
@@ -32,6 +32,8 @@ refuses "lacks AWS_REGION" with AWS_REGION= first --backups
 refuses "https://HOST" with AWS_ENDPOINT_URL=http://s3.example.org first --backups
 refuses "refuses the key" with AWS_SECRET_ACCESS_KEY=wrong first --backups
 refuses "cannot reach" with AWS_ENDPOINT_URL=https://s3.example.org:8444 first --backups
+refuses "PASSPHRASE twice" with $'PASSPHRASE=a\nPASSPHRASE=b' first --backups
+refuses "AWS_REGION has a comment" with "AWS_REGION=us-east-1 # Virginia" first --backups
 refuses "no backups" restore second
 equal off "$(query first "SHOW archive_mode")"
 
@@ -49,6 +51,7 @@ on first sed -i '1a io-timeout=1' "/etc/postgresql/$VERSION/tertulia/pgbackrest.
 equal 4 "$(chat jwt.secret)"
 query first "SELECT pg_switch_wal()"
 eventually has_failed_to_archive first
+refuses "LACKS THE LAST MESSAGES" on first tertulia-setup --stop
 on first sed -i -E 's/(queue-max=)[0-9]+/\132/' "/etc/postgresql/$VERSION/tertulia/conf.d/tertulia-backups.conf"
 for _ in 1 2 3; do query first "SELECT pg_reload_conf(), pg_create_restore_point('filler'), pg_switch_wal()"; done
 eventually grep "dropped WAL file" "/var/log/postgresql/postgresql-$VERSION-tertulia.log"
@@ -69,13 +72,15 @@ touch refused && wait $!
 is_empty second
 with_four=$(date -u '+%F %T UTC')
 
-step "a drill on another machine writes nothing"
+step "after a stop, a drill on another machine has every message, and writes nothing"
 equal 6 "$(chat jwt.secret)"
 segment=$(query first "SELECT pg_walfile_name(pg_current_wal_lsn())")
 archive_now first
 equal 8 "$(chat jwt.secret)"
-archive_now first
+sleep 1 && with_eight=$(date -u '+%F %T UTC')
+prints "has every message" on first tertulia-setup --stop
 prints "and 8 events" on second tertulia-setup --drill bucket.env
+refuses "ends before that time" on second tertulia-setup --drill bucket.env --at now
 is_empty second
 archive=$(backrest first repo-ls --recurse archive)
 [[ $archive != *.history* ]]
@@ -122,11 +127,11 @@ step "another installation cannot use the folder"
 boot third
 refuses "another database" on third tertulia-setup --backups bucket.env
 
-step "an earlier state is restored, and only two full backups are kept"
+step "an earlier state is restored, and the later ones stay in the bucket"
 on third pg_dropcluster --stop "$VERSION" tertulia
 restore third --at "$with_four"
 equal 6 "$(chat jwt.secret)"
-equal 2 "$(backrest third info | grep -c 'full backup')"
+prints "and 8 events" on third tertulia-setup --drill bucket.env --at "$with_eight"
 archive_now third
 prints "and 6 events" on third tertulia-setup --drill bucket.env
 

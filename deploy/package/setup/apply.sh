@@ -104,6 +104,7 @@ report_and_back_up() {
     if [[ -e $SCRATCH/before/bucket.env ]] && ! cmp -s {"$SCRATCH/before","$ETC"}/bucket.env; then
         # It may be the only copy of the earlier backups' passphrase.
         cp -p --backup=numbered "$SCRATCH/before/bucket.env" "$ETC/bucket.env.replaced-$(date -u +%Y%m%dT%H%M%SZ)"
+        say "The bucket's former key and passphrase are kept in $ETC/bucket.env.replaced-*: delete that when you no longer need them."
     fi
     if has_backups; then warn_of_files_elsewhere; fi
     if [[ -e $RESTORED && -e $ETC/domain ]]; then say "Point the DNS records of $(<"$ETC/domain") at this machine."; fi

@@ -84,6 +84,17 @@ save_configuration() {
         sql postgres "DELETE FROM tertulia_setup; COPY tertulia_setup (checksum, tar_base64) FROM STDIN"
 }
 
+# A stop often precedes a move or a restore, which get only what the bucket has.
+stop_and_archive() {
+    stop_server
+    has_backups || return 0
+    attempt save_configuration
+    use_own_bucket
+    backrest --archive-timeout=20 check ||
+        die "the server has stopped, but THE BUCKET LACKS THE LAST MESSAGES. Keep this machine's database until tertulia-setup --stop succeeds"
+    say "The server has stopped, and the bucket has every message."
+}
+
 warn_of_files_elsewhere() {
     local path
     awk -F "[\"']" "$TOML"' key ~ /_file$|^(secrets_)?dir$/ && $2 ~ /^(\/|\.\.)/ { print $2 }' "$CONFIG" | while read -r path; do

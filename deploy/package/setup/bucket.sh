@@ -13,7 +13,9 @@ bucket_settings() {
         [[ $line =~ ^(export +)?([A-Z_]+)\ *=\ *(.*)$ ]] || die "each line of the bucket's file must be NAME=value"
         name=${BASH_REMATCH[2]}
         [[ " ${BUCKET_VARIABLES[*]} " == *" $name "* ]] || die "the bucket's file has $name, but takes only ${BUCKET_VARIABLES[*]}"
+        [[ ! -v file[$name] ]] || die "the bucket's file has $name twice"
         file[$name]=$(unquote "${BASH_REMATCH[3]}")
+        [[ $name == PASSPHRASE || ${file[$name]} != *[[:space:]]#* ]] || die "$name has a comment after its value: put that on its own line"
     done < <(lines_of "$1")
     for name in "${BUCKET_VARIABLES[@]:0:5}"; do
         [[ -n ${file[$name]:-} ]] || die "the bucket's file lacks $name"
@@ -26,7 +28,9 @@ bucket_settings() {
         die "AWS_ENDPOINT_URL must be like https://HOST or https://HOST:PORT, and AWS_REGION like eu-west-1"
     printf 'repo1-%s\n' type=s3 "s3-bucket=$bucket" "path=$path" "s3-endpoint=${BASH_REMATCH[2]}" "storage-port=${BASH_REMATCH[4]:-443}" \
         "s3-region=${file[AWS_REGION]}" "s3-key=${file[AWS_ACCESS_KEY_ID]}" "s3-key-secret=${file[AWS_SECRET_ACCESS_KEY]}" \
-        cipher-type=aes-256-cbc "cipher-pass=${file[PASSPHRASE]}" bundle=y retention-full=2
+        cipher-type=aes-256-cbc "cipher-pass=${file[PASSPHRASE]}" bundle=y
+    # By time, because each restore adds a full backup, which must not displace the history.
+    printf 'repo1-%s\n' retention-full-type=time retention-full=7
     # Self-hosted services usually have no host name per bucket, and Amazon's certificate covers no name with a dot.
     if [[ -n ${file[AWS_ENDPOINT_URL]:-} || $bucket == *.* ]]; then say repo1-s3-uri-style=path; fi
     if [[ -n ${file[AWS_CA_BUNDLE]:-} ]]; then say "repo1-storage-ca-file=${file[AWS_CA_BUNDLE]}"; fi
@@ -61,6 +65,7 @@ read_catalogue() {
         case $found in
             *" 403 "* | *" 401 "*) cause="the bucket refuses the key: check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, their rights and this machine's clock" ;;
             *" 404 "*) cause="there is no such bucket: create it, or correct BUCKET" ;;
+            *certificate*) cause="the bucket's certificate is not trusted: check AWS_ENDPOINT_URL, or name its CA in AWS_CA_BUNDLE" ;;
             *) cause="cannot reach the bucket: check AWS_ENDPOINT_URL and AWS_REGION" ;;
         esac
         die "$cause (${found%%$'\n'*})"

@@ -71,6 +71,9 @@ replay() {
         max_locks_per_transaction=512 recovery_init_sync_method=syncfs)" || true
     until replay_sql postgres "" 2>/dev/null; do
         if ! replay_ctl status >/dev/null; then
+            if grep -q 'recovery ended before configured recovery target' "$REPLAY/log"; then
+                die "the archive ends before that time: omit --at for the newest state, whose time --drill prints"
+            fi
             grep -vE 'accepting connections|Hot standby|starting up' "$REPLAY/log" | tail -n 12 >&2
             die "Postgres could not replay the archive; the end of its log is above"
         fi
@@ -114,7 +117,8 @@ require_empty_machine() {
     version=$(instance_version)
     if [[ ! -e $RESTORING && (-n $version || -d /var/lib/tertulia/node-1) ]]; then
         die "this machine already has a database or a cluster, which --restore never overwrites. Use an empty machine, or --drill." \
-            "To DELETE this one's messages: tertulia-setup --stop; ${version:+pg_dropcluster --stop $version tertulia; }rm -rf /var/lib/tertulia/node-1"
+            "To DELETE this one's messages, after a drill:" \
+            "tertulia-setup --stop && ${version:+pg_dropcluster --stop $version tertulia && }rm -rf /var/lib/tertulia/node-1"
     fi
 }
 
@@ -132,6 +136,9 @@ install_replay() {
     rm -r "$data"
     mv "$REPLAY/data" "$data"
     install -m 600 "$SCRATCH/restore" "$SCRATCH/saved/bucket.env"
+    if [[ -e $ETC/domain ]] && ! cmp -s {"$ETC","$SCRATCH/saved"}/domain; then
+        warn "the restored configuration is not for this machine's domain. To keep that, run tertulia-setup --domain $(<"$ETC/domain")"
+    fi
     install_configuration "$SCRATCH/saved" replaced
     rm -rf "$LAST_GOOD" "$STARTED" "$STARTED_WITH" "$KNOWN_STORE" "$KNOWN_CLUSTER"
     restore_source >"$RESTORED"
@@ -146,6 +153,7 @@ is_resumed() {
 }
 
 restore() {
+    trap 'die "the restore is not complete: run the same command again"' INT TERM
     if is_resumed; then
         put_file "$ETC/bucket.env" -m 600 <"$SCRATCH/restore"
     else
