@@ -170,7 +170,7 @@ async fn an_upload_url_takes_only_what_was_announced() {
     let url = announced["upload_url"].as_str().unwrap();
     assert_eq!(ana.upload(&announced, b"bytes", &[("content-type", "text/html")]).await, StatusCode::FORBIDDEN);
     assert_eq!(ana.upload(&announced, b"more bytes", &[]).await, StatusCode::FORBIDDEN);
-    assert_eq!(ana.upload(&announced, b"", &[]).await, StatusCode::FORBIDDEN);
+    assert_eq!(ana.upload(&announced, b"", &[]).await, StatusCode::LENGTH_REQUIRED);
     let not_encrypted = [("x-amz-server-side-encryption", "none")];
     assert_eq!(ana.upload(&announced, b"bytes", &not_encrypted).await, StatusCode::FORBIDDEN);
     for other in [

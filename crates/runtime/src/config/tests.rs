@@ -173,7 +173,7 @@ fn what_is_wrong_in_the_file_is_refused_with_its_line_and_what_is_allowed() {
         (
             "[clutser]",
             0,
-            "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, join, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, conversations, profiles, retention, log, metrics, traces",
+            "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, join, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, conversations, profiles, retention, log, metrics, monitor, traces",
         ),
         ("[cluster]\nslots = 3", 1, "cluster.slots: slots = 3 is not allowed: expected a power of two from 1 to 16384"),
         ("[node]\n\npool_size = 'four'", 2, "node.pool_size = \"four\" has the wrong type; expected a whole number"),
