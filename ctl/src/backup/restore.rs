@@ -28,8 +28,9 @@ use crate::{
 };
 
 const HAS_TABLES: &str = "SELECT to_regclass('store_identity') IS NOT NULL";
-/// The indexes are created in the transaction that loads the rows.
-const HAS_DATA: &str = "SELECT EXISTS (SELECT FROM pg_index WHERE indrelid = to_regclass('slot_fence'))";
+/// An interrupted restore leaves tables without rows and indexes. Another tool's can leave rows without indexes.
+const HAS_DATA: &str = "SELECT EXISTS (SELECT FROM pg_index WHERE indrelid = 'slot_fence'::regclass)
+    OR EXISTS (SELECT FROM store_identity) OR EXISTS (SELECT FROM conversation)";
 const HAS_SCHEMA: &str = "SELECT to_regnamespace($1::text) IS NOT NULL";
 
 #[derive(Debug, Args)]
@@ -77,7 +78,8 @@ pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> 
     let clients = connect_all(&with_stores, NO_TIMEOUTS).await?;
     let mut loads = Vec::new();
     for (id, client) in &clients {
-        match (client.query_one(HAS_DATA, &[]).await?.try_get(0)?, &manifest.stores[id].schema) {
+        let has_data = is_true(client, HAS_TABLES).await? && is_true(client, HAS_DATA).await?;
+        match (has_data, &manifest.stores[id].schema) {
             (false, Some(schema)) => {
                 manifest.check_dump(&args.folder, *id)?;
                 loads.push(load(&with_stores, (*id, client), schema, &args.folder));
@@ -103,6 +105,10 @@ pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> 
             )
         }
     }
+}
+
+async fn is_true(client: &Client, query: &str) -> anyhow::Result<bool> {
+    Ok(client.query_one(query, &[]).await?.try_get(0)?)
 }
 
 /// The configuration with exactly the backup's stores.
@@ -143,7 +149,7 @@ async fn load(config: &Config, (id, client): (StoreId, &Client), schema: &str, f
         command.args(["--dbname", "", "--exit-on-error"]).arg(dump_of(folder, id));
         run_on(config, id, command)
     };
-    if !client.query_one(HAS_TABLES, &[]).await?.try_get::<_, bool>(0)? {
+    if !is_true(client, HAS_TABLES).await? {
         restore(&["--section=pre-data"]).await?;
     }
     revoke_after_restore(client).await.with_context(|| format!("store {id}"))?;

@@ -185,6 +185,7 @@ async fn a_new_or_restored_store_inherits_no_grants_and_later_ones_are_reported(
 
     let saved = cluster.folder().join("saved").display().to_string();
     cluster.ctl_ok(&["backup", &saved]);
+    run(&cluster, "CREATE SCHEMA kept; CREATE TABLE kept.identity AS TABLE store_identity").await;
     cluster.kill(NODE);
     cluster.kill(Member::Router(1));
     fs::remove_dir_all(cluster.folder().join("data")).unwrap();
@@ -195,6 +196,11 @@ async fn a_new_or_restored_store_inherits_no_grants_and_later_ones_are_reported(
     let interrupted = failure(&cluster.ctl(&["restore", &saved]));
     assert!(interrupted.contains("anon can read the log: f"), "{interrupted}");
     run(&cluster, "DROP FUNCTION fail CASCADE").await;
+    // Another tool's restore can stop after the rows and before the indexes.
+    run(&cluster, "INSERT INTO store_identity SELECT * FROM kept.identity").await;
+    let refused = failure(&cluster.ctl(&["restore", &saved]));
+    assert!(refused.contains("store 1 is not empty"), "{refused}");
+    run(&cluster, "TRUNCATE store_identity").await;
     cluster.ctl_ok(&["restore", &saved]);
     assert_eq!(open_to_anon(&cluster).await, ["todo"]);
     cluster.restart(Member::Router(1)).await;
