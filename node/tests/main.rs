@@ -2,6 +2,7 @@
 //!
 //! They form one test binary, to save linking time.
 
+mod mark_readers;
 mod store;
 mod store_cache;
 mod store_journal;

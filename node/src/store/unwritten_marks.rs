@@ -1,7 +1,7 @@
 //! The watermarks that this node has in a store's journal and not yet in `member` (ADR 59).
 //!
 //! A reader of `member` copies what it needs *before* its statement. A mark is removed here only after it is in
-//! `member`, so none is missed.
+//! `member`, so none is missed. `tests/mark_readers.rs` fails for a new statement that reads marks, until it is listed there.
 
 use std::{
     collections::{BTreeMap, HashMap},
