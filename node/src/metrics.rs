@@ -22,6 +22,9 @@ pub const SEARCH_SECONDS: &str = "tertulia_node_search_seconds";
 pub const STANDBY_READS_TOTAL: &str = "tertulia_node_standby_reads_total";
 pub const POOL_CONNECTIONS: &str = "tertulia_node_pool_connections";
 pub const FOLD_SECONDS: &str = "tertulia_node_fold_seconds";
+pub const COMMIT_MARKS: &str = "tertulia_node_commit_marks";
+pub const MARK_ROWS_TOTAL: &str = "tertulia_node_mark_rows_total";
+pub const FOLD_ITEMS: &str = "tertulia_node_fold_items";
 pub const FOLD_ROWS: &str = "tertulia_node_fold_rows";
 pub const INBOX_GAPS_TOTAL: &str = "tertulia_node_inbox_gaps_total";
 pub const REPORTS_FILED_TOTAL: &str = "tertulia_node_reports_filed_total";
@@ -165,7 +168,22 @@ fn describe_stores() {
         Unit::Seconds,
         "Time from sending a batch of inbox rows to the store until it is committed, by {store}"
     );
-    describe_histogram!(FOLD_ROWS, Unit::Count, "Inbox rows in one commit, by {store}");
+    describe_histogram!(
+        FOLD_ITEMS,
+        Unit::Count,
+        "Events and marks in one round of inbox updates, counted for each recipient, by {store}"
+    );
+    describe_histogram!(
+        FOLD_ROWS,
+        Unit::Count,
+        "Inbox rows in one commit, by {store}. Items within `node.write_behind_ms` share a row's write"
+    );
+    describe_histogram!(COMMIT_MARKS, Unit::Count, "Read and delivery marks in one commit, by {store}");
+    describe_counter!(
+        MARK_ROWS_TOTAL,
+        Unit::Count,
+        "Members' rows written for marks, by {store}. Marks within `node.write_behind_ms` share a write"
+    );
     describe_counter!(
         CACHE_REQUESTS_TOTAL,
         Unit::Count,

@@ -27,8 +27,7 @@ impl Busy {
     async fn start(cluster: &Cluster, layout: Layout) -> Self {
         let mut owner = Owner::in_layout(cluster, layout).await;
         owner.lane.append(&owner.batch(1..=3)).await.expect("a commit");
-        let settings = JournalSettings { marks_min: 1, ..JournalSettings::new(DELAY, 512) };
-        let journal = Journal::new(settings, owner.store.unwritten_marks().clone());
+        let journal = Journal::new(JournalSettings::new(DELAY, 512), owner.store.unwritten_marks().clone());
         Self { owner, journal, sql: cluster.sql(1).await, now: Duration::ZERO }
     }
 

@@ -39,6 +39,7 @@ pub const FEED_RECORDS: &str = "tertulia_router_feed_records_total";
 pub const FEED_RESETS: &str = "tertulia_router_feed_resets_total";
 pub const HELD_BYTES: &str = "tertulia_router_held_bytes";
 pub const PUSHES: &str = "tertulia_router_pushes_total";
+pub const DELAYED_ENVELOPES: &str = "tertulia_router_delayed_envelopes_total";
 pub const PUSHES_DROPPED: &str = "tertulia_router_pushes_dropped_total";
 pub const EPHEMERAL_DROPPED: &str = "tertulia_router_ephemeral_dropped_total";
 pub const PUSHES_UNREADABLE: &str = "tertulia_router_pushes_unreadable_total";
@@ -104,6 +105,10 @@ pub fn describe() {
     describe_counter!(FEED_RESETS, "Feed requests answered with a reset, after a restore or behind retention");
     describe_gauge!(HELD_BYTES, Unit::Bytes, "Total size of commands awaiting a reply");
     describe_counter!(PUSHES, "Pushes queued for sessions");
+    describe_counter!(
+        DELAYED_ENVELOPES,
+        "Receipts, and replies to marks and typing, that were held for their session's next write"
+    );
     describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session or a crowded room fell too far behind");
     describe_counter!(EPHEMERAL_DROPPED, "Typing, presence, signals and deltas dropped for slow clients, by {what}");
     describe_gauge!(ROOM_VIEWERS, "Sessions that watch a room, counted once for each room");

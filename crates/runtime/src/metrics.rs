@@ -19,6 +19,7 @@ pub const RPC_CALLS_TOTAL: &str = "tertulia_rpc_calls_total";
 pub const RPC_CALL_SECONDS: &str = "tertulia_rpc_call_seconds";
 pub const RPC_CONNECTIONS: &str = "tertulia_rpc_connections";
 pub const RPC_CONNECTS_TOTAL: &str = "tertulia_rpc_connects_total";
+pub const RPC_DELAYED_WRITES_TOTAL: &str = "tertulia_rpc_delayed_writes_total";
 pub const RPC_PACKETS_TOTAL: &str = "tertulia_rpc_packets_total";
 pub const RPC_PACKETS_LOST_TOTAL: &str = "tertulia_rpc_packets_lost_total";
 pub const RPC_ROUND_TRIP_SECONDS: &str = "tertulia_rpc_round_trip_seconds";
@@ -34,8 +35,14 @@ const COUNT_BUCKETS: &[f64] = &[1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 50.0, 100.0, 200
 const AGE_BUCKETS: &[f64] =
     &[0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 60.0, 300.0, 900.0, 3_600.0, 14_400.0, 86_400.0];
 /// Which histograms have buckets of their own, by how their names end.
-pub const OTHER_BUCKETS: [(&str, &[f64]); 4] =
-    [("_events", COUNT_BUCKETS), ("_rows", COUNT_BUCKETS), ("_attempts", COUNT_BUCKETS), ("_age_seconds", AGE_BUCKETS)];
+pub const OTHER_BUCKETS: [(&str, &[f64]); 6] = [
+    ("_events", COUNT_BUCKETS),
+    ("_items", COUNT_BUCKETS),
+    ("_marks", COUNT_BUCKETS),
+    ("_rows", COUNT_BUCKETS),
+    ("_attempts", COUNT_BUCKETS),
+    ("_age_seconds", AGE_BUCKETS),
+];
 
 /// Gives every metric its description, for the scraper.
 pub fn describe() {
@@ -63,6 +70,10 @@ pub fn describe() {
     describe_histogram!(RPC_CALL_SECONDS, Unit::Seconds, "Time from a call to its answer, by {side} and {kind}");
     describe_gauge!(RPC_CONNECTIONS, "Open connections between processes, by {side} and {class}");
     describe_counter!(RPC_CONNECTS_TOTAL, "Connection attempts between processes, by {side}, {class} and {outcome}");
+    describe_counter!(
+        RPC_DELAYED_WRITES_TOTAL,
+        "Writes to other processes in which marks or typing waited, for up to 20 ms, to share a packet"
+    );
     describe_counter!(RPC_PACKETS_TOTAL, "UDP packets sent to other processes");
     describe_counter!(RPC_PACKETS_LOST_TOTAL, "Those of them that were lost, or overtaken by several others");
     describe_histogram!(

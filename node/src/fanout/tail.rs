@@ -6,7 +6,7 @@
 //!   buffered for it, and other streams do not wait.
 //! - Streams usually fall behind together. They take turns reading, and a page feeds every stream that needs part of
 //!   it.
-//! - A busy mailbox acknowledges seconds late, unless the send is [urgent](Priority::Urgent).
+//! - A mailbox acknowledges seconds late, unless the send is [urgent](Priority::Urgent).
 //! - The cursor is the id up to which every stream has acknowledged everything.
 
 use std::collections::{HashMap, VecDeque};

@@ -295,7 +295,7 @@ fn a_stream_asks_for_acknowledgements_before_it_is_full() {
 }
 
 #[test]
-fn a_stream_that_catches_up_does_not_wait_for_a_busy_mailbox() {
+fn a_stream_that_catches_up_does_not_wait_for_delayed_rows() {
     let mut world = all_streams_behind(2);
     while priorities(&world).is_empty() {
         world.settle(0, Fate::Good);

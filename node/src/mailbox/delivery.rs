@@ -1,5 +1,5 @@
 //! Tracks a delivery through the mailboxes. It is answered when its last stream is, and its bytes count against a
-//! budget until then. Budgets are per store, so a store that is down does not block the others.
+//! budget until it is folded. Budgets are per store, so a store that is down does not block the others.
 
 use std::sync::{
     Arc,
@@ -12,7 +12,7 @@ use tertulia_wire::cluster::{Announcement, Answer, Deliver, DeliverEntry, Delive
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 /// The size of each byte budget. A node has one for deliveries and announcements that wait for the sessions task, and
-/// one per store for deliveries whose rows are not committed yet. Deliveries over budget must be resent.
+/// one per store for deliveries that are not folded yet. Deliveries over budget must be resent.
 const BYTES_MAX: usize = 64 * 1024 * 1024;
 /// The estimated memory overhead of each entry and each recipient.
 const ENTRY_BYTES: usize = 512;
@@ -34,10 +34,6 @@ impl Budget {
     pub fn take(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         let bytes = u32::try_from(bytes.min(BYTES_MAX)).unwrap_or(u32::MAX);
         self.0.clone().try_acquire_many_owned(bytes).ok()
-    }
-
-    pub fn is_half_used(&self) -> bool {
-        self.0.available_permits() < BYTES_MAX / 2
     }
 }
 
@@ -86,17 +82,15 @@ pub(super) struct Ticket {
     committed: Box<[AtomicBool]>,
     /// Taken once, on drop.
     reply: Mutex<Option<DeliverReply>>,
-    _bytes: OwnedSemaphorePermit,
     /// The trace steps of its sampled events.
     _steps: Vec<Step>,
 }
 
 impl Ticket {
-    pub fn new(streams: usize, reply: DeliverReply, bytes: OwnedSemaphorePermit, steps: Vec<Step>) -> Arc<Self> {
+    pub fn new(streams: usize, reply: DeliverReply, steps: Vec<Step>) -> Arc<Self> {
         Arc::new(Self {
             committed: (0..streams).map(|_| AtomicBool::new(false)).collect(),
             reply: Mutex::new(Some(reply)),
-            _bytes: bytes,
             _steps: steps,
         })
     }

@@ -3,7 +3,7 @@
 //! Each of these tasks owns its state:
 //! - [`sessions`] receives every delivery, pushes it to the attached sessions and passes it on. It never waits.
 //! - An [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
-//!   acknowledged after its commit, on a busy node seconds later. Pushes and notifications do not wait for that.
+//!   acknowledged after its commit, seconds later. Pushes and notifications do not wait for that.
 //! - [`interest`] notifies the nodes that own large groups that members are attached here, and fetches missed events.
 //! - [`presence`] tracks who is online, and publishes it to permitted watchers and to Redis.
 //!

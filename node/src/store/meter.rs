@@ -12,7 +12,7 @@ use tertulia_shard_map::{StoreId, UserId};
 use tokio::time::timeout;
 use tokio_postgres::Row;
 
-use super::{REPLY_TIMEOUT, Store, StoreError, claim::Params};
+use super::{AppendBatch, REPLY_TIMEOUT, Store, StoreError, claim::Params};
 use crate::metrics as names;
 
 /// The kinds of client queries, used as a metric label.
@@ -81,6 +81,9 @@ pub struct StoreMeter {
     store: String,
     commit_seconds: Histogram,
     commit_events: Histogram,
+    commit_marks: Histogram,
+    mark_rows: Counter,
+    fold_items: Histogram,
     fold_seconds: Histogram,
     fold_rows: Histogram,
     fenced: Counter,
@@ -98,6 +101,9 @@ impl StoreMeter {
         Self {
             commit_seconds: histogram(names::COMMIT_SECONDS),
             commit_events: histogram(names::COMMIT_EVENTS),
+            commit_marks: histogram(names::COMMIT_MARKS),
+            mark_rows: counter(names::MARK_ROWS_TOTAL),
+            fold_items: histogram(names::FOLD_ITEMS),
             fold_seconds: histogram(names::FOLD_SECONDS),
             fold_rows: histogram(names::FOLD_ROWS),
             fenced: counter(names::FENCED_BATCHES_TOTAL),
@@ -109,12 +115,16 @@ impl StoreMeter {
     }
 
     /// Records the duration and size of a commit, successful or not.
-    pub fn appended(&self, events: usize, took: Duration) {
+    pub fn appended(&self, batch: &AppendBatch, took: Duration) {
         self.commit_seconds.record(took.as_secs_f64());
-        // Skip commits that write only cursors or watermarks.
-        if events > 0 {
-            self.commit_events.record(events as f64);
-        }
+        record_unless_zero(&self.commit_events, batch.events.len());
+        record_unless_zero(&self.commit_marks, batch.standings.len());
+        self.mark_rows.increment(batch.written_standings().len() as u64);
+    }
+
+    /// An inbox writer has collected a round of this many items.
+    pub fn collected(&self, items: usize) {
+        record_unless_zero(&self.fold_items, items);
     }
 
     /// Inbox rows were committed.
@@ -153,6 +163,12 @@ impl StoreMeter {
             Ok(_) => meter.seconds.record(took.as_secs_f64()),
             Err(_) => meter.failures.increment(1),
         }
+    }
+}
+
+fn record_unless_zero(sizes: &Histogram, size: usize) {
+    if size > 0 {
+        sizes.record(size as f64);
     }
 }
 

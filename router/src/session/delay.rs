@@ -1,17 +1,20 @@
-//! On a busy router, receipts and the replies to marks and typing wait for the session's next write. Pure.
+//! Receipts and the replies to marks and typing wait for the session's next write. Pure.
 //!
 //! They are five of the eight frames that a direct message causes, and a write costs more than all that a router does
 //! for its frame. The order of envelopes never changes: any other envelope flushes the delayed ones.
+//!
+//! How long they may wait grows with the load: each takes a turn of 2 ms, in one line for the whole router. A single
+//! receipt is written at once. Of 50 together, the last waits 98 ms, or leaves earlier with a message to its session.
+//! Above 500 a second the line grows, and all wait for up to `router.receipt_delay_ms`.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
     time::{Duration, Instant},
 };
 
-/// A router counts as busy while the average gap between delayable envelopes is below this.
-const QUIET_GAP_US: u64 = 2_000;
-/// How long it takes at most to notice that the load has changed.
-const MEMORY_US: u64 = 1_000_000;
+const TURN_US: u64 = 2_000;
+/// The longest line, and so the time in which the delay returns to zero. It covers the highest `router.receipt_delay_ms`.
+const LINE_MAX_US: u64 = 1_000_000;
 /// Client libraries keep four marks in flight, and send no further one before a reply.
 const REPLIES_MAX: u8 = 4;
 /// Far below the smallest `router.session_queue_bytes`, so that delayed output never keeps a session from reading.
@@ -31,7 +34,7 @@ pub enum Urgency {
 pub struct DelayPolicy {
     delay: Duration,
     started: Instant,
-    /// When a quiet router would have written all envelopes so far, in microseconds since `started`.
+    /// When the last envelope's turn ends, in microseconds since `started`.
     caught_up_us: AtomicU64,
 }
 
@@ -40,13 +43,13 @@ impl DelayPolicy {
         Self { delay, started: now, caught_up_us: AtomicU64::new(0) }
     }
 
-    /// Counts an envelope. Returns until when it may wait, if at all.
-    fn deadline(&self, now: Instant) -> Option<Instant> {
-        let now_us = u64::try_from(now.saturating_duration_since(self.started).as_micros()).ok()?;
+    /// Counts an envelope. Returns until when it may wait.
+    fn deadline(&self, now: Instant) -> Instant {
+        let now_us = now.saturating_duration_since(self.started).as_micros() as u64;
         // A count that is lost between two threads does not matter.
-        let behind_us = self.caught_up_us.load(Ordering::Relaxed).saturating_sub(now_us);
-        self.caught_up_us.store(now_us + (behind_us + QUIET_GAP_US).min(2 * MEMORY_US), Ordering::Relaxed);
-        (behind_us >= MEMORY_US && !self.delay.is_zero()).then(|| now + self.delay)
+        let line_us = self.caught_up_us.load(Ordering::Relaxed).saturating_sub(now_us);
+        self.caught_up_us.store(now_us + (line_us + TURN_US).min(LINE_MAX_US), Ordering::Relaxed);
+        now + self.delay.min(Duration::from_micros(line_us))
     }
 }
 
@@ -66,7 +69,7 @@ impl Output {
     /// Records new delayable envelopes, of which `new_replies` are replies.
     pub fn add_delayable(&mut self, new_replies: u8, delay_policy: &DelayPolicy, now: Instant) {
         *self = match (*self, delay_policy.deadline(now)) {
-            (Self::Nothing, Some(until)) => Self::Delayed { until, replies: new_replies },
+            (Self::Nothing, until) if until > now => Self::Delayed { until, replies: new_replies },
             (Self::Delayed { until, replies }, _) if replies + new_replies < REPLIES_MAX => {
                 Self::Delayed { until, replies: replies + new_replies }
             }
@@ -84,23 +87,25 @@ mod tests {
     use super::*;
 
     const DELAY: Duration = Duration::from_millis(250);
-    const BURST: u64 = MEMORY_US / QUIET_GAP_US;
 
     fn busy(delay: Duration, now: Instant) -> DelayPolicy {
         let delay_policy = DelayPolicy::new(delay, now);
-        (0..BURST).for_each(|_| assert_eq!(delay_policy.deadline(now), None));
+        for turn in 0..5000 {
+            assert_eq!(delay_policy.deadline(now), now + delay.min(Duration::from_micros(turn * TURN_US)));
+        }
         delay_policy
     }
 
     #[test]
-    fn only_a_busy_router_delays_and_only_while_it_is_busy() {
+    fn the_delay_grows_with_the_load_and_ends_with_it() {
         let start = Instant::now();
-        let quiet = DelayPolicy::new(DELAY, start);
-        (0..10 * BURST).for_each(|n| assert_eq!(quiet.deadline(start + Duration::from_micros(n * QUIET_GAP_US)), None));
         let delay_policy = busy(DELAY, start);
-        (0..10 * BURST).for_each(|_| assert_eq!(delay_policy.deadline(start), Some(start + DELAY)));
-        assert_eq!(delay_policy.deadline(start + Duration::from_micros(MEMORY_US + 1)), None);
-        assert_eq!(busy(Duration::ZERO, start).deadline(start), None, "turned off");
+        for turn in 0..5000 {
+            let mut output = Output::Nothing;
+            output.add_delayable(1, &delay_policy, start + Duration::from_micros(LINE_MAX_US + turn * TURN_US));
+            assert_eq!(output, Output::Due);
+        }
+        assert_eq!(busy(Duration::ZERO, start).deadline(start), start, "turned off");
     }
 
     #[test]

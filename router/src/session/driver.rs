@@ -107,7 +107,7 @@ impl<S: Start> Driver<S> {
         self.out_bytes += self.out.iter().skip(before).map(|it| it.envelope.len()).sum::<usize>();
         if self.out.len() > before {
             match taken.urgency {
-                Urgency::Receipt => self.delay(0),
+                Urgency::Receipt => self.delay(self.out.len() - before, 0),
                 Urgency::Crowd | Urgency::Now => self.output = Output::Due,
             }
         }
@@ -156,10 +156,12 @@ impl<S: Start> Driver<S> {
     }
 
     /// Lets the envelopes that were just queued wait for the next write.
-    fn delay(&mut self, replies: u8) {
+    fn delay(&mut self, envelopes: usize, replies: u8) {
         self.output.add_delayable(replies, &self.runner.shared.delay_policy, Instant::now());
         if self.out_bytes >= DELAYED_BYTES_MAX {
             self.output = Output::Due;
+        } else if self.output != Output::Due {
+            self.runner.shared.meter.delayed.increment(envelopes as u64);
         }
     }
 
@@ -345,7 +347,7 @@ impl<S: Start> Transport<S> for Driver<S> {
             Write::DelayableReply { envelope, .. } => {
                 self.out_bytes += envelope.len();
                 self.out.push_back(envelope.into());
-                self.delay(1);
+                self.delay(1, 1);
             }
             Write::Ping => self.ping = true,
             Write::Close(code) => self.closing = Some(Closing::new(code)),
@@ -372,7 +374,7 @@ impl<S: Start> Future for Driver<S> {
             let end = this.poll_read(cx);
             // Calls that were just started have to be polled once, in their order.
             this.poll_work(cx);
-            if let Some(end) = end.or_else(|| this.poll_timer(cx)) {
+            if let Some(end) = end.or_else(|| if this.timer.is_elapsed() { this.poll_timer(cx) } else { None }) {
                 return Poll::Ready(end);
             }
             let was_full = this.is_full();
@@ -388,7 +390,7 @@ impl<S: Start> Future for Driver<S> {
                 break;
             }
         }
-        // Being blocked, or being closed, may have brought a deadline nearer.
+        // Any of the above may have brought a deadline nearer.
         if let Some(end) = this.poll_timer(cx) {
             return Poll::Ready(end);
         }

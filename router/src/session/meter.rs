@@ -6,13 +6,16 @@ use metrics::{Counter, Histogram};
 use tertulia_runtime::clock::unix_ms;
 use tertulia_wire::client::{Command, ErrorReply, Reply};
 
-use crate::metrics::{COMMAND_LATENCY, COMMANDS, DELIVERY_LATENCY, ERRORS, MESSAGES_SENT, SEND, count_command};
+use crate::metrics::{
+    COMMAND_LATENCY, COMMANDS, DELAYED_ENVELOPES, DELIVERY_LATENCY, ERRORS, MESSAGES_SENT, SEND, count_command,
+};
 
 pub struct Meter {
     /// In the order of [`Command::TYPES`].
     succeeded: Vec<(Counter, Histogram)>,
     sent: Counter,
     delivery: Histogram,
+    pub(super) delayed: Counter,
 }
 
 impl Meter {
@@ -26,6 +29,7 @@ impl Meter {
             succeeded: Command::TYPES.iter().map(of).collect(),
             sent: metrics::counter!(MESSAGES_SENT, "status" => "ok"),
             delivery: metrics::histogram!(DELIVERY_LATENCY),
+            delayed: metrics::counter!(DELAYED_ENVELOPES),
         }
     }
 

@@ -1,8 +1,10 @@
 //! The send buffer of one connection.
 //!
 //! Senders encode directly into the buffer that the writer hands to QUIC, with no channel and no copy. The bound is in
-//! wire bytes. Frames that are queued while the writer waits go out in one write. On a busy connection, marks and
-//! typing wait a moment for a write that happens anyway.
+//! wire bytes. Frames that are queued while the writer waits go out in one write.
+//!
+//! Marks and typing wait for a write that happens anyway. After a write at 0 ms, a mark at 5 ms leaves with a message
+//! at 12 ms, or else alone at 20 ms. A mark at 30 ms leaves at once.
 
 use std::{mem, time::Duration};
 
@@ -13,6 +15,8 @@ use tokio::{
     sync::Notify,
     time::{Instant, timeout_at},
 };
+
+use crate::metrics::RPC_DELAYED_WRITES_TOTAL;
 
 const CAPACITY_MIN: usize = 4 * 1024;
 const CAPACITY_MAX: usize = 256 * 1024;
@@ -109,6 +113,7 @@ impl Outbox {
         loop {
             self.readable.notified().await;
             if let Some(until) = self.lingers_until() {
+                metrics::counter!(RPC_DELAYED_WRITES_TOTAL).increment(1);
                 let _woken_or_due = timeout_at(until, self.readable.notified()).await;
             }
             // Lets every task that is ready to send add to this batch.

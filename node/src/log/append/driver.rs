@@ -399,7 +399,7 @@ impl Committer {
                 Err(_) => sleep(LOSS_CHECK_RETRY_DELAY).await,
             }
         }
-        self.lane.store().meter().appended(batch.events.len(), started.elapsed());
+        self.lane.store().meter().appended(batch, started.elapsed());
         // Do this even after an error, because an earlier attempt may have been committed.
         batch.events.iter().for_each(|event| self.lane.store().feed_ends().written(event.slot));
         batch.expiries.iter().for_each(|expiry| self.outputs.expiring.note(expiry.slot));

@@ -1,5 +1,8 @@
 //! Decides which watermarks go to the store's journal, and when they are copied to their members' rows (ADR 59). Pure.
 //!
+//! Bea reads seq 7 at 0 s and seq 9 at 2 s. Each mark is answered once it is in the journal. At 5 s her row of `member`
+//! is written once, with 9. If the node dies at 3 s, the store applies the journal before the next owner starts.
+//!
 //! A journal row is deleted in the commit that writes the last of its marks to `member`. Whenever the state in memory
 //! may differ from the journal, the store is asked to apply the journal itself.
 
@@ -23,8 +26,6 @@ pub struct JournalSettings {
     /// How long a member's first watermark stays in the journal, so that later ones share its write. Zero turns the
     /// journal off.
     pub delay: Duration,
-    /// A batch with fewer marks writes them to `member` at once.
-    pub marks_min: usize,
     /// The most members that one commit updates. Journal rows are not split, so the last one can exceed this.
     pub step_members: usize,
     /// Above either limit, the oldest rows are due at once. This bounds what a new owner must apply before it serves.
@@ -34,7 +35,7 @@ pub struct JournalSettings {
 
 impl JournalSettings {
     pub const fn new(delay: Duration, step_members: usize) -> Self {
-        Self { delay, marks_min: 8, step_members, members_max: 16_384, rows_max: 640 }
+        Self { delay, step_members, members_max: 16_384, rows_max: 640 }
     }
 }
 
@@ -122,9 +123,8 @@ impl Journal {
                 batch.slots.extend(epoch(slot).map(|epoch| (slot, epoch)));
             }
         }
-        let is_open = self.intake == Intake::Open && !self.settings.delay.is_zero();
-        let may_add = is_open && batch.standings.len() >= self.settings.marks_min;
-        let urgent = if may_add { urgent(batch) } else { HashSet::new() };
+        let may_add = self.intake == Intake::Open && !self.settings.delay.is_zero();
+        let urgent = urgent(batch);
         for &standing in &batch.standings {
             let key = standing.member();
             if may_add && !urgent.contains(&key.conversation) && !written.contains_key(&key) {

@@ -4,8 +4,8 @@
 //! Commands wait in a [`backlog`], and are [`parked`] while their conversation is loaded.
 //! [`log`] (pure) decides each from memory and from what [`details`] looked up, and
 //! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
-//! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks that a busy lane has
-//! committed to its [`journal`].
+//! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks in the lane's
+//! [`journal`].
 
 mod answers;
 mod app_data;

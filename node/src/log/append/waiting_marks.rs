@@ -1,14 +1,12 @@
 //! Collects watermarks, so that many share one commit and one delivery. Pure.
 //!
-//! A quiet lane commits each mark at once. After a burst, marks get one commit in each interval. They do not go with
-//! the commits of messages in between, which would then lose their cheaper statement.
+//! Marks get at most one commit in each interval. With 100 ms, Ana's read at 0 ms is committed at once. Bea's at 10 ms
+//! and Cai's at 60 ms share a commit at 100 ms, and their replies follow it. They do not go with the commits of
+//! messages in between, which would then lose their cheaper statement.
 
 use std::{mem, time::Duration};
 
 use tokio::time::Instant;
-
-/// How many commits may run without delay after a quiet period.
-const BURST: u32 = 16;
 
 pub(super) struct WaitingMarks<T> {
     marks: Vec<T>,
@@ -34,8 +32,7 @@ impl<T> WaitingMarks<T> {
 
     pub fn take_due(&mut self, now: Instant) -> Vec<T> {
         if self.due_at().is_some_and(|at| at <= now) {
-            let saved = (now - self.not_before).min(self.interval * (BURST - 1));
-            self.not_before = now - saved + self.interval;
+            self.not_before = now + self.interval;
         } else if self.marks.len() < self.batch_max {
             return Vec::new();
         }
@@ -59,10 +56,10 @@ mod tests {
     }
 
     #[test]
-    fn after_a_burst_marks_wait_for_the_interval_or_for_a_full_batch() {
+    fn marks_after_the_first_wait_for_the_interval_or_for_a_full_batch() {
         let start = Instant::now();
         let (mut marks, now) = (WaitingMarks::new(INTERVAL, 3, start), start + 1000 * INTERVAL);
-        (0..BURST).for_each(|mark| assert_eq!(offer(&mut marks, mark, now), [mark]));
+        assert_eq!(offer(&mut marks, 0, now), [0]);
         assert_eq!([1, 2, 3, 4].map(|mark| offer(&mut marks, mark, now)), [vec![], vec![], vec![1, 2, 3], vec![]]);
         assert_eq!(marks.due_at(), Some(now + INTERVAL));
         assert_eq!(marks.take_due(now + INTERVAL), [4]);
@@ -73,6 +70,6 @@ mod tests {
     fn without_an_interval_nothing_waits() {
         let now = Instant::now();
         let mut marks = WaitingMarks::new(Duration::ZERO, 3, now);
-        (0..2 * BURST).for_each(|mark| assert_eq!(offer(&mut marks, mark, now), [mark]));
+        (0..5).for_each(|mark| assert_eq!(offer(&mut marks, mark, now), [mark]));
     }
 }

@@ -27,6 +27,7 @@ use tertulia_shard_map::{Epoch, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{BlockChange, Refusal, SAFETY};
 use tokio::{
     sync::{mpsc, watch},
+    task::yield_now,
     time::Instant,
 };
 use tokio_util::sync::CancellationToken;
@@ -52,7 +53,7 @@ pub use sign_out::{SignOutJob, SignOutTarget};
 pub struct InboxWriterSettings {
     /// The shortest time between two rounds. It does not apply if a request is waiting or a block changes.
     pub interval: Duration,
-    /// The longest that a busy writer keeps a folded row in memory.
+    /// The longest that a folded row stays in memory.
     pub delay: Duration,
 }
 
@@ -107,7 +108,7 @@ pub async fn run(
         updates,
         slots: HashMap::new(),
         memory: Memory::new(),
-        unwritten: Unwritten::new(settings.delay, Instant::now()),
+        unwritten: Unwritten::new(settings.delay),
         broken: HashSet::new(),
     };
     let mut not_before = Instant::now();
@@ -119,6 +120,8 @@ pub async fn run(
             Next::Round(round) => {
                 inbox_writer.cycle(round, &mut inputs, &stop).await?;
                 not_before = Instant::now() + settings.interval;
+                // A round that needs no store never waits, and the lanes may share this thread.
+                yield_now().await;
             }
             Next::Urgent(round) => {
                 let given_back = inputs.given_back;
@@ -175,6 +178,7 @@ impl InboxWriter {
             round.refuse(&Refusal::StoreUnavailable);
             return Ok(());
         }
+        self.lane.store().meter().collected(round.folds.iter().map(|fold| fold.items.len()).sum());
         let mut changes = Changes::default();
         self.fold(&mut round, &mut changes).await;
         // If a stream was dropped, write everything now: its sender retries only once the whole call is answered.

@@ -1,4 +1,7 @@
-//! An inbox writer's request queue, and how the requests of one commit are collected.
+//! An inbox writer's request queue, and how the requests of one round are collected.
+//!
+//! With an interval of 200 ms, a delivery at 0 ms is folded at once. Those at 10 and 150 ms are folded at 200 ms, after
+//! one query for their uncached rows. A sync at 50 ms takes its own slot's deliveries ahead of the others.
 
 use std::{collections::HashSet, sync::Arc};
 
@@ -28,10 +31,10 @@ use super::{
 };
 use crate::store::SyncPlan;
 
-/// The most queued jobs. When full, deliveries must be resent and sessions get `Overloaded`. Tickets bound the bytes.
+/// The most queued jobs. When full, deliveries must be resent and sessions get `Overloaded`. A [`Budget`] bounds the bytes.
 const CHANNEL: usize = 16 * 1024;
-/// A round with this many items is committed without waiting for the interval.
-const ITEMS_MAX: usize = 8192;
+/// A round with this many items starts without waiting for the interval. It holds its thread for a few milliseconds.
+const ITEMS_MAX: usize = 1024;
 
 pub enum Job {
     Fold(FoldJob),
@@ -83,6 +86,8 @@ pub struct FoldJob {
     pub ticket: Arc<Ticket>,
     /// The index of this stream in `ticket`.
     pub stream: usize,
+    /// The delivery's part of the budget, which is free once all its streams are folded.
+    pub _bytes: Arc<OwnedSemaphorePermit>,
 }
 
 impl FoldJob {
@@ -195,11 +200,6 @@ impl InboxWriterHandle {
     /// Reserves bytes for a delivery to this store. `None` if the budget is exhausted.
     pub(in super::super) fn reserve(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         self.budget.take(bytes)
-    }
-
-    /// Whether half of the byte budget is used. Writes should then not be delayed any longer.
-    pub(in super::super) fn is_half_full(&self) -> bool {
-        self.budget.is_half_used()
     }
 
     /// Acknowledges all that is queued with the next round. If the queue is full, that takes up to the configured delay.
@@ -382,10 +382,11 @@ mod tests {
     #[tokio::test]
     async fn a_read_commits_only_its_own_slot_early() {
         let (handle, mut inputs) = InboxWriterHandle::new();
-        let ticket = Ticket::new(3, DeliverReply::Local(oneshot::channel().0), handle.reserve(1).unwrap(), Vec::new());
+        let ticket = Ticket::new(3, DeliverReply::Local(oneshot::channel().0), Vec::new());
         for (stream, slot) in [1, 2, 1].map(Slot::new).into_iter().enumerate() {
             let (epoch, start, ticket) = (Epoch::new(1), Start::Following, ticket.clone());
-            assert!(handle.fold(FoldJob { from: slot, slot, epoch, start, items: Few::new(), ticket, stream }));
+            let _bytes = handle.reserve(1).unwrap().into();
+            assert!(handle.fold(FoldJob { from: slot, slot, epoch, start, items: Few::new(), ticket, stream, _bytes }));
         }
         let flush = FlushJob { slot: Slot::new(1), scope: FlushScope::Slot, done: oneshot::channel().0 };
         handle.write_soon();
@@ -402,11 +403,11 @@ mod tests {
     async fn jobs_queued_for_an_unavailable_store_are_returned_for_retry() {
         let (handle, mut inputs) = InboxWriterHandle::new();
         let (reply, given_back) = oneshot::channel();
-        let bytes = handle.reserve(100).expect("nothing else is under way");
-        let ticket = Ticket::new(1, DeliverReply::Local(reply), bytes, Vec::new());
+        let _bytes = handle.reserve(100).expect("nothing else is under way").into();
+        let ticket = Ticket::new(1, DeliverReply::Local(reply), Vec::new());
         let (from, slot) = (Slot::new(1), Slot::new(2));
         let (epoch, start) = (Epoch::new(1), Start::Following);
-        assert!(handle.fold(FoldJob { from, slot, epoch, start, items: Few::new(), ticket, stream: 0 }));
+        assert!(handle.fold(FoldJob { from, slot, epoch, start, items: Few::new(), ticket, stream: 0, _bytes }));
         let flushing = tokio::spawn(async move { handle.flush(slot, FlushScope::Slot).await.is_some() });
 
         let mut broken = HashSet::new();

@@ -1,9 +1,10 @@
 //! Inbox rows that are folded and not yet written, and the deliveries that wait for them. Pure.
 //!
-//! A message and its marks change the same rows several times within seconds, so a busy writer keeps them here and writes each
-//! once. Nothing is at risk meanwhile: the deliveries are not acknowledged, so their senders repeat them to the next owner.
+//! Ana's message changes Bea's row at 0 s, and Bea's read changes it again at 1 s. At 5 s the row is written once, and
+//! the first delivery is acknowledged; the second follows at 6 s. If Bea syncs at 2 s, her rows are written then. If
+//! the node dies at 3 s, the sender repeats both deliveries to the next owner.
 
-use std::{mem, sync::Arc, time::Duration};
+use std::{collections::VecDeque, mem, sync::Arc, time::Duration};
 
 use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::cluster::InboxRow;
@@ -15,12 +16,13 @@ use super::{
 };
 use crate::mailbox::delivery::Ticket;
 
-/// At either limit, all rows are written at once.
-const ROWS_MAX: usize = 16 * 1024;
-const DELIVERIES_MAX: usize = 64 * 1024;
-/// With at most this many items in the last one or two delay periods, batching saves little, so rows are written
-/// without delay.
-const QUIET_ITEMS_MAX: usize = 128;
+/// Above either limit, the oldest period is due at once.
+const ROWS_MAX: usize = 32 * 1024;
+const DELIVERIES_MAX: usize = 256 * 1024;
+/// The delay is divided into this many periods. The rows of a period share a commit.
+const PERIODS: u32 = 10;
+/// A commit takes no further period once it has this many rows, because syncs and new sessions wait behind it.
+const COMMIT_ROWS: usize = 4096;
 
 /// One stream of a delivery, folded and not yet acknowledged.
 pub(super) struct FoldedDelivery {
@@ -36,28 +38,32 @@ impl FoldedDelivery {
     }
 }
 
+/// Its deliveries are complete once its own rows and those of all earlier periods are written.
+struct Period {
+    due_at: Instant,
+    /// The rows whose first unwritten change was in this period.
+    keys: Vec<RowKey>,
+    deliveries: Vec<FoldedDelivery>,
+}
+
 pub(super) struct Unwritten {
     rows: Rows,
-    deliveries: Vec<FoldedDelivery>,
+    periods: VecDeque<Period>,
     delay: Duration,
-    due_at: Option<Instant>,
-    /// The items since `counted_from`, and those of the period before.
-    items: [usize; 2],
-    counted_from: Instant,
 }
 
 impl Unwritten {
-    pub fn new(delay: Duration, now: Instant) -> Self {
-        Self { rows: Rows::new(), deliveries: Vec::new(), delay, due_at: None, items: [0; 2], counted_from: now }
+    pub const fn new(delay: Duration) -> Self {
+        Self { rows: Rows::new(), periods: VecDeque::new(), delay }
     }
 
     pub fn row(&self, key: &RowKey) -> Option<&(Slot, InboxRow)> {
         self.rows.get(key)
     }
 
-    /// When the buffered rows must be written.
-    pub const fn due_at(&self) -> Option<Instant> {
-        self.due_at
+    /// When the oldest rows must be written.
+    pub fn due_at(&self) -> Option<Instant> {
+        self.periods.front().map(|period| period.due_at)
     }
 
     /// Buffers the folded jobs, and moves the rows whose write can wait out of `changed`.
@@ -68,47 +74,41 @@ impl Unwritten {
         mut can_wait: impl FnMut(&RowKey, &InboxRow) -> bool,
         now: Instant,
     ) {
+        let due_at = now + self.delay;
+        let current = self.periods.pop_back_if(|last| due_at <= last.due_at + self.delay / PERIODS);
+        let mut period = current.unwrap_or(Period { due_at, keys: Vec::new(), deliveries: Vec::new() });
         for (key, (slot, row)) in mem::take(changed) {
-            if can_wait(&key, &row) {
-                self.rows.insert(key, (slot, row));
-            } else {
+            if !can_wait(&key, &row) {
                 self.rows.remove(&key);
                 changed.insert(key, (slot, row));
+            } else if self.rows.insert(key, (slot, row)).is_none() {
+                period.keys.push(key);
             }
         }
-        let is_quiet = self.count(jobs.iter().map(|job| job.items.len()).sum(), now) <= QUIET_ITEMS_MAX;
         let folded = |FoldJob { from, slot, ticket, stream, .. }| FoldedDelivery { from, slot, ticket, stream };
-        self.deliveries.extend(jobs.into_iter().map(folded));
-        if is_quiet || self.rows.len() >= ROWS_MAX || self.deliveries.len() >= DELIVERIES_MAX {
-            self.write_by(now);
-        } else {
-            self.write_by(now + self.delay);
-        }
-    }
-
-    fn count(&mut self, items: usize, now: Instant) -> usize {
-        let elapsed = now - self.counted_from;
-        if elapsed >= self.delay {
-            self.items = [0, if elapsed < 2 * self.delay { self.items[0] } else { 0 }];
-            self.counted_from = now;
-        }
-        self.items[0] += items;
-        self.items.iter().sum()
+        period.deliveries.extend(jobs.into_iter().map(folded));
+        self.periods.extend(Some(period).filter(|it| !it.keys.is_empty() || !it.deliveries.is_empty()));
     }
 
     /// Makes the buffered rows and deliveries due no later than `at`.
     pub fn write_by(&mut self, at: Instant) {
-        let is_empty = self.rows.is_empty() && self.deliveries.is_empty();
-        self.due_at = (!is_empty).then(|| self.due_at.map_or(at, |due_at| due_at.min(at)));
+        self.periods.iter_mut().for_each(|period| period.due_at = period.due_at.min(at));
     }
 
-    /// If they are due, moves all rows to `changed`. Returns the deliveries that its commit completes.
+    /// Moves due rows to `changed`. Returns the deliveries that its commit completes.
     pub fn take_due(&mut self, changed: &mut Rows, now: Instant) -> Vec<FoldedDelivery> {
-        if self.due_at.take_if(|due_at| *due_at <= now).is_none() {
-            return Vec::new();
+        let (mut deliveries, rows_max) = (Vec::new(), changed.len() + COMMIT_ROWS);
+        while (self.is_full() || changed.len() < rows_max && self.due_at().is_some_and(|at| at <= now))
+            && let Some(mut period) = self.periods.pop_front()
+        {
+            changed.extend(period.keys.iter().filter_map(|key| self.rows.remove_entry(key)));
+            deliveries.append(&mut period.deliveries);
         }
-        changed.append(&mut self.rows);
-        mem::take(&mut self.deliveries)
+        deliveries
+    }
+
+    fn is_full(&self) -> bool {
+        self.rows.len() > ROWS_MAX || self.periods.iter().map(|it| it.deliveries.len()).sum::<usize>() > DELIVERIES_MAX
     }
 
     pub fn take_user(&mut self, user: UserId, changed: &mut Rows) {
@@ -124,7 +124,8 @@ impl Unwritten {
     /// their whole call is answered.
     pub fn forget_slot(&mut self, slot: Slot, now: Instant) -> Vec<FoldedDelivery> {
         self.rows.retain(|_, (of, _)| *of != slot);
-        let dropped: Vec<_> = self.deliveries.extract_if(.., |it| it.slot == slot).collect();
+        let dropped: Vec<_> =
+            self.periods.iter_mut().flat_map(|it| it.deliveries.extract_if(.., |it| it.slot == slot)).collect();
         if !dropped.is_empty() {
             self.write_by(now);
         }

@@ -11,6 +11,7 @@ use tertulia_wire::{
         Recipient,
     },
 };
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::{
     super::{
@@ -29,17 +30,17 @@ impl Sessions {
         // All streams of one delivery go to the same store, so any of them identifies the writer.
         let mailboxes = streams.iter().find_map(|stream| self.slots.get(&stream.to));
         let inbox_writer = mailboxes.and_then(|mailboxes| self.inbox_writers.get(&mailboxes.store));
-        let Some((bytes, inbox_writer)) = inbox_writer.and_then(|it| Some((it.reserve(bytes)?, it))) else {
+        let Some((bytes, inbox_writer)) = inbox_writer.and_then(|it| Some((Arc::new(it.reserve(bytes)?), it))) else {
             return reply.retry(streams.len());
         };
         let steps = self.follow(&mut entries);
-        let ticket = Ticket::new(streams.len(), reply, bytes, steps);
+        let ticket = Ticket::new(streams.len(), reply, steps);
         let shared: Vec<Arc<FoldEntry>> = entries.iter().map(|entry| Arc::new(fold_entry(entry))).collect();
         for (index, stream) in streams.iter().enumerate() {
             // A refused stream stalls until the whole delivery is answered, so the answer must not be delayed.
-            may_wait &= self.pass_on(stream, (&ticket, index), (&entries, &shared), pushes);
+            may_wait &= self.pass_on(stream, (&ticket, index), &bytes, (&entries, &shared), pushes);
         }
-        if !may_wait || inbox_writer.is_half_full() {
+        if !may_wait {
             inbox_writer.write_soon();
         }
     }
@@ -49,6 +50,7 @@ impl Sessions {
         &mut self,
         stream: &DeliverStream,
         (ticket, index): (&Arc<Ticket>, usize),
+        bytes: &Arc<OwnedSemaphorePermit>,
         (entries, shared): (&[DeliverEntry], &[Arc<FoldEntry>]),
         pushes: &mut Pushes,
     ) -> bool {
@@ -62,8 +64,8 @@ impl Sessions {
         let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store) else { return false };
         let items = self.take(stream, entries, shared, pushes);
         let start = if stream.previous.is_none() { Start::Afresh } else { Start::Following };
-        let is_queued =
-            inbox_writer.fold(FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: index });
+        let (ticket, _bytes) = (ticket.clone(), bytes.clone());
+        let is_queued = inbox_writer.fold(FoldJob { from, slot, epoch, start, items, ticket, stream: index, _bytes });
         if !is_queued && let Some(mailboxes) = self.slots.get_mut(&slot) {
             // These entries were dropped, so refuse the stream's later ones too.
             mailboxes.streams.remove(&from);

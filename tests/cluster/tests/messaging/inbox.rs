@@ -17,15 +17,12 @@ const FOLDED_WITHIN: Duration = Duration::from_millis(600);
 /// Sends until the newest message is missing from the stored rows, well after its delivery.
 async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, to: UserId, prefix: &str) -> Event {
     let (sql, mut number) = (cluster.sql(1).await, 0);
-    eventually("the node to be busy", async || {
-        let mut newest = None;
-        for _ in 0..70 {
-            number += 1;
-            newest = Some(sender.send(to, &format!("{prefix}{number}"), "hello").await);
-        }
+    eventually("a row to wait", async || {
+        number += 1;
+        let newest = sender.send(to, &format!("{prefix}{number}"), "hello").await;
         sleep(FOLDED_WITHIN).await;
         let stored: Option<i64> = sql.query_one("SELECT max(last_seq) FROM inbox", &[]).await.unwrap().get(0);
-        newest.filter(|newest| stored.is_some_and(|stored| stored < newest.seq.get() as i64))
+        stored.is_some_and(|stored| stored < newest.seq.get() as i64).then_some(newest)
     })
     .await
 }

@@ -27,7 +27,7 @@ async fn gather(cluster: &Cluster) -> (Actor, Vec<Actor>, ConversationId) {
 async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, readers: &mut [Actor], group: ConversationId) -> Seq {
     let sql = cluster.sql(1).await;
     let mut seq = sender.history(group).await.last().expect("its creation").seq;
-    eventually("the lane to be busy", async || {
+    eventually("marks to wait in the journal", async || {
         seq = sender.send_in(group, &format!("after {seq}"), "hello").await.seq;
         join_all(readers.iter_mut().map(|reader| reader.read(group, seq))).await;
         let written = sql.query_one("SELECT count(*) FROM member WHERE read_seq = $1", &[&(seq.get() as i64)]).await;
@@ -70,6 +70,13 @@ async fn marks_in_the_journal_are_listed_and_exported_and_survive_a_crash() {
     let sql = cluster.sql(1).await;
     let is_empty = async || sql.query("SELECT 1 FROM mark_journal", &[]).await.unwrap().is_empty().then_some(());
     eventually("an idle lane to empty its journal", is_empty).await;
+    for name in ["commit_marks_sum", "mark_rows_total", "fold_items_sum"].map(|it| format!("tertulia_node_{it}")) {
+        eventually(&name, async || (cluster.metric(Member::Node(1), &name).await >= READERS as f64).then_some(()))
+            .await;
+    }
+    for name in ["tertulia_router_delayed_envelopes_total", "tertulia_rpc_delayed_writes_total"] {
+        assert!(cluster.metric(Member::Router(1), name).await > 0.0, "{name}");
+    }
     cluster.assert_no_errors();
 }
 

@@ -34,9 +34,9 @@ const BATCH_MAX: usize = 4;
 const ATTEMPTS_MAX: u32 = 5;
 const FANOUT_LIMIT: u64 = 500;
 const CURSOR_INTERVAL: Span = Span::millis(100);
-/// Each mark goes to the journal, and the bounds are reached.
+/// Small enough for the bounds to be reached.
 const JOURNAL: JournalSettings =
-    JournalSettings { delay: Duration::from_millis(300), marks_min: 1, step_members: 2, members_max: 4, rows_max: 6 };
+    JournalSettings { delay: Duration::from_millis(300), step_members: 2, members_max: 4, rows_max: 6 };
 
 pub struct Lane {
     log: Log,

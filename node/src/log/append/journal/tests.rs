@@ -8,7 +8,7 @@ const SLOT: Slot = Slot::new(1);
 const EPOCH: Epoch = Epoch::new(7);
 const ROOM: ConversationId = ConversationId::from_u128(2);
 const DELAY: Duration = Duration::from_secs(3);
-const SETTINGS: JournalSettings = JournalSettings { marks_min: 2, ..JournalSettings::new(DELAY, 512) };
+const SETTINGS: JournalSettings = JournalSettings::new(DELAY, 512);
 
 struct Lane {
     journal: Journal,
@@ -87,9 +87,8 @@ fn a_members_marks_become_one_row_and_the_journal_is_trimmed_behind_it() {
 }
 
 #[test]
-fn a_quiet_lane_and_a_delay_of_zero_use_no_journal() {
-    let mut lane = Lane::new(SETTINGS);
-    assert_eq!(lane.commit_reads([1], 5).journal, None);
+fn a_single_mark_uses_the_journal_unless_the_delay_is_zero() {
+    assert_eq!(step(&Lane::new(SETTINGS).commit_reads([1], 5)).added.len(), 1);
     assert_eq!(Lane::new(JournalSettings { delay: Duration::ZERO, ..SETTINGS }).commit_reads([1, 2], 5).journal, None);
 }
 
