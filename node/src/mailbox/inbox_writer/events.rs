@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
-use tertulia_shard_map::{DirectPair, Slot, UserId};
-use tertulia_wire::cluster::{DeliverStanding, InboxRow, Membership, Reader};
+use tertulia_shard_map::{ConversationId, DirectPair, Seq, Slot, UserId};
+use tertulia_wire::{
+    EventRecord,
+    cluster::{DeliverStanding, InboxRow, Membership, Reader},
+};
 use tokio::time::timeout;
 
 use super::{
@@ -25,6 +28,8 @@ use crate::{
 /// The most requests for missing events per round, and the timeout of each.
 const GAPS_PER_ROUND: u32 = 4;
 const GAP_TIMEOUT: Duration = Duration::from_secs(1);
+/// How many pages after a gap are searched for an account merge that explains it.
+const PAGES_UNTIL_MERGE_MAX: u32 = 8;
 
 impl InboxWriter {
     /// Folds in memory. A stream with a gap that cannot be filled now is dropped from the round, to be sent again.
@@ -111,8 +116,7 @@ impl InboxWriter {
         whole
     }
 
-    /// Fetches missing events from the conversation's owner. Streams are ordered and acknowledged after the commit, so
-    /// a gap means that the mailbox's store has lost data, as after a fail-over to a lagging standby.
+    /// Fetches missing events from the conversation's owner.
     async fn fill_gap(
         &self,
         mut row: Option<InboxRow>,
@@ -120,8 +124,6 @@ impl InboxWriter {
         event: &EventFacts,
         fetches_left: &mut u32,
     ) -> Filled {
-        metrics::counter!(names::INBOX_GAPS_TOTAL).increment(1);
-        tracing::warn!(conversation = %event.conversation, seq = %event.seq, "gap in a mailbox; fetching the missing state from the conversation's owner");
         let mut answered = false;
         while let Folded::Gap { after } = fold(row.as_ref(), user, membership, event) {
             if *fetches_left == 0 {
@@ -132,8 +134,7 @@ impl InboxWriter {
                 };
             }
             *fetches_left -= 1;
-            let asking = self.peers.events_after(event.conversation, Reader::Mailbox(user), after);
-            let Ok(Some(missing)) = timeout(GAP_TIMEOUT, asking).await else { return Filled::Not };
+            let Some(missing) = self.fetch(user, event.conversation, after).await else { return Filled::Not };
             answered = true;
             let before = missing.partition_point(|record| record.seq < event.seq);
             let filled = fill(row.as_ref(), user, &missing[..before], &event.view);
@@ -142,7 +143,39 @@ impl InboxWriter {
             }
             row = filled;
         }
+        let Some(is_loss) = self.is_loss(user, membership, event).await else { return Filled::Not };
+        if is_loss {
+            metrics::counter!(names::INBOX_GAPS_TOTAL).increment(1);
+            tracing::warn!(conversation = %event.conversation, seq = %event.seq, "gap in a mailbox; fetched the missing events from the conversation's owner");
+        }
         Filled::Wholly(apply(row.as_ref(), user, membership, event))
+    }
+
+    /// Whether a gap before the event means that the mailbox's store has lost data, as after a failover to a lagging
+    /// standby. `None` if the conversation's owner does not answer.
+    ///
+    /// Streams are ordered and acknowledged after the commit, so there is only one other cause: a replay from the log
+    /// knows only each user's latest membership. Of an earlier one it delivers only the first and the last event. And
+    /// after an account merge, it delivers the merged user's events to the remaining one, who joins later.
+    async fn is_loss(&self, user: UserId, membership: Membership, event: &EventFacts) -> Option<bool> {
+        if membership == Membership::Leaves {
+            return Some(false);
+        }
+        let mut after = event.seq;
+        for _ in 0..PAGES_UNTIL_MERGE_MAX {
+            let page = self.fetch(user, event.conversation, after).await?;
+            let mut merges = page.iter().filter_map(|record| EventFacts::new(record, event.view.clone()).inheritance);
+            if merges.any(|it| it.succession.into == user) {
+                return Some(false);
+            }
+            let Some(last) = page.last() else { break };
+            after = last.seq;
+        }
+        Some(true)
+    }
+
+    async fn fetch(&self, user: UserId, conversation: ConversationId, after: Seq) -> Option<Vec<EventRecord>> {
+        timeout(GAP_TIMEOUT, self.peers.events_after(conversation, Reader::Mailbox(user), after)).await.ok()?
     }
 
     fn fold_standing(&mut self, slot: Slot, item: &FoldItem, update: &DeliverStanding, changes: &mut Changes) -> bool {

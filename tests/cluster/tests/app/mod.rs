@@ -9,4 +9,4 @@ mod lists;
 mod live;
 mod past;
 mod rules;
-mod webhooks;
+pub mod webhooks;

@@ -46,8 +46,8 @@ async fn until_no_row(cluster: &Cluster, rows: &str) {
     eventually_within(rows, LIMIT, async || sql.query(&query, &[]).await.unwrap().is_empty().then_some(())).await;
 }
 
-/// Waits until a cursor has passed every event, so that no further webhook can come of them.
-async fn caught_up(cluster: &Cluster, consumer: &str) {
+/// Waits until a cursor has passed every event, so that nothing further can come of them.
+pub async fn caught_up(cluster: &Cluster, consumer: &str) {
     let passed = format!("slot_cursor k WHERE k.slot = e.slot AND k.consumer = '{consumer}' AND k.event_id >= e.id");
     until_no_row(cluster, &format!("event e WHERE NOT EXISTS (SELECT 1 FROM {passed})")).await;
 }

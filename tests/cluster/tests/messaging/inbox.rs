@@ -2,15 +2,19 @@
 
 use std::time::Duration;
 
+use serde_json::json;
 use tertulia_shard_map::{Rev, UserId};
 use tertulia_test_support::{
     Cluster, Member,
     actor::{Actor, Transport},
     eventually,
 };
-use tertulia_wire::client::Event;
+use tertulia_wire::{client::Event, limits::HISTORY_PAGE_MAX};
 use tokio::time::sleep;
 
+use crate::{app::webhooks::caught_up, fixtures::commands::once};
+
+const GAPS: &str = "tertulia_node_inbox_gaps_total";
 /// Several times `node.fold_interval_ms`.
 const FOLDED_WITHIN: Duration = Duration::from_millis(600);
 
@@ -47,7 +51,45 @@ async fn unwritten_rows_are_part_of_a_sync_and_survive_a_crash() {
     cluster.wait_ready(Member::Node(1)).await;
     cluster.ctl_ok(&["verify"]);
     assert!(cluster.connect(1, "bea").await.sync_page(None, None).await.conversations[0].last_seq > newest.seq);
-    assert_eq!(cluster.metric(Member::Node(1), "tertulia_node_inbox_gaps_total").await, 0.0);
+    assert_eq!(cluster.metric(Member::Node(1), GAPS).await, 0.0);
+    cluster.assert_no_errors();
+}
+
+async fn restart_after(cluster: &Cluster, statements: &str) {
+    cluster.terminate(Member::Node(1)).await;
+    cluster.sql(1).await.batch_execute(statements).await.unwrap();
+    cluster.start(Member::Node(1));
+    cluster.wait_ready(Member::Node(1)).await;
+}
+
+#[tokio::test]
+async fn lost_rows_count_as_gaps_and_a_replayed_merge_or_rejoining_does_not() {
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).set("node.write_behind_ms", 0).start().await;
+    cluster.wait_for_level().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let (bea, guest) = (cluster.login("bea").await.user, cluster.connect(1, "guest").await.user());
+    let heir = cluster.connect(1, "heir").await.user();
+    let group = ana.create("g", "us", &[bea, guest]).await.conversation_id;
+    ana.send(guest, "direct", "hello").await;
+    // The merge is not on the first page after the gap.
+    for number in 0..HISTORY_PAGE_MAX {
+        ana.send_in(group, &format!("m{number}"), "hello").await;
+    }
+    ana.make(once("conversation:remove", group, json!({ "user_ids": [bea] }))).await;
+    ana.make(once("conversation:add", group, json!({ "user_ids": [bea] }))).await;
+    cluster.ctl_ok(&["user", "merge", &guest.to_string(), "--into", &heir.to_string(), "--yes"]);
+
+    let forget_deliveries = "UPDATE slot_cursor SET event_id = '00000000-0000-0000-0000-000000000000'";
+    restart_after(&cluster, &format!("DELETE FROM inbox; {forget_deliveries}")).await;
+    caught_up(&cluster, "mailbox").await;
+    cluster.ctl_ok(&["verify"]);
+    assert_eq!(cluster.metric(Member::Node(1), GAPS).await, 0.0);
+
+    restart_after(&cluster, "DELETE FROM inbox WHERE name IS NOT NULL AND left_seq IS NULL").await;
+    ana.send_in(group, "after", "hello").await;
+    caught_up(&cluster, "mailbox").await;
+    cluster.ctl_ok(&["verify"]);
+    assert_eq!(cluster.metric(Member::Node(1), GAPS).await, 3.0, "one for each member");
     cluster.assert_no_errors();
 }
 
