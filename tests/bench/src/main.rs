@@ -51,6 +51,9 @@ pub struct Options {
     /// With --profile: ask for no reply to typing and `dm:delivered`. In the large group, send only a read every 5 s.
     #[arg(long, requires = "profile", conflicts_with = "no_receipts")]
     lean: bool,
+    /// With --lean: send no `dm:delivered` at all, as Tertulia's clients while the chat is open.
+    #[arg(long, requires = "lean")]
+    one_mark: bool,
     /// With --profile apps: measure from the first message on. Run the profile once, and restart the nodes to empty their caches.
     #[arg(long, requires = "profile")]
     cold: bool,

@@ -53,7 +53,10 @@ enum Receipts {
     None,
     Every,
     /// Only reads have replies. A large group gets no `dm:delivered`, and few reads.
-    Lean,
+    Lean {
+        /// No other conversation gets `dm:delivered` either.
+        one_mark: bool,
+    },
 }
 
 #[derive(Clone, Copy)]
@@ -114,7 +117,7 @@ impl Driver {
         let record = RefCell::new(Record::new(population, bodies, Tally::new(Window { start: now, end: now })?));
         let receipts = match (options.no_receipts, options.lean) {
             (true, _) => Receipts::None,
-            (false, true) => Receipts::Lean,
+            (false, true) => Receipts::Lean { one_mark: options.one_mark },
             (false, false) => Receipts::Every,
         };
         let shared = Rc::new(Shared { record, receipts, progress: Notify::new() });

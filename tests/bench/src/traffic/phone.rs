@@ -40,7 +40,8 @@ impl Phone {
     }
 
     async fn send(&mut self, command: &Command) -> anyhow::Result<()> {
-        if self.shared.receipts == Receipts::Lean && matches!(command, Command::Delivered(_) | Command::Typing(_)) {
+        let is_lean = matches!(self.shared.receipts, Receipts::Lean { .. });
+        if is_lean && matches!(command, Command::Delivered(_) | Command::Typing(_)) {
             return self.session.send_without_reply(command).await;
         }
         self.last_id += 1;
@@ -59,7 +60,8 @@ impl Phone {
                 let mark = || Mark { conversation_id: new.message.conversation_id, seq: new.message.seq };
                 match self.shared.receipts {
                     receipts if !is_new || receipts == Receipts::None => {}
-                    Receipts::Lean if record.gaps.is_some() => record.reads.add_merged(self.user, mark(), now),
+                    Receipts::Lean { .. } if record.gaps.is_some() => record.reads.add_merged(self.user, mark(), now),
+                    Receipts::Lean { one_mark: true } => record.reads.add(self.user, mark(), now),
                     receipts => {
                         record.reads.add(self.user, mark(), now);
                         record.open_marks += usize::from(receipts == Receipts::Every);

@@ -249,7 +249,8 @@ async fn the_bench_makes_the_traffic_of_apps_and_every_mark_is_confirmed() {
     let limited = Cluster::builder().set("limits.enabled", true).set("limits.sends", 10_000);
     let cluster = limited.set("node.fanout_limit", 50).patient().start().await;
     cluster.write_pid_files();
-    for (profile, others) in [("apps", 1), ("apps --lean", 1), ("groups", 49), ("large", 59), ("large --lean", 59)] {
+    let direct = [("apps", 1), ("apps --lean", 1), ("apps --lean --one-mark", 1)];
+    for (profile, others) in direct.into_iter().chain([("groups", 49), ("large", 59), ("large --lean", 59)]) {
         let arguments = format!("--users 60 --churn 3 --profile {profile}");
         let report = bench_of_some(&cluster, "marks", &Vec::from_iter(arguments.split(' '))).await;
         assert_eq!(report["delivered"], report["sent"].as_u64().unwrap() * others, "{report}");
