@@ -213,9 +213,9 @@ export type ConversationRow = {
     read_seq: number;
     /** Other users' messages after `read_seq`, including deleted ones; 0 after leaving. */
     unread: number;
-    /** The highest `delivered_seq` of the other members; 0 in a large group. */
+    /** The highest `delivered_seq` in the other members' receipts to this user; 0 in a large group. */
     others_delivered_seq: number;
-    /** The highest `read_seq` of the other members; 0 in a large group. */
+    /** The highest `read_seq` in those receipts. */
     others_read_seq: number;
     /** The `seq` of the conversation's settings, if it has any. If the client's copy is older, call `conversation:get`. */
     settings_seq?: number;
@@ -568,7 +568,7 @@ export type Kept = {
     draft: string;
     /** The app's own data. */
     custom: Custom;
-    /** Clears the history up to this event, and marks it as read. It only grows. */
+    /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq: number;
 };
 /** A change to the user's own state of a conversation. Omitted fields keep their values. */
@@ -584,7 +584,7 @@ export type KeptChange = {
     draft?: string;
     /** The app's own data. */
     custom?: Custom;
-    /** Clears the history up to this event, and marks it as read. It only grows. */
+    /** Clears the history up to this event, and marks it as read, with a receipt. It only grows. */
     cleared_seq?: number;
 };
 /** A card for a link. */

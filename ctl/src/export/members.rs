@@ -64,8 +64,15 @@ mod tests {
     #[test]
     fn a_merge_target_is_an_initial_member_only_if_the_merged_user_joined_later() {
         let (from, into) = (UserId::from_u128(1), UserId::from_u128(2));
-        let merge =
-            Succession { from, into, joined_seq: Seq::new(1), read_seq: Seq::ZERO, read_message_no: MessageNo::ZERO };
+        let merge = Succession {
+            from,
+            into,
+            joined_seq: Seq::new(1),
+            read_seq: Seq::ZERO,
+            read_message_no: MessageNo::ZERO,
+            others_delivered_seq: Seq::ZERO,
+            others_read_seq: Seq::ZERO,
+        };
         let joined = |user, succession| {
             (
                 EventKind::Joined,

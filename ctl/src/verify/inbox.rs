@@ -34,6 +34,8 @@ pub struct ExpectedRow {
     pub others_read_seq: Seq,
     /// Retention has deleted the events up to here. The user may have written any of them, and so have read it.
     pub removed_seq: Seq,
+    /// The latest merge of another account into the user. It may have moved the read position up to here, without a watermark.
+    pub merged_seq: Seq,
     /// How many of the user's events have `on_behalf` or `keeps_unread`. A row counts such messages as read, wherever
     /// its read mark is.
     pub not_reading: u64,
@@ -98,7 +100,7 @@ pub fn judge(due: &ExpectedRow, observation: &Observation) -> RowVerdict {
         compared.equal("large", row.large.into(), now.large.into());
     }
     compared.between("last_seq", row.last_seq, due.least_last_seq(), now.last.seq);
-    compared.between("read_seq", row.read_seq, due.read.seq, now.read.seq.max(now.removed_seq));
+    compared.between("read_seq", row.read_seq, due.read.seq, now.read.seq.max(now.removed_seq).max(now.merged_seq));
     let least = |others: Seq| match (due.others, now.others) {
         (Others::Exact, Others::Exact) => others,
         _ => Seq::ZERO,
@@ -196,6 +198,7 @@ mod tests {
             others_delivered_seq: Seq::new(1),
             others_read_seq: Seq::ZERO,
             removed_seq: Seq::ZERO,
+            merged_seq: Seq::ZERO,
             not_reading: 0,
         }
     }

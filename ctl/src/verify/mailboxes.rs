@@ -42,12 +42,19 @@ const PAUSES: [Duration; 7] = [
 /// conversation without events has no rows. In a direct conversation the peer's watermarks are the sum of both minus
 /// the user's own, unless a merge has closed it or it has a key. In a group the highest watermarks are an upper bound.
 /// Deleting a conversation moves the rows of all present and former members to that event.
+///
+/// `merged` finds `Succession::into` in the bodies of `Joined` events, by its MessagePack key and header.
 macro_rules! expected_rows {
     ($of_events:literal, $of_members:literal) => {
         concat!(
             "WITH newest AS (SELECT e.conversation_id, max(e.seq) AS seq FROM event_s{slot} e WHERE ",
             $of_events,
             " GROUP BY e.conversation_id), \
+             merged AS (SELECT e.conversation_id, substring(e.body FROM heir.at + 4 FOR 16) AS heir, max(e.seq) AS seq \
+                FROM event_s{slot} e, LATERAL (SELECT position('\\xa169c410'::bytea IN e.body) AS at) heir \
+                WHERE CASE WHEN e.kind = 7 THEN heir.at > 0 END AND ",
+            $of_events,
+            " GROUP BY 1, 2), \
              own AS (SELECT m.conversation_id, m.user_id, max(e.seq) FILTER (WHERE e.is_reading) AS seq, \
                     count(*) FILTER (WHERE NOT e.is_reading) AS not_reading FROM {member} m \
                 CROSS JOIN (SELECT false AS on_behalf, false AS keeps_unread) older_schema \
@@ -81,8 +88,9 @@ macro_rules! expected_rows {
             " WINDOW w AS (PARTITION BY m.conversation_id)) \
              SELECT d.user_id, d.conversation_id, d.large, d.joined_seq, d.left_seq, d.last_seq, l.id, l.message_no, \
                     d.read_seq, CASE d.read_seq WHEN 0 THEN 0 ELSE r.message_no END, d.exact, d.others_delivered_seq, \
-                    d.others_read_seq, coalesce(x.removed_seq, 0), coalesce(d.not_reading, 0) \
+                    d.others_read_seq, coalesce(x.removed_seq, 0), coalesce(d.not_reading, 0), coalesce(g.seq, 0) \
              FROM due d LEFT JOIN {retention} x ON x.id = d.conversation_id \
+             LEFT JOIN merged g ON g.conversation_id = d.conversation_id AND g.heir = uuid_send(d.user_id) \
              LEFT JOIN event_s{slot} l ON l.conversation_id = d.conversation_id AND l.seq = d.last_seq \
              LEFT JOIN event_s{slot} r ON r.conversation_id = d.conversation_id AND r.seq = d.read_seq"
         )
@@ -413,5 +421,6 @@ fn due(row: &tokio_postgres::Row) -> anyhow::Result<ExpectedRow> {
         others_read_seq: seq(row, 12)?,
         removed_seq: seq(row, 13)?,
         not_reading: number(row, 14)?,
+        merged_seq: seq(row, 15)?,
     })
 }

@@ -300,6 +300,8 @@ fn inherit(row: &mut InboxRow, before: Option<&InboxRow>, user: UserId, event: &
             .change(|it| it.sent_on_behalf = before.map(|row| row.fields.value().sent_on_behalf).unwrap_or_default());
         read_up_to(row, succession.read_seq, succession.read_message_no);
         (row.peer, row.joined_seq) = (*peer, succession.joined_seq);
+        row.others_delivered_seq = row.others_delivered_seq.max(succession.others_delivered_seq);
+        row.others_read_seq = row.others_read_seq.max(succession.others_read_seq);
     }
 }
 

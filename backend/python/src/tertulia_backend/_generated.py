@@ -157,9 +157,9 @@ class _ConversationRow(TypedDict):
     unread: int
     """Other users' messages after `read_seq`, including deleted ones; 0 after leaving."""
     others_delivered_seq: int
-    """The highest `delivered_seq` of the other members; 0 in a large group."""
+    """The highest `delivered_seq` in the other members' receipts to this user; 0 in a large group."""
     others_read_seq: int
-    """The highest `read_seq` of the other members; 0 in a large group."""
+    """The highest `read_seq` in those receipts."""
 
 
 class _ConversationSummary(TypedDict):
@@ -708,7 +708,7 @@ class Kept(TypedDict):
     custom: dict[str, Any]
     """The app's own data."""
     cleared_seq: int
-    """Clears the history up to this event, and marks it as read. It only grows."""
+    """Clears the history up to this event, and marks it as read, with a receipt. It only grows."""
 
 
 class _ListedSanction(TypedDict):

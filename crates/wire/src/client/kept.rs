@@ -34,7 +34,7 @@ fields! {
     draft: String = String::new(), since OPEN_FIELDS, checked by check_draft;
     /// The app's own data.
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
-    /// Clears the history up to this event, and marks it as read. It only grows.
+    /// Clears the history up to this event, and marks it as read, with a receipt. It only grows.
     cleared_seq: Seq = Seq::ZERO, since APP_RULES, checked by check_seq;
 }
 

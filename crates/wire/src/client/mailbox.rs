@@ -75,9 +75,9 @@ pub struct ConversationRow {
     pub read_seq: Seq,
     /// Other users' messages after `read_seq`, including deleted ones; 0 after leaving.
     pub unread: u64,
-    /// The highest `delivered_seq` of the other members; 0 in a large group.
+    /// The highest `delivered_seq` in the other members' receipts to this user; 0 in a large group.
     pub others_delivered_seq: Seq,
-    /// The highest `read_seq` of the other members; 0 in a large group.
+    /// The highest `read_seq` in those receipts.
     pub others_read_seq: Seq,
     /// The `seq` of the conversation's settings, if it has any. If the client's copy is older, call `conversation:get`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

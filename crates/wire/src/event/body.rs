@@ -69,6 +69,11 @@ pub struct Succession {
     pub read_seq: Seq,
     #[serde(rename = "n")]
     pub read_message_no: MessageNo,
+    /// The other members' highest watermarks, where `from` could see them.
+    #[serde(rename = "d", default, skip_serializing_if = "crate::content::is_default")]
+    pub others_delivered_seq: Seq,
+    #[serde(rename = "o", default, skip_serializing_if = "crate::content::is_default")]
+    pub others_read_seq: Seq,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -212,7 +217,16 @@ mod tests {
     fn a_succession_is_stored_like_this() {
         let (from, into) = (UserId::from_bytes([b'f'; 16]), UserId::from_bytes([b'i'; 16]));
         let (joined_seq, read_seq, read_message_no) = (Seq::new(2), Seq::new(9), MessageNo::new(7));
-        let succession = Some(Succession { from, into, joined_seq, read_seq, read_message_no });
+        let (others_delivered_seq, others_read_seq) = (Seq::ZERO, Seq::ZERO);
+        let succession = Some(Succession {
+            from,
+            into,
+            joined_seq,
+            read_seq,
+            read_message_no,
+            others_delivered_seq,
+            others_read_seq,
+        });
         let body = GroupBody { succession, ..GroupBody::default() };
         let golden =
             b"\x01\x81\xa1m\x85\xa1f\xc4\x10ffffffffffffffff\xa1i\xc4\x10iiiiiiiiiiiiiiii\xa1j\x02\xa1r\x09\xa1n\x07";

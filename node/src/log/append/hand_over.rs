@@ -29,9 +29,7 @@ pub(super) fn decide(
     let HandOver { from, into, .. } = *it;
     let gone =
         *context.conversation.member(from).ok_or_else(|| Refusal::NoChange("the user is not a member".into()))?;
-    let successor = successor(context, it, &gone)?;
-    let Standing { read_seq, read_message_no, .. } = successor.standing;
-    let succession = Succession { from, into, joined_seq: successor.granted_seq(), read_seq, read_message_no };
+    let (successor, succession) = successor(context, it, &gone)?;
     let blockers: Vec<Standing> =
         context.conversation.present().map(|(_, member)| member.standing).filter(|own| own.blocks_peer).collect();
     if blockers.iter().any(|own| !it.blocks_carried.contains(&own.user)) {
@@ -59,28 +57,47 @@ pub(super) fn decide(
     Ok(decision)
 }
 
-/// The membership of `into`: the higher role and watermarks of the two users, and the earlier start.
-fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> Result<Member, Refusal> {
+/// The membership and the inbox row of `into`: the higher role and watermarks of the two users, and the earlier start.
+fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> Result<(Member, Succession), Refusal> {
     let conversation = &*context.conversation;
     let own = conversation.member(it.into).unwrap_or(gone);
     // In a group, an inbox row's read mark is at least its user's `joined_seq`. A lower mark means that the rows lag
     // behind the log, and the true mark is unknown.
-    let lags = !context.id.is_direct() && it.read < gone.joined_seq.max(own.joined_seq);
-    let by_rows: (Seq, MessageNo) = if lags || it.read > conversation.last_seq {
+    let last_joined = if context.id.is_direct() { Seq::ZERO } else { gone.joined_seq.max(own.joined_seq) };
+    let is_known = (last_joined..=conversation.last_seq).contains(&it.read);
+    let by_rows: (Seq, MessageNo) = if !is_known {
         (conversation.last_seq, conversation.message_no)
     } else {
         let message_no = conversation.message_no_at(it.read).or_else(|| context.details.position(context.id, it.read));
         (it.read, message_no.ok_or(Refusal::Internal)?)
     };
     let marked = |member: &Member| (member.standing.read_seq, member.standing.read_message_no);
-    let (read_seq, read_message_no) = by_rows.max(marked(gone)).max(marked(own));
+    let by_marks = marked(gone).max(marked(own));
+    let in_row = by_rows.max(by_marks);
+    // Others see a watermark, and it starts timers. So it must not cover messages that a user has only joined after.
+    let (read_seq, read_message_no) = if is_known && it.read > last_joined { in_row } else { by_marks };
     let delivered_seq = read_seq.max(gone.standing.delivered_seq).max(own.standing.delivered_seq);
-    Ok(Member {
+    let member = Member {
         role: gone.role.max(own.role),
         joined_seq: gone.joined_seq.min(own.joined_seq),
         past: MemberPast { reads_all: gone.past.reads_all || own.past.reads_all, ..own.past },
         standing: Standing { user: it.into, delivered_seq, read_seq, read_message_no, blocks_peer: false },
-    })
+    };
+    let has_receipts = !conversation.is_large() && !conversation.is_blocked();
+    let of_others = |watermark: fn(&Standing) -> Seq| {
+        let others = conversation.present().filter(|(user, _)| has_receipts && ![it.from, it.into].contains(user));
+        others.map(|(_, other)| watermark(&other.standing)).max().unwrap_or_default()
+    };
+    let succession = Succession {
+        from: it.from,
+        into: it.into,
+        joined_seq: member.granted_seq(),
+        read_seq: in_row.0,
+        read_message_no: in_row.1,
+        others_delivered_seq: of_others(|standing| standing.delivered_seq),
+        others_read_seq: of_others(|standing| standing.read_seq),
+    };
+    Ok((member, succession))
 }
 
 /// Transfers a group membership, with a `Joined` and a `Left` event.

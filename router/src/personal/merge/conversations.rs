@@ -36,7 +36,8 @@ impl Merge<'_> {
         let calls = &self.attempt.context.calls;
         let (theirs, own) = (calls.inbox(self.from).await?, calls.inbox(self.into).await?);
         let mut read = Read::new();
-        for row in theirs.iter().chain(&own) {
+        // The owner does not know when an ended membership began, so it would take its joining for reading.
+        for row in theirs.iter().chain(own.iter().filter(|row| row.left_seq.is_none())) {
             let seq = read.entry(row.conversation).or_default();
             *seq = row.read_seq.max(*seq);
         }

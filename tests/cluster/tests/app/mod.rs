@@ -7,6 +7,6 @@ mod directory;
 mod feed;
 mod lists;
 mod live;
-mod past;
+pub mod past;
 mod rules;
 pub mod webhooks;

@@ -39,7 +39,7 @@ async fn delete(cluster: &Cluster, id: ConversationId) -> u16 {
     app(cluster, "DELETE", &format!("conversations/{id}"), None).await
 }
 
-fn import(cluster: &Cluster, lines: &str) {
+pub fn import(cluster: &Cluster, lines: &str) {
     let file = cluster.folder().join("lines.jsonl");
     std::fs::write(&file, lines).unwrap();
     cluster.ctl_ok(&["import", file.to_str().unwrap()]);

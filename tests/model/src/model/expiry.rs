@@ -16,7 +16,9 @@ impl Model {
 
     fn has_run_out(&self, message: &Message) -> bool {
         let chat = &self.chats[&message.chat];
-        let is_read = || chat.members.iter().all(|(user, it)| *user == message.actor.user || it.marked >= message.at);
+        let is_read = || {
+            chat.members.iter().all(|(user, it)| *user == message.actor.user || it.marked.max(it.since) >= message.at)
+        };
         message.timer.is_some_and(|timer| match timer {
             Timer::Sending => true,
             Timer::Reading => chat.is_large || is_read(),

@@ -39,7 +39,7 @@ impl Model {
         }
         // Reading by writing goes with its event, and of those only a message is sure to be kept.
         for (&chat, conversation) in &self.chats {
-            let is_kept = |it: &Member| it.read == it.marked || self.messages.contains_key(&it.read);
+            let is_kept = |it: &Member| it.read == it.marked.max(it.since) || self.messages.contains_key(&it.read);
             self.recounted.extend((!conversation.members.values().all(is_kept)).then_some(chat));
         }
         self.accounts.values_mut().for_each(|it| it.drafts.clear());

@@ -121,6 +121,6 @@ impl Conversation {
 
 impl Member {
     pub(super) fn new(since: No) -> Self {
-        Self { role: Role::Member, since, read: since, marked: since, reads_all: false }
+        Self { role: Role::Member, since, read: since, marked: 0, reads_all: false }
     }
 }

@@ -192,12 +192,16 @@ impl Model {
                 conversation.clear(into, cleared);
             }
             let own = conversation.members.entry(into).or_insert(old);
-            let read = own.read.max(old.read).max(conversation.former_members.get(&into).copied().unwrap_or(0));
+            let read = own.read.max(old.read);
             *own = Member {
                 role: own.role.max(old.role),
                 since: own.since.min(old.since),
-                read,
-                marked: read,
+                read: read.max(conversation.former_members.get(&into).copied().unwrap_or(0)),
+                marked: if chat.is_direct() || read > own.since.max(old.since) {
+                    read
+                } else {
+                    own.marked.max(old.marked)
+                },
                 reads_all: own.reads_all || old.reads_all,
             };
             conversation.former_members.insert(from, old.read);

@@ -73,6 +73,23 @@ fn two_members_become_one_with_the_higher_role_and_read_position() {
 }
 
 #[test]
+fn the_heir_gets_the_receipts_of_others_unless_a_block_hides_them() {
+    let receipts = |conversation, is_blocked: bool| {
+        let (mut lane, delivered, read) = (group(), Seq::new(2), Seq::new(1));
+        lane.made(send(ANA, BEA, "a", "hi"));
+        lane.made(send(ANA, BEA, "b", "hi"));
+        let mark = Mark { conversation, user: BEA, origin: None, delivered, read, cleared: Seq::ZERO };
+        let block = Block { conversation, user: BEA, peer: ANA, origin: None, change: BlockChange::Block };
+        lane.commit([Request::Mark(mark)].into_iter().chain(is_blocked.then_some(Request::Block(block))).collect());
+        let step = HandOver { from: ANA, into: EVE, read, blocks_carried: vec![BEA] };
+        let merge = Append { action: Action::HandOver(Box::new(step)), ..hand_over(conversation, "m", (ANA, EVE), 1) };
+        let row = first_row(EVE, &entries(&mut lane, merge).0[0]);
+        (row.others_delivered_seq.get(), row.others_read_seq.get())
+    };
+    assert_eq!([receipts(GROUP, false), receipts(direct(), false), receipts(direct(), true)], [(2, 1), (2, 1), (0, 0)]);
+}
+
+#[test]
 fn only_a_sender_with_the_former_id_changes_its_messages() {
     let (mut lane, old) = (group(), EventId::from_u128(9));
     entries(&mut lane, hand_over(GROUP, "m", (BEA, EVE), 4));

@@ -17,7 +17,7 @@ use super::{
     person::{Person, conversation, in_bucket, message},
     with_files,
 };
-use crate::messaging::cache::API_KEY;
+use crate::{app::past::import, messaging::cache::API_KEY};
 
 const MERGE: &str = "/v1/app/users/guest/merge";
 
@@ -224,6 +224,33 @@ async fn a_user_merge_is_complete_and_carries_over_to_a_later_merge_export_and_e
     assert_eq!(cluster.ctl_ok(&["user", "erasures"]).lines().count(), 3);
     verified(&cluster).await;
     cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_merge_invents_no_receipt_and_its_export_can_be_verified() {
+    let (cluster, copy) = tokio::join!(small().start(), small().start());
+    tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
+    let (bea, ..) = tokio::join!(named(&cluster, "bea"), named(&cluster, "ana"), named(&cluster, "guest"));
+    let mut groups = Vec::new();
+    for _ in 0..2 {
+        let group = bea.append("POST", "/v1/conversations", json!({ "name": "class", "user_ids": ["guest"] })).await;
+        say(&bea, &group, "unread").await;
+        let members = format!("{}/members", conversation(&group));
+        bea.append("POST", &members, json!({ "user_ids": ["ana"] })).await;
+        groups.push(members);
+    }
+    bea.append("POST", &format!("{}/remove", groups[1]), json!({ "user_ids": ["ana"] })).await;
+    verified(&cluster).await;
+
+    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
+    for members in &groups {
+        let members = bea.get(members).await["members"].take();
+        let ana = members.as_array().unwrap().iter().find(|it| it["user_id"] == "ana").unwrap();
+        assert_eq!([&ana["delivered_seq"], &ana["read_seq"]], [0, 0]);
+    }
+    cluster.ctl_ok(&["verify"]);
+    import(&copy, &cluster.ctl_ok(&["export"]));
+    copy.ctl_ok(&["verify"]);
 }
 
 /// Every row of the tables that a merge changes.
