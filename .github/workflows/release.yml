@@ -43,7 +43,7 @@ jobs:
         with: {persist-credentials: false, fetch-depth: 0}
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --system safe.directory "$PWD"
-      - run: scripts/package deb tarball image wheel
+      - run: scripts/package --pgo deb tarball image wheel
       # The back end's wheel is for every architecture, so one job provides it.
       - if: runner.arch == 'ARM64'
         run: rm target/packages/tertulia_backend-*.whl

@@ -5,15 +5,27 @@
 # The other names of tertulia-server.
 SERVER_LINKS=(tertulia-node tertulia-router tertulia-worker tertuliactl)
 ROLES=(node router worker server)
+CRATES=(tertulia-server tertulia-terminal)
+
+# compile FOLDER PROGRAMS [FLAG…]: builds the programs that this option of Cargo selects, with further flags for rustc.
+compile() {
+    local flags
+    flags=$(IFS=$'\x1f' && set -- "$CARGO_ENCODED_RUSTFLAGS" "${@:3}" && say "$*")
+    # Not --workspace: the tests' crates would add features. Its own folder, because its flags differ from other builds'.
+    CARGO_ENCODED_RUSTFLAGS=$flags cargo build --locked --release --target-dir "$1" "$2" "${CRATES[@]/#/--package=}" "${FEATURES[@]}"
+}
 
 # prepare_programs FEATURES: puts the stripped programs into $WORK/bin, lists their crates, and sets GLIBC to the oldest version that
 # runs them. FEATURES are those of tertulia-server: dev-bucket, or none.
 prepare_programs() {
-    local from=${TERTULIA_BIN:-$TARGET/package-build/release} crates=(tertulia-server tertulia-terminal) program others
+    local from=${TERTULIA_BIN:-$TARGET/package-build/release} program others
     FEATURES=(--no-default-features ${1:+"--features=tertulia-server/$1"})
-    if is_release; then
-        # Not --workspace: the tests' crates would add features. Its own folder, because its flags differ from other builds'.
-        cargo build --locked --release --target-dir "$TARGET/package-build" --bins "${crates[@]/#/--package=}" "${FEATURES[@]}"
+    if $USES_PGO; then
+        train
+        # With a profile, LLVM 22's SLP vectoriser can make the link take most of an hour, or longer.
+        compile "$TARGET/package-build" --bins "-Cprofile-use=$PGO_PROFILE" -Cno-vectorize-slp
+    elif is_release; then
+        compile "$TARGET/package-build" --bins
     fi
     rm -rf "${WORK:?}/bin" && mkdir "$WORK/bin"
     for program in tertulia-server tertulia; do
@@ -26,7 +38,7 @@ prepare_programs() {
     others=$(awk '$1 == "NEEDED" && $2 !~ /^(libc|libm|libdl|librt|libpthread|libgcc_s|ld-linux.*)\.so/ { print $2 }' "$WORK/headers")
     [[ -z $others ]] || die "the programs need libraries that the packages do not declare: $others"
     GLIBC=$(grep -o 'GLIBC_[0-9][0-9.]*' "$WORK/headers" | cut -d_ -f2 | sort -V | tail -n 1)
-    deploy/package/notices.py "$WORK/crates" "$WORK/THIRD-PARTY-LICENSES" "${crates[@]}" "${FEATURES[@]}"
+    deploy/package/notices.py "$WORK/crates" "$WORK/THIRD-PARTY-LICENSES" "${CRATES[@]}" "${FEATURES[@]}"
 }
 
 # install_server FOLDER: puts tertulia-server there, with its other names.

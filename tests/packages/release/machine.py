@@ -110,6 +110,7 @@ class Machine:
             (cargo / proxy).symlink_to("rustup")
         self.mounts += ["--read", sysroot, "/rust"]
         self.env |= {"RUSTUP_HOME": "/job/rustup", "CARGO_HOME": "/cache/cargo", "RUSTUP_AUTO_INSTALL": "0"}
+        self.env["LLVM_PROFDATA"] = "/tools/llvm/bin/llvm-profdata"
         self.path[:0] = ["/rehearsal/release/stand-ins/bin", "/job/cargo/bin"]
         if self.release.programs:
             self.mounts += ["--read", self.release.programs, "/programs"]

@@ -101,8 +101,11 @@ def run_step(step: Yaml, job: Job, machine: Machine, context: Context) -> None:
         find_action(step["uses"], inputs).imitate(machine, job, inputs)
         return
     env = {key: expand(value, context) for key, value in {**job.env, **step.get("env", {})}.items()}
+    command = expand(step["run"], context)
+    if machine.release.programs and " --pgo" in command:
+        command = "echo profile-guided optimisation >>/job/skipped; " + command.replace(" --pgo", "")
     try:
-        machine.run(["sh" if job.image else "bash", "-ec", expand(step["run"], context)], env)
+        machine.run(["sh" if job.image else "bash", "-ec", command], env)
     except subprocess.CalledProcessError:
         # The stand-in for Cargo ends scripts/test where the tests would begin.
         marker = machine.shared / "tests-begin"

@@ -5,7 +5,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use tertulia_test_support::binary;
+use tertulia_test_support::{binary, succeeded};
 
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../packages").canonicalize().unwrap()
@@ -87,4 +87,15 @@ fn the_release_is_published_by_steps_that_can_be_repeated() {
 #[test]
 fn a_team_migrates_its_tokens_history_and_socket_io_app() {
     run_in_sandbox(&["--deb"], "moving_in.sh");
+}
+
+#[test]
+fn the_training_for_pgo_runs_and_ignores_the_users_configuration() {
+    let target = tempfile::tempdir().unwrap();
+    let mut training = Command::new(folder().join("../../scripts/bench"));
+    training.args(["training", "--seconds", "1"]).env("CARGO_TARGET_DIR", target.path());
+    training.env("TERTULIA_BIN", binary("tertulia-bench").parent().unwrap());
+    training.env("TERTULIA_CONFIG", "missing.toml").env("TERTULIA__STORES__1__DSN", "nonsense");
+    assert!(succeeded(&training.output().unwrap()).contains("training: --profile apps"));
+    assert!(!target.path().join("training").exists(), "its cluster is erased");
 }

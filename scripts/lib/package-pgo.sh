@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# Profile-guided optimisation of the servers. Sourced by scripts/package; do not run it.
+
+# Sets LLVM_PROFDATA, unless the user has. The format of profiles changes with LLVM's version, so it must be the compiler's.
+find_profdata() {
+    [[ -z ${LLVM_PROFDATA:-} ]] || return 0
+    LLVM_PROFDATA=$(rustc --print target-libdir)/../bin/llvm-profdata
+    if [[ -x $LLVM_PROFDATA ]]; then return; fi
+    if command -v micromamba >/dev/null; then
+        install_llvm_tools llvm
+        LLVM_PROFDATA=$ROOT/target/llvm/bin/llvm-profdata
+    else
+        rustup component add llvm-tools || die "--pgo needs llvm-profdata: install rustup or micromamba, or set LLVM_PROFDATA"
+    fi
+}
+
+# Gets all that the training needs, before the long builds.
+prepare_training() {
+    find_profdata
+    "$LLVM_PROFDATA" merge --version >/dev/null || die "cannot run $LLVM_PROFDATA"
+    want_servers
+    install_wanted
+    # With this variable, Cargo would rebuild the C libraries of the development build.
+    (unset SOURCE_DATE_EPOCH && build tertulia-bench)
+}
+
+# Builds a server that counts what it executes, runs the training on it, and sets PGO_PROFILE to the file with the counts. A profile
+# names functions by their symbols, which change with Cargo's profile and features. So each set of features needs its own.
+train() {
+    local folder=$TARGET/package-training name
+    # Counters are inserted before link-time optimisation, so this build can skip it. Flags, unlike Cargo's profile, keep the symbols.
+    compile "$folder" --bin=tertulia-server "-Cprofile-generate=$folder/counts" -Clto=off -Clinker-plugin-lto=no
+    for name in "${SERVER_LINKS[@]}"; do ln -sfn tertulia-server "$folder/release/$name"; done
+    ln -sfnr "$BIN/tertulia-bench" "$folder/release"
+    # Build scripts have written counts too.
+    rm -rf "$folder/counts" "$folder"/*.profdata
+    env -u LLVM_PROFILE_FILE TERTULIA_BIN="$folder/release" "$ROOT/scripts/bench" training
+    "$LLVM_PROFDATA" merge --output "$WORK/profile" "$folder/counts"
+    # Cargo rebuilds when a flag changes, so the name depends on the contents.
+    PGO_PROFILE=$folder/$(sha256sum "$WORK/profile" | cut -c -16).profdata
+    mv "$WORK/profile" "$PGO_PROFILE"
+}
