@@ -75,7 +75,8 @@ fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> 
     let by_marks = marked(gone).max(marked(own));
     let in_row = by_rows.max(by_marks);
     // Others see a watermark, and it starts timers. So it must not cover messages that a user has only joined after.
-    let (read_seq, read_message_no) = if is_known && it.read > last_joined { in_row } else { by_marks };
+    let has_read = context.id.is_direct() || (is_known && it.read > last_joined);
+    let (read_seq, read_message_no) = if has_read { in_row } else { by_marks };
     let delivered_seq = read_seq.max(gone.standing.delivered_seq).max(own.standing.delivered_seq);
     let member = Member {
         role: gone.role.max(own.role),

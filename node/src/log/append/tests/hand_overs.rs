@@ -73,6 +73,18 @@ fn two_members_become_one_with_the_higher_role_and_read_position() {
 }
 
 #[test]
+fn a_direct_row_that_is_ahead_of_a_restored_log_gives_the_heir_a_watermark_at_its_end() {
+    let mut lane = Lane::new();
+    lane.made(send(BEA, ANA, "a", "hi"));
+    let (entries, _) = entries(&mut lane, hand_over(direct(), "m", (ANA, EVE), 9));
+    let watermark = entries.iter().find_map(|it| match &it.entry {
+        DeliverEntry::Standing(it) => Some(it.standing.read_seq),
+        DeliverEntry::Event(_) => None,
+    });
+    assert_eq!((first_row(EVE, &entries[0]).read_seq, watermark), (Seq::new(1), Some(Seq::new(1))));
+}
+
+#[test]
 fn the_heir_gets_the_receipts_of_others_unless_a_block_hides_them() {
     let receipts = |conversation, is_blocked: bool| {
         let (mut lane, delivered, read) = (group(), Seq::new(2), Seq::new(1));
