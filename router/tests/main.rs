@@ -10,6 +10,7 @@ mod bucket;
 mod cors;
 mod edge;
 mod fake;
+mod health;
 mod keys;
 mod limits;
 mod passing_on;
