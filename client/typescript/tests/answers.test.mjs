@@ -23,7 +23,8 @@ async function answering(t) {
     });
   const store = (answer, text) => {
     const fields = { temp_id: `a${answer.index}`, reply_to: question_id, parts: `${START}${text}"}\n`, answer };
-    return scene.push(client, "dm:new", { message: directEvent(conversation.log.lastSeq + 1, fields) });
+    const message = directEvent(conversation.log.lastSeq + 1, { ...fields, created_at_ms: Date.now() });
+    return scene.push(client, "dm:new", { message });
   };
   const all = () => view.getSnapshot().items.flatMap((it) => it.answer ?? []);
   const shown = () => all().map((it) => `${it.isReplaced ? "replaced" : it.status} ${it.parts[0]?.text}`);
@@ -56,6 +57,27 @@ test("a stream waits for the message before it, and a retry replaces the attempt
   assert.deepEqual(shown(), ["stopped abcd"]);
   await delta({ index: 2, parts: `${START}x` });
   assert.deepEqual(shown(), ["replaced abcd", "writing x"]);
+});
+
+test("a stream that overtakes a whole message neither ends its answer nor begins another", async (t) => {
+  const { delta, store, shown } = await answering(t);
+  await delta({ index: 2, after: 1, parts: `${START}c` });
+  await delta({ index: 3, after: 2, parts: `${START}d` });
+  const screens = [shown()];
+  for (const [index, text] of ["a", "b", "c"].entries()) {
+    await store({ index, after: index > 0 ? index - 1 : undefined, status: "continued" }, text);
+    screens.push(shown());
+  }
+  assert.deepEqual(screens, [[], ["writing a"], ["writing abc"], ["writing abcd"]]);
+});
+
+test("a stream does not wait for a deleted message, or for one before the window", async (t) => {
+  const { client, conversation, push, delta, shown } = await answering(t);
+  const { id, seq } = conversation.log.last;
+  await push(client, "dm:new", { message: directEvent(seq + 1, { temp_id: `answer:${id}:0`, deleted_at_ms: 1 }) });
+  await delta({ index: 1, after: 0, parts: `${START}b` });
+  await delta({ question_id: "0".repeat(26), index: 5, after: 4, parts: `${START}f` });
+  assert.deepEqual(shown(), ["writing b", "writing f"]);
 });
 
 test("a stop is repeated until the answer ends", async (t) => {

@@ -44,7 +44,7 @@ export class Streams {
   in(conversation, thread) {
     const items = [...this.#open]
       .filter(([, it]) => conversation.isMember && it.conversation_id === conversation.id && it.thread === thread)
-      .filter(([, it]) => (it.answer ? isAwaited(it, conversation) : it.text))
+      .filter(([, it]) => (it.answer ? isAwaited(it, conversation) && !this.#isEarly(it) : it.text))
       .map(([key, { sender_id: sender, temp_id, text: content, atMs, markdown, answer, isExpired }]) => ({
         ...unsentItem({ temp_id, content, thread }, sender, atMs),
         ...(markdown && { isMarkdown: true }),
@@ -59,9 +59,32 @@ export class Streams {
 
   /** The answers that are being written in a conversation and its threads. */
   answersIn(/** @type {string} */ conversationId) {
-    return [...this.#open.values()].flatMap(({ conversation_id, sender_id, answer, isExpired }) =>
-      answer && conversation_id === conversationId ? { ...messageOf(answer, isExpired), sender_id } : [],
+    return [...this.#open.values()]
+      .filter((it) => it.conversation_id === conversationId && !this.#isEarly(it))
+      .flatMap(({ sender_id, answer, isExpired }) => (answer ? { ...messageOf(answer, isExpired), sender_id } : []));
+  }
+
+  /**
+   * Whether an answer's stream has overtaken a message of which nothing has arrived. It would look like another attempt.
+   * @param {Stream} stream
+   * @returns {boolean}
+   */
+  #isEarly({ conversation_id, sender_id, answer }) {
+    if (answer?.after === undefined || answer.after >= answer.index) return false;
+    const { question_id, after } = answer;
+    const events = this.#core.conversations.get(conversation_id)?.log.events ?? [];
+    const own = events.filter((it) => it.sender_id === sender_id);
+    const stored = own.flatMap((it) => (it.reply_to === question_id && it.answer) || []);
+    // A deleted message keeps only its `temp_id`.
+    if (stored.some((it) => it.index >= after) || own.some((it) => it.temp_id === `answer:${question_id}:${after}`))
+      return false;
+    const open = [...this.#open.values()].filter(
+      (it) => it.sender_id === sender_id && it.answer?.question_id === question_id && it.answer.index <= after,
     );
+    const previous = open.find((it) => it.answer?.index === after);
+    if (previous) return this.#isEarly(previous);
+    // Unless something older is here, the message may be before the window.
+    return stored.length + open.length > 0 || events.some((it) => it.id === question_id);
   }
 
   /**
