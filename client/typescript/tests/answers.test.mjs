@@ -21,9 +21,9 @@ async function answering(t) {
       ...{ conversation_id: DIRECT, sender_id: ANA, temp_id: `a${answer.index}`, offset: 0, text: "", expires_in_ms },
       answer: { question_id, parts_offset: 0, ...answer },
     });
-  const store = (answer, text) => {
+  const store = (answer, text, created_at_ms = Date.now()) => {
     const fields = { temp_id: `a${answer.index}`, reply_to: question_id, parts: `${START}${text}"}\n`, answer };
-    const message = directEvent(conversation.log.lastSeq + 1, { ...fields, created_at_ms: Date.now() });
+    const message = directEvent(conversation.log.lastSeq + 1, { ...fields, created_at_ms });
     return scene.push(client, "dm:new", { message });
   };
   const all = () => view.getSnapshot().items.flatMap((it) => it.answer ?? []);
@@ -78,6 +78,15 @@ test("a stream does not wait for a deleted message, or for one before the window
   await delta({ index: 1, after: 0, parts: `${START}b` });
   await delta({ question_id: "0".repeat(26), index: 5, after: 4, parts: `${START}f` });
   assert.deepEqual(shown(), ["writing b", "writing f"]);
+});
+
+test("a clock that is ahead interrupts no answer between two of its messages", async (t) => {
+  const { delta, store, shown } = await answering(t);
+  await store({ index: 0, status: "continued" }, "a", Date.now() - 60_000);
+  assert.deepEqual(shown(), ["interrupted a"]);
+  await delta({ index: 1, after: 0, parts: `${START}b` });
+  await store({ index: 1, after: 0, status: "continued" }, "b", Date.now() - 60_000);
+  assert.deepEqual(shown(), ["writing ab"]);
 });
 
 test("a stop is repeated until the answer ends", async (t) => {

@@ -59,6 +59,7 @@ export type Lookups = {
      * also of the messages that are not among the items
      */
     newestIndex: (questionId: string, sender: string) => number;
+    lastDeltaAtMs: (questionId: string) => number;
     /**
      * whether its answer has got a message since its last edit, even a deleted one
      */

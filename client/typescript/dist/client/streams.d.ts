@@ -25,6 +25,8 @@ export class Streams {
      */
     write(conversation: Conversation, chunks: import("./stream-writer.js").Chunks, options?: import("./stream-writer.js").StreamOptions): Promise<import("./outbox.js").Outgoing>;
     apply(delta: StreamDelta): void;
+    /** When an answer to the question last got a delta, by this device's clock; or 0. */
+    lastDeltaAtMs(questionId: string): number;
     /** Removes the expired answers to a question that is asked again. */
     dropExpired(questionId: string): void;
     end(name: StreamName): void;

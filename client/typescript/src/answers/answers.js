@@ -56,6 +56,7 @@ export class Answers {
             it.sender_id === sender_id &&
             it.temp_id.startsWith(`answer:${reply_to}:`),
         ),
+      lastDeltaAtMs: (id) => this.#core.streams.lastDeltaAtMs(id),
       chunksOf: (messages, open) => this.chunksOf(messages, open),
       isStopping: (id, sender) =>
         [...this.#stops].some((it) => it.questionId === id && (it.sender ?? sender) === sender),

@@ -31,6 +31,7 @@ import { attemptsOf, foldChunks } from "./chunks.js";
  * @property {(messages: Event[], open?: AnswerMessage) => Chunk[]} chunksOf
  * @property {(questionId: string, sender: string) => boolean} isStopping
  * @property {(questionId: string, sender: string) => number} newestIndex also of the messages that are not among the items
+ * @property {(questionId: string) => number} lastDeltaAtMs
  * @property {(message: Event) => boolean} isFollowed whether its answer has got a message since its last edit, even a deleted one
  * @property {TimelineItem[]} others more messages of the same answers. They complete an item, and get no place
  */
@@ -106,7 +107,9 @@ function joined(pieces, item, lookups) {
   const content = shown.map((it) => it.item.text ?? "").join("");
   const newestIndex = lookups.newestIndex(questionId, item.sender);
   const isReplaced = newestIndex > last.index && last.status !== "continued";
-  const isOverdue = event && Date.now() - event.created_at_ms > CONTINUATION_MS;
+  // The device's clock may be ahead of the server's.
+  const activeAtMs = event ? Math.max(event.created_at_ms, lookups.lastDeltaAtMs(questionId)) : Infinity;
+  const isOverdue = Date.now() - activeAtMs > CONTINUATION_MS;
   const unfinished = newestIndex > last.index ? "done" : isOverdue ? "interrupted" : "writing";
   const status = last.status === "continued" ? unfinished : last.status;
   const isRequested = !isReplaced && (last.retried_by || last.approvals?.every((it) => it.decision));

@@ -29,6 +29,8 @@ export class Streams {
   #timers = new Timers();
   /** @type {Map<Conversation, StreamDelta[]>} with the deltas that have come meanwhile */
   #loading = new Map();
+  /** @type {Map<string, number>} when the last delta came, for the latest questions */
+  #lastDeltas = new Map();
 
   /** @param {import("./core.js").Core} core */
   constructor(core) {
@@ -102,6 +104,7 @@ export class Streams {
   apply(/** @type {StreamDelta} */ delta) {
     const conversation = this.#core.conversations.get(delta.conversation_id);
     if (!conversation || delta.expires_in_ms === 0 || isStored(delta, conversation)) return this.end(delta);
+    if (delta.answer) this.#recordDelta(delta.answer.question_id);
     const key = keyOf(delta);
     const held = this.#open.get(key);
     const stream = withDelta(held?.isExpired ? undefined : held, delta);
@@ -113,6 +116,16 @@ export class Streams {
     if (!held && this.#open.size >= STREAMS_MAX) return;
     this.#open.set(key, { ...stream, atMs: held?.atMs ?? Date.now(), afterSeq: conversation.log.knownSeq });
     this.#expire(key, delta.expires_in_ms);
+  }
+
+  #recordDelta(/** @type {string} */ questionId) {
+    const [oldest] = this.#lastDeltas.set(questionId, Date.now()).keys();
+    if (this.#lastDeltas.size > STREAMS_MAX) this.#lastDeltas.delete(oldest);
+  }
+
+  /** When an answer to the question last got a delta, by this device's clock; or 0. */
+  lastDeltaAtMs(/** @type {string} */ questionId) {
+    return this.#lastDeltas.get(questionId) ?? 0;
   }
 
   #expire(/** @type {string} */ key, /** @type {number} */ delayMs) {
