@@ -320,13 +320,20 @@ async fn with_rollbacks_while_people_chat(release: Release) {
     assert!(listed.status.success(), "{listed:?}");
     friends.live().await;
     friends.dora_is_told(&fcm).await;
-    // Before 0.3.0, `verify` takes every write for a read, which those with `seen_seq` are not.
-    if !matches!(release, Release::V0_1_0 | Release::V0_2_0) {
+    if release.level >= cluster::WRITE_BEHIND.get() {
         verify(cluster.first_binary("tertuliactl"));
     }
     verify(cluster.binary("tertuliactl"));
 
     talking.end(&cluster, 1).await;
     friends.check(&cluster).await;
+    // This `verify` does not read the journal of marks. Earlier ones also take a write with `seen_seq` for a read.
+    if release == Release::V0_3_0 {
+        eventually("the earlier verify to pass once the journal is applied", async || {
+            let verified = cluster.first_binary("tertuliactl").args(["verify", "--no-rest"]).status();
+            verified.expect("tertuliactl starts").success().then_some(())
+        })
+        .await;
+    }
     cluster.assert_no_errors();
 }
