@@ -74,9 +74,9 @@ fn successor(context: &CommandContext<'_, '_>, it: &HandOver, gone: &Member) -> 
     let marked = |member: &Member| (member.standing.read_seq, member.standing.read_message_no);
     let by_marks = marked(gone).max(marked(own));
     let in_row = by_rows.max(by_marks);
-    // Others see a watermark, and it starts timers. So it must not cover messages that a user has only joined after.
-    let has_read = context.id.is_direct() || (is_known && it.read > last_joined);
-    let (read_seq, read_message_no) = if has_read { in_row } else { by_marks };
+    // Others see a watermark, and it starts timers. A group's row is no proof of reading: its position can be that of a
+    // joining, also one inherited in an earlier merge.
+    let (read_seq, read_message_no) = if context.id.is_direct() { in_row } else { by_marks };
     let delivered_seq = read_seq.max(gone.standing.delivered_seq).max(own.standing.delivered_seq);
     let member = Member {
         role: gone.role.max(own.role),

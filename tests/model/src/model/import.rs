@@ -37,10 +37,13 @@ impl Model {
             message.edits.retain(|it| !it.is_shadowed);
             message.reactions.retain(|_, it| !it.is_shadowed);
         }
-        // Reading by writing goes with its event, and of those only a message is sure to be kept.
+        // Reading by writing goes with its event, and of those only a message under the member's own id is sure to count.
         for (&chat, conversation) in &self.chats {
-            let is_kept = |it: &Member| it.read == it.marked.max(it.since) || self.messages.contains_key(&it.read);
-            self.recounted.extend((!conversation.members.values().all(is_kept)).then_some(chat));
+            let is_kept = |(user, it): (&User, &Member)| {
+                it.read == it.marked.max(it.since)
+                    || self.messages.get(&it.read).is_some_and(|message| message.actor.user == *user)
+            };
+            self.recounted.extend((!conversation.members.iter().all(is_kept)).then_some(chat));
         }
         self.accounts.values_mut().for_each(|it| it.drafts.clear());
         for (&chat, it) in &mut self.chats {

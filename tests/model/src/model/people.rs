@@ -197,11 +197,7 @@ impl Model {
                 role: own.role.max(old.role),
                 since: own.since.min(old.since),
                 read: read.max(conversation.former_members.get(&into).copied().unwrap_or(0)),
-                marked: if chat.is_direct() || read > own.since.max(old.since) {
-                    read
-                } else {
-                    own.marked.max(old.marked)
-                },
+                marked: if chat.is_direct() { read } else { own.marked.max(old.marked) },
                 reads_all: own.reads_all || old.reads_all,
             };
             conversation.former_members.insert(from, old.read);

@@ -242,13 +242,16 @@ async fn a_merge_invents_no_receipt_and_its_export_can_be_verified() {
     bea.append("POST", &format!("{}/remove", groups[1]), json!({ "user_ids": ["ana"] })).await;
     verified(&cluster).await;
 
-    cluster.ctl_ok(&["user", "merge", "guest", "--into", "ana", "--yes"]);
-    for members in &groups {
-        let members = bea.get(members).await["members"].take();
-        let ana = members.as_array().unwrap().iter().find(|it| it["user_id"] == "ana").unwrap();
-        assert_eq!([&ana["delivered_seq"], &ana["read_seq"]], [0, 0]);
+    named(&cluster, "cai").await;
+    for (from, into) in [("guest", "ana"), ("ana", "cai")] {
+        cluster.ctl_ok(&["user", "merge", from, "--into", into, "--yes"]);
+        for members in &groups {
+            let members = bea.get(members).await["members"].take();
+            let heir = members.as_array().unwrap().iter().find(|it| it["user_id"] == into).unwrap();
+            assert_eq!([&heir["delivered_seq"], &heir["read_seq"]], [0, 0], "{into}");
+        }
+        cluster.ctl_ok(&["verify"]);
     }
-    cluster.ctl_ok(&["verify"]);
     import(&copy, &cluster.ctl_ok(&["export"]));
     copy.ctl_ok(&["verify"]);
 }
