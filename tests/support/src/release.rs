@@ -21,6 +21,7 @@ impl Release {
     pub const V0_2_0: Self = Self { version: "0.2.0", level: 6 };
     pub const V0_3_0: Self = Self { version: "0.3.0", level: 11 };
     pub const V0_4_0: Self = Self { version: "0.4.0", level: 17 };
+    pub const V0_5_0: Self = Self { version: "0.5.0", level: 18 };
 
     /// One of its files in the repository.
     pub fn file(self, name: &str) -> PathBuf {
@@ -31,6 +32,13 @@ impl Release {
     pub fn unpack(self, name: &str, into: &Path) {
         fs::create_dir_all(into).expect("a folder can be made");
         run(Command::new("tar").arg("-xf").arg(self.file(name)).arg("-C").arg(into));
+    }
+
+    /// The text of a file in one of its archives.
+    pub fn read_in(self, archive: &str, name: &str) -> String {
+        let output = Command::new("tar").arg("-xOf").arg(self.file(archive)).arg(name).output().expect("tar starts");
+        assert!(output.status.success(), "{archive} of {} has no {name}: {output:?}", self.version);
+        String::from_utf8(output.stdout).expect("the file is text")
     }
 
     /// Unpacks one of its npm packages, as `package/` in the folder.

@@ -59,6 +59,14 @@ release_tests! { v0_4_0, V0_4_0:
     its_node_backend_package_signs_sends_and_verifies_webhooks,
 }
 
+release_tests! { v0_5_0, V0_5_0:
+    its_wheel_chats_with_a_current_phone_also_encrypted,
+    its_typescript_and_terminal_clients_chat,
+    its_terminal_reads_the_caption_of_an_encrypted_file,
+    its_clients_and_the_current_typescript_client_drop_what_a_store_lost,
+    its_node_backend_package_signs_sends_and_verifies_webhooks,
+}
+
 async fn its_wheel_chats_with_a_current_phone_also_encrypted(release: Release) {
     let cluster = small_cluster().await;
     let python = release.python();

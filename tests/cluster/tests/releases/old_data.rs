@@ -45,14 +45,23 @@ release_tests! { v0_4_0, V0_4_0:
     a_phones_keys_open_and_encrypted_outboxes_are_sent,
 }
 
+release_tests! { v0_5_0, V0_5_0:
+    the_cluster_data_and_its_audit_log_are_intact,
+    client_databases_open_and_their_outboxes_are_sent,
+    a_phones_keys_open_and_a_supplied_secret_restores_them,
+    the_teams_are_intact_and_still_apart,
+}
+
 /// Of the app's back end in the cluster of 0.1.0; no secret.
 const API_KEY: &str = "tertulia_9c7f01912b952a28812439a2c8866bcd292a403730fd3f999d5dc6228870cd30";
 /// The last entry of the audit log in each release's cluster.
-const AUDIT_HEADS: [(Release, &str); 3] = [
+const AUDIT_HEADS: [(Release, &str); 4] = [
     (Release::V0_2_0, "52:80cdac3164aed800d198de6aa42e0450eed119aba78ccf230401a6a44d20abe6"),
     (Release::V0_3_0, "147:ea5352040b2e9e2dbfdbc39787b6ed87b86e47f0f387c6a18325f7129bb7e098"),
     (Release::V0_4_0, "300:6c47df60d73bce7ab0df6a9e0b59be52cc37c6fa64f51e08a1354433f25a24bf"),
+    (Release::V0_5_0, "1331:99e6258e4debb3cfc41a0ca53ebbf2777a6224372b9169053a130beeb10a3239"),
 ];
+const TEAMS_AUDIT_HEAD: &str = "18:965d9d5f8ac2c685a0e6c4508d5554d56c64bb5159540fd7d6bd5f9530bcdcda";
 const PYTHON_LIMIT: Duration = Duration::from_secs(60);
 
 pub(super) fn script(name: &str) -> PathBuf {
@@ -95,6 +104,10 @@ async fn read_in_terminal(cluster: &Cluster, files: &Path, name: &str, peer: &st
     in_terminal(cluster, files, name, &["tail", "--conversation", peer]).await
 }
 
+fn contents(lines: &[Value]) -> Vec<&str> {
+    lines.iter().filter_map(|line| line["content"].as_str()).collect()
+}
+
 async fn sync_in_terminal(cluster: &Cluster, files: &Path, name: &str) {
     in_terminal(cluster, files, name, &["sync", "--timeout", "30"]).await;
 }
@@ -102,8 +115,7 @@ async fn sync_in_terminal(cluster: &Cluster, files: &Path, name: &str) {
 async fn terminals_decrypt_their_history(Inherited { cluster, files, .. }: &Inherited) {
     for (name, peer) in [("dora", "emil"), ("emil", "dora")] {
         let read = read_in_terminal(cluster, files, name, peer).await;
-        let texts: Vec<&str> = read.iter().filter_map(|line| line["content"].as_str()).collect();
-        assert_eq!(texts, ["sealed 1", "sealed 2"], "{name}: {read:?}");
+        assert_eq!(contents(&read), ["sealed 1", "sealed 2"], "{name}: {read:?}");
     }
 }
 
@@ -165,18 +177,30 @@ async fn the_cluster_data_and_its_audit_log_are_intact(release: Release) {
     cluster.assert_no_errors();
 }
 
+async fn the_teams_are_intact_and_still_apart(release: Release) {
+    let inherited = Inherited::start_from(release, "teams-data.tar.zst").await;
+    let cluster = &inherited.cluster;
+    super::upgrade::reaches_level(cluster, LEVEL.get()).await;
+    check(&inherited);
+    run(cluster.binary("tertuliactl").args(["verify", "--no-rest"]));
+    run(cluster.binary("tertuliactl").args(["audit", "verify", "--expect", TEAMS_AUDIT_HEAD]));
+    cluster.assert_no_errors();
+}
+
 /// The Rust client's database, in a folder of the terminal chat, and the TypeScript client's SQLite database. Their users belong to
 /// the release's cluster.
 async fn client_databases_open_and_their_outboxes_are_sent(release: Release) {
     let inherited = Inherited::start(release).await;
     let (cluster, files) = (&inherited.cluster, &inherited.files);
     release.unpack("client-database.tar.zst", &files.join("clients"));
-    sync_in_terminal(cluster, files, "rosa").await;
-    // Quique has no folder yet, so he reads what the cluster has.
-    for (name, peer) in [("rosa", "quique"), ("quique", "rosa")] {
+    let (sender, recipient, greeting) = match release {
+        Release::V0_3_0 | Release::V0_4_0 => ("rosa", "quique", "Hello Quique"),
+        _ => ("rita", "quim", "Hello Quim"),
+    };
+    for (name, peer) in [(sender, recipient), (recipient, sender)] {
+        sync_in_terminal(cluster, files, name).await;
         let read = read_in_terminal(cluster, files, name, peer).await;
-        let texts: Vec<&str> = read.iter().filter_map(|line| line["content"].as_str()).collect();
-        assert_eq!(texts, ["Hello Quique", "See you at the café", "Until then", "Never sent"], "{name}: {read:?}");
+        assert_eq!(contents(&read), [greeting, "See you at the café", "Until then", "Never sent"], "{name}: {read:?}");
     }
 
     open_in_typescript(&inherited, release, "old_data/sqlite.mjs").await;
@@ -191,9 +215,22 @@ async fn a_phones_keys_open_and_encrypted_outboxes_are_sent(release: Release) {
     sync_in_terminal(cluster, files, "tomas").await;
     open_in_typescript(&inherited, release, "old_data/keys.mjs").await;
     let read = read_in_terminal(cluster, files, "tomas", "6F334AVH013T21JPQBK4W9T5YQ").await;
-    let texts: Vec<&str> = read.iter().filter_map(|line| line["content"].as_str()).collect();
     let unsent = ["Never sent, sealed", "Unsent sealed", "Unsent sealed file"];
-    assert_eq!(texts, [["Sealed 1", "Sealed at the café", "Sealed file"], unsent].concat(), "{read:?}");
+    assert_eq!(contents(&read), [["Sealed 1", "Sealed at the café", "Sealed file"], unsent].concat(), "{read:?}");
+    cluster.assert_no_errors();
+}
+
+/// Teo and Quim have the terminal chat. Wanda and Xavi have phones, whose app supplies the recovery secret.
+async fn a_phones_keys_open_and_a_supplied_secret_restores_them(release: Release) {
+    let inherited = Inherited::start(release).await;
+    let (cluster, files) = (&inherited.cluster, &inherited.files);
+    release.unpack("client-database.tar.zst", &files.join("clients"));
+    for (name, peer) in [("teo", "quim"), ("quim", "teo")] {
+        sync_in_terminal(cluster, files, name).await;
+        let read = read_in_terminal(cluster, files, name, peer).await;
+        assert_eq!(contents(&read), ["Sealed 1", "Sealed at the café", "Never sent, sealed"], "{name}: {read:?}");
+    }
+    open_in_typescript(&inherited, release, "old_data/secret.mjs").await;
     cluster.assert_no_errors();
 }
 

@@ -42,6 +42,11 @@ release_tests! { v0_4_0, V0_4_0:
     with_rollbacks_while_people_chat,
 }
 
+release_tests! { v0_5_0, V0_5_0:
+    each_process_once_while_people_chat,
+    with_rollbacks_while_people_chat,
+}
+
 /// People who talk all the time.
 const PAIRS: u32 = 2;
 /// What [`Friends::live`] adds to the group's log.

@@ -1,4 +1,4 @@
-//! Today's processes on the data of a whole cluster of an earlier release: its archive `cluster-data.tar.zst`, which
+//! Today's processes on the data of a whole cluster of an earlier release: one of the archives that
 //! `tests/releases/README.md` describes.
 
 use std::{
@@ -11,23 +11,13 @@ use std::{
 use super::{Builder, Cluster, bucket::Bucket, builder::START_LIMIT};
 use crate::{Member, Release, bindings::run, config, eventually_within, postgres, within};
 
-/// The section and key of each address that is replaced. The nodes keep their `cluster_address`: Raft stores the address with
-/// which a node joined, and changing it needs a majority that can already communicate.
-const ADDRESSES: [(&str, &str, Member); 5] = [
-    ("nodes.1", "admin_address", Member::Node(1)),
-    ("nodes.2", "admin_address", Member::Node(2)),
-    ("nodes.3", "admin_address", Member::Node(3)),
-    ("routers.1", "client_address", Member::Router(1)),
-    ("workers.1", "admin_address", Member::Worker(1)),
-];
-
-/// By the number of the store.
-const DATABASES: [(u32, &str); 2] = [(1, "store_a"), (2, "store_b")];
+/// In the order of the stores' numbers.
+const DATABASES: [&str; 2] = ["store_a", "store_b"];
 
 /// Where Redis finds what was kept, in the cluster's folder.
 pub(super) const REDIS: &str = "data/redis";
 
-/// Three nodes, a router, a worker and two stores, which hold what they were left.
+/// The archive's nodes and stores with their data, a router and a worker.
 #[derive(Debug)]
 pub struct Inherited {
     pub cluster: Cluster,
@@ -38,16 +28,24 @@ pub struct Inherited {
 }
 
 impl Inherited {
-    /// Starts all of it, and waits until it is ready.
+    /// Starts the release's main cluster, and waits until it is ready.
     pub async fn start(release: Release) -> Self {
-        // Who checks asks more than people do.
-        let mut cluster = Builder::default().routers(1).workers(1).set("limits.enabled", false).prepare();
+        Self::start_from(release, "cluster-data.tar.zst").await
+    }
+
+    /// The same for another of its archives.
+    pub async fn start_from(release: Release, archive: &str) -> Self {
+        let configuration = release.read_in(archive, "cluster.toml");
+        let count = |kind: &str| configuration.matches(&format!("\n[{kind}.")).count() as u32;
+        let builder = Builder::default().nodes(count("nodes")).stores(count("stores")).routers(1).workers(1);
+        // The checks send more requests than the limits allow.
+        let mut cluster = builder.set("limits.enabled", false).prepare();
         let files = cluster.folder.join("inherited");
-        release.unpack("cluster-data.tar.zst", &files);
+        release.unpack(archive, &files);
         // Its configuration names paths from the folder that both are in.
         fs::rename(files.join("data"), cluster.folder.join("data")).expect("an empty folder gives way");
-        let configuration = fs::read_to_string(files.join("cluster.toml")).expect("the archive has a configuration");
-        let turn = eventually_within("the old ports to be free", START_LIMIT, async || take_turn(&configuration)).await;
+        let reserve = async || take_turn(&configuration, cluster.shape.nodes);
+        let turn = eventually_within("the old ports to be free", START_LIMIT, reserve).await;
         cluster.shape.slots = setting(&configuration, "cluster", "slots").parse().expect("a number");
         let bucket = cluster.folder.join("data/bucket");
         if bucket.is_dir() {
@@ -57,7 +55,7 @@ impl Inherited {
         fs::write(cluster.config_path(), moved(&configuration, &cluster)).expect("a file can be written");
         within("an inherited cluster's start", START_LIMIT, async {
             cluster.start_servers().await;
-            for (store, name) in DATABASES {
+            for (store, name) in (1..=cluster.shape.stores).zip(DATABASES) {
                 cluster.fill_store(store, &files.join("dumps").join(name).with_extension("sql"));
             }
             cluster.start_ours().await;
@@ -88,18 +86,28 @@ fn setting<'a>(configuration: &'a str, section: &str, key: &str) -> &'a str {
 }
 
 /// `None` while one of the nodes' ports is in use, by another test or by an outgoing connection.
-fn take_turn(configuration: &str) -> Option<TcpListener> {
-    let nodes = ["nodes.1", "nodes.2", "nodes.3"].map(|node| setting(configuration, node, "cluster_address"));
+fn take_turn(configuration: &str, nodes: u32) -> Option<TcpListener> {
+    let nodes: Vec<&str> =
+        (1..=nodes).map(|id| setting(configuration, &format!("nodes.{id}"), "cluster_address")).collect();
     let turn = TcpListener::bind(nodes[0]).ok()?;
     nodes.iter().all(|address| UdpSocket::bind(address).is_ok()).then_some(turn)
 }
 
-/// The configuration with this cluster's addresses and databases in place of the old ones.
+/// The configuration with this cluster's addresses and databases in place of the old ones. The nodes keep their `cluster_address`:
+/// Raft stores the address with which a node joined, and changing it needs a majority that can already communicate.
 fn moved(configuration: &str, cluster: &Cluster) -> String {
     let old = |section: &str, key: &str| setting(configuration, section, key);
-    let processes = ADDRESSES.map(|(section, key, member)| (old(section, key), cluster.address(member).to_string()));
-    let stores = DATABASES.map(|(store, _)| (old(&format!("stores.{store}"), "dsn"), cluster.dsn(store)));
-    let redis = (old("redis", "url"), format!("redis://{}/0", cluster.address(Member::Redis)));
-    let changes = processes.into_iter().chain(stores).chain([redis]);
-    changes.fold(configuration.to_owned(), |text, (old, new)| text.replace(old, &new))
+    let address = |member| cluster.address(member).to_string();
+    let mut changes = vec![
+        (old("routers.1", "client_address"), address(Member::Router(1))),
+        (old("workers.1", "admin_address"), address(Member::Worker(1))),
+        (old("redis", "url"), format!("redis://{}/0", address(Member::Redis))),
+    ];
+    for id in 1..=cluster.shape.nodes {
+        changes.push((old(&format!("nodes.{id}"), "admin_address"), address(Member::Node(id))));
+    }
+    for id in 1..=cluster.shape.stores {
+        changes.push((old(&format!("stores.{id}"), "dsn"), cluster.dsn(id)));
+    }
+    changes.into_iter().fold(configuration.to_owned(), |text, (old, new)| text.replace(old, &new))
 }

@@ -1,37 +1,26 @@
-// Opens the SQLite database that a release's TypeScript client left, checks it offline, and sends its outbox.
-//
-//   sqlite.mjs FOLDER URL     the unpacked typescript-sqlite.tar.zst; a router of that release's cluster
+// Opens the SQLite database that a release's TypeScript client left, checks it offline, and sends its outbox. See phone.mjs for the
+// arguments.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
-import { files } from "../../../../../client/typescript/src/files/index.js";
-import { nodeFiles } from "../../../../../client/typescript/src/files/node.js";
-import { Client } from "../../../../../client/typescript/src/index.js";
-import { nodeSqlite, sqliteStorage } from "../../../../../client/typescript/src/sqlite/index.js";
-import Database from "../../../../sqlite/index.cjs";
+import { openClient, tokens, until, url } from "./phone.mjs";
 
-const { WebSocket } = createRequire(new URL("../../../../../client/typescript/package.json", import.meta.url))("ws");
-const TIMEOUT_MS = 30_000;
 const HISTORY = Array.from({ length: 12 }, (_, at) => (at === 2 ? "See you at the café" : `History ${at + 1}`));
 const UNSENT = ["Unsent 1", "Unsent 2", "Unsent file"];
+/** The sample of 0.3.0 and 0.4.0, and that of 0.5.0. */
+const SAMPLES = [
+  { owner: "olga", peer: "pablo", polls: [], fileSeq: 15 },
+  { owner: "ulla", peer: "vito", polls: ["📊 Lunch?"], fileSeq: 17 },
+];
 
-const [folder, url] = process.argv.slice(2);
-const tokens = JSON.parse(readFileSync(join(folder, "tokens.json"), "utf8"));
-const client = await Client.open({
-  ...{ url, userId: "olga", token: () => tokens.olga, platform: "bot", version: "1.0", WebSocket },
-  storage: sqliteStorage(nodeSqlite(new Database(join(folder, "chat.db")))),
-  files: files({ store: nodeFiles(join(folder, "chat-files")) }),
-});
-client.on("storage", assert.ifError);
+const { owner, peer, polls, fileSeq } = SAMPLES.find((sample) => sample.owner in tokens);
+const client = await openClient(".", { userId: owner, token: tokens[owner] });
+const firstLines = (texts) => texts.filter(Boolean).map((text) => text.split("\n")[0]);
+const expected = [...HISTORY, ...polls, ...UNSENT];
 
-const conversation = client.direct("pablo");
+const conversation = client.direct(peer);
 await client.loadOlder(conversation);
-const texts = client.timeline(conversation).flatMap((item) => item.text ?? []);
-assert.deepEqual(texts, [...HISTORY, ...UNSENT]);
+assert.deepEqual(firstLines(client.timeline(conversation).map((item) => item.text)), expected);
 assert.equal(conversation.kept.draft, "Half a sente");
 const { hits } = await client.search.local("cafe");
 assert.deepEqual(
@@ -40,21 +29,16 @@ assert.deepEqual(
 );
 
 client.start();
-for (const deadline = Date.now() + TIMEOUT_MS; client.outgoing(conversation).length > 0; await sleep(20)) {
-  assert.ok(Date.now() < deadline, `the outbox still has ${JSON.stringify(client.outgoing(conversation))}`);
-}
+await until("the outbox is not sent", () => client.outgoing(conversation).length === 0);
 await client.stop();
 
-async function getAsPablo(path) {
-  const headers = { authorization: `Bearer ${tokens.pablo}` };
+async function getAsPeer(path) {
+  const headers = { authorization: `Bearer ${tokens[peer]}` };
   const response = await fetch(`${url}/v1/conversations/${conversation.id}/${path}`, { headers });
   assert.equal(response.status, 200, path);
   return response.json();
 }
-const { events } = await getAsPablo("messages?after_seq=0");
-assert.deepEqual(
-  events.map((event) => event.content),
-  [...HISTORY, ...UNSENT],
-);
-const link = await getAsPablo("messages/15/attachments/0");
+const { events } = await getAsPeer("messages?after_seq=0");
+assert.deepEqual(firstLines(events.map((event) => event.content)), expected);
+const link = await getAsPeer(`messages/${fileSeq}/attachments/0`);
 assert.equal(await (await fetch(link.url)).text(), "Flour, eggs, milk");
