@@ -6,7 +6,7 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
-use tertulia_bench::processes::{Kind, Processes};
+use tertulia_bench::processes::{Kind, Processes, kernel_kib};
 use tokio::task::spawn_blocking;
 
 use crate::{
@@ -31,11 +31,13 @@ pub async fn run(options: &Options, sessions: u32) -> anyhow::Result<IdleReport>
         groups::delivered(&options.stores).await?;
     }
     let (router_before, node_before) = settled(&processes).await?;
+    let kernel_before = kernel_kib()?;
     let cpu_before = processes.cpu()?;
     let opened = holders.open()?;
     let cpu_after = processes.cpu()?;
     ensure!(opened.sessions > 0, "not one session could be opened");
     let (router_after, node_after) = settled(&processes).await?;
+    let kernel_after = kernel_kib()?;
 
     let returned = if options.back {
         let (returned, still) = come_back(options, holders).await?;
@@ -54,6 +56,8 @@ pub async fn run(options: &Options, sessions: u32) -> anyhow::Result<IdleReport>
         opened_per_s: f64::from(opened.sessions) / opened.seconds,
         router_kb_per_session: each(router_before, router_after),
         node_kb_per_session: each(node_before, node_after),
+        // Both ends of each connection are on this machine.
+        kernel_kb_per_session: each(kernel_before, kernel_after) / 2.0,
         cpu_us_per_opening: CpuEach::of(&cpu_before, &cpu_after, opened.sessions.into()),
         returned,
     })

@@ -196,6 +196,7 @@ pub struct IdleReport {
     pub opened_per_s: f64,
     pub router_kb_per_session: f64,
     pub node_kb_per_session: f64,
+    pub kernel_kb_per_session: f64,
     /// From the connection to the welcome.
     pub cpu_us_per_opening: CpuEach,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -229,7 +230,11 @@ impl fmt::Display for IdleReport {
             self.opened, self.opened_per_s, self.still_connected
         )?;
         writeln!(f, "  errors {}", self.errors)?;
-        writeln!(f, "  KB a session: router {:.2}   node {:.2}", self.router_kb_per_session, self.node_kb_per_session)?;
+        writeln!(
+            f,
+            "  KB a session: router {:.2}   node {:.2}   kernel {:.2}",
+            self.router_kb_per_session, self.node_kb_per_session, self.kernel_kb_per_session
+        )?;
         writeln!(f, "  cpu us an opening: {}", self.cpu_us_per_opening)?;
         let Some(Returned { seconds, alone, meanwhile, .. }) = &self.returned else { return Ok(()) };
         writeln!(f, "  cut off, all were back after {seconds:.1} s")?;

@@ -1,6 +1,6 @@
 //! Several runs of each server: medians, and how Tertulia stands beside the others.
 
-use std::{collections::BTreeMap, fmt, fmt::Write as _};
+use std::{collections::BTreeMap, fmt};
 
 use anyhow::ensure;
 
@@ -65,34 +65,6 @@ impl Comparison {
         });
         Ok(Self(rows.collect()))
     }
-
-    /// Bars of messages a second.
-    pub fn chart(&self) -> String {
-        const WIDTH: f64 = 460.0;
-        const LINE: usize = 34;
-        let most = self.0.iter().map(|row| row.per_second).fold(1.0, f64::max);
-        let height = LINE * self.0.len() + 40;
-        let mut svg = format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 760 {height}\" font-family=\"system-ui, sans-serif\" font-size=\"15\" \
-             role=\"img\" aria-label=\"Messages a second, by server\">\n<rect width=\"760\" height=\"{height}\" fill=\"#fff\"/>\n\
-             <text x=\"12\" y=\"22\" font-weight=\"600\">Messages a second</text>\n"
-        );
-        for (row, number) in self.0.iter().zip(0..) {
-            let (top, width) = (36 + LINE * number, (WIDTH * row.per_second / most).max(2.0));
-            let colour = if row.peer == Peer::Tertulia { "#0b6e4f" } else { "#8a97a6" };
-            let _ = writeln!(
-                svg,
-                "<text x=\"12\" y=\"{}\">{}</text><rect x=\"150\" y=\"{top}\" width=\"{width:.0}\" height=\"22\" rx=\"3\" fill=\"{colour}\"/>\
-                 <text x=\"{:.0}\" y=\"{}\">{}</text>",
-                top + 16,
-                row.peer.title(),
-                158.0 + width,
-                top + 16,
-                thousands(row.per_second)
-            );
-        }
-        svg + "</svg>\n"
-    }
 }
 
 fn thousands(value: f64) -> String {
@@ -156,7 +128,6 @@ mod tests {
         let text = comparison.to_string();
         assert!(text.contains("| Tertulia | 900 | 10 / 20 | 1.0 / 2.0 / 3.0 |  | 3 |"), "{text}");
         assert!(text.contains("| ejabberd | 300 | 10 / 20 | 1.0 / 2.0 / 3.0 | 3.00 × | 2 |"), "{text}");
-        assert!(comparison.chart().contains(">900</text>"));
     }
 
     #[test]

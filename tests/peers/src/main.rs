@@ -33,12 +33,7 @@ enum Deed {
     /// Has pairs of users chat over a server that runs, and adds a line with the result to a file.
     Measure(Measure),
     /// Prints what is in such a file: the medians of each server, and the ratios between them.
-    Compare {
-        results: PathBuf,
-        /// Also as a picture (SVG).
-        #[arg(long, value_name = "FILE")]
-        chart: Option<PathBuf>,
-    },
+    Compare { results: PathBuf },
     /// The least that a server can do: no cluster, no history, no list of conversations.
     Ceiling {
         #[arg(long)]
@@ -104,14 +99,12 @@ fn main() -> anyhow::Result<()> {
             println!("{measured}");
             Ok(())
         }
-        Deed::Compare { results, chart } => {
+        Deed::Compare { results } => {
             let text =
                 std::fs::read_to_string(&results).with_context(|| format!("cannot read {}", results.display()))?;
             let comparison = comparison::Comparison::of(&results::read(&text)?)?;
             print!("{comparison}");
-            chart.map_or(Ok(()), |path| {
-                std::fs::write(&path, comparison.chart()).with_context(|| format!("{}", path.display()))
-            })
+            Ok(())
         }
         Deed::Ceiling { listen, dsn } => {
             let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;

@@ -1,0 +1,82 @@
+"""`scripts/bench figures`: the pages agree with figures.json, and a copy shows that a difference is noticed."""
+
+import json
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+FILES = ["README.md", "CHANGELOG.md", "tests/bench/README.md", "tests/bench/figures.json", "docs/images/peers.svg"]
+FILES += ["docs/concepts/performance.md", "docs/operate/production.md"]
+
+
+def figures(root, *arguments):
+    return subprocess.run([root / "scripts/lib/bench/figures", *arguments], capture_output=True, text=True, check=False)
+
+
+def apps_run(rate, **fields):
+    cpu = {"router": 1, "node": 2, "server": 300, "redis": 4, "postgres": 150, "bench": 99}
+    latency = {"p50": 50, "p99": 100}
+    return {"profile": "apps-4000", "acked_per_s": rate, "deliver_ms": latency, "cpu_us_per_message": cpu, **fields}
+
+
+class Checkout(unittest.TestCase):
+    def test_every_mention_and_the_chart_are_current(self):
+        checked = figures(ROOT, "--check")
+        self.assertEqual((checked.returncode, checked.stderr), (0, ""))
+
+
+class Copy(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / "scripts/lib", self.root / "scripts/lib", ignore=shutil.ignore_patterns("node_modules"))
+        for name in FILES:
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / name, self.root / name)
+        self.assertEqual(self.measure("one_process", apps_run(7100), apps_run(7777), apps_run(9000)).returncode, 0)
+
+    def measure(self, name, *runs):
+        file = self.root / "runs.json"
+        file.write_text("\n".join(json.dumps(run, indent=1) for run in runs))
+        return figures(self.root, name, file)
+
+    def read(self, name):
+        return (self.root / name).read_text()
+
+    def test_new_runs_reach_every_page_and_the_chart(self):
+        self.assertIn("**7,777** (7,100 to 9,000) | 307 / 150 | 50 / 100 |", self.read("docs/concepts/performance.md"))
+        self.assertEqual(self.read("README.md").count("7,777"), 2)
+        self.assertIn("carry 7,777 messages", self.read("docs/operate/production.md"))
+        self.assertRegex(self.read("docs/images/peers.svg"), 'Tertulia</text><rect [^>]*width="460".*>7,777<')
+        self.assertEqual(figures(self.root, "--check").returncode, 0)
+
+    def test_a_wrong_or_unlisted_mention_fails(self):
+        for name, old, new, complaint in [
+            ("README.md", "carries 7,777", "carries 8,000", "README.md is out of date"),
+            ("README.md", "it carries 7,777", "it does 7,777", 'has the passage "it carries'),
+            ("README.md", "## Limits", "It can do 20,000 messages a second.", '"20,000 messages a second"'),
+            ("docs/operate/production.md", "\n", "\nIt is 7,777.\n", 'production.md has "7,777"'),
+            ("docs/images/peers.svg", 'width="460"', 'width="470"', "peers.svg is out of date"),
+            ("CHANGELOG.md", "\n## ", "\n## 99.0.0\n\n## ", "README.md is out of date"),
+        ]:
+            with self.subTest(new):
+                right = self.read(name)
+                (self.root / name).write_text(right.replace(old, new, 1))
+                checked = figures(self.root, "--check")
+                (self.root / name).write_text(right)
+                self.assertIn(complaint, checked.stderr)
+                self.assertEqual(checked.returncode, 1)
+
+    def test_a_failed_run_or_another_load_sets_no_figure(self):
+        before = self.read("tests/bench/figures.json")
+        for name, run, complaint in [
+            ("cluster", apps_run(1, lost=3), "a failed run: lost"),
+            ("cluster", apps_run(1, profile="groups-4000"), "no run of the load"),
+            ("cluster", {**apps_run(1), "rate": 500}, "no run of the load"),
+            ("ejabberd", apps_run(1), "no run of the load"),
+            ("custer", apps_run(1), "unknown figure"),
+        ]:
+            self.assertIn(complaint, self.measure(name, run).stderr)
+        self.assertEqual(self.read("tests/bench/figures.json"), before)
