@@ -11,7 +11,8 @@ NEEDS=(
     'program faketime' '^tertulia-test-model::| (app::direct::rooms|encryption::lives|operations::monitor::processes)::'
     'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(dev|operator|packages))::'
     'program jq' '::docs | (faults::recovery|operations::(dev|operator|packages))::'
-    'program git' '::docs | operations::packages::'
+    'program git' '::docs | operations::packages::| suites::.*(last_release|record)'
+    'pkill' ' suites::long::the_full_suites_record'
     'relays' '::docs lan::'
     'program zstd' ' releases::| encryption::lives::.*0_4_0'
     'program tmux' ' (clients::(terminal|five_clients)|encryption::terminal)::'
@@ -30,7 +31,7 @@ NEEDS=(
     'webkit' ' web::other_browsers::.*webkit'
     'current_bundle' ' web::(app_rules|desk|elements|other_browsers|page|rooms)::'
     'react' ' (web::(mobile|screens)|clients::hermes|encryption::phones)::| web::rooms::a_phone| suites::.*react|a_phones_keys'
-    'web_encryption' ' encryption::web::| suites::long::'
+    'web_encryption' ' encryption::web::| suites::long::.*(encryption|react|typescript)'
     'node_tools client/web-encryption' 'a_phones_keys| encryption::lives::'
     'phone_encryption javascript' ' (web::screens|encryption::phones)::| web::rooms::a_phone_watches'
     'phone_encryption host kotlin' ' encryption::phones::'
@@ -63,6 +64,14 @@ NEEDS=(
     'release 0.3.0' ' releases::(old_clients|upgrade|search)::v0_3_0::'
     'release --python 0.4.0' ' releases::old_clients::v0_4_0::its_(wheel|clients_and)| encryption::lives::.*0_4_0'
     'release 0.4.0' ' releases::(old_clients|upgrade)::v0_4_0::'
+    'release --python 0.5.0' ' releases::old_clients::v0_5_0::its_(wheel|clients_and)'
+    'release 0.5.0' ' releases::(old_clients|upgrade)::v0_5_0::'
+)
+
+# What the everyday suite needs and no build of ours is needed for. It is installed during the build, before the tests can be listed.
+EVERYDAY_NEEDS=(
+    servers 'program faketime' 'program curl' 'program jq' 'program zstd' 'program tmux' browser
+    'node_tools web client/web-encryption' socketio_clients backend agents react wheel_tools
 )
 
 # The exit code of a function that cannot provide its need on this machine. Its last line of output is the reason.
@@ -70,8 +79,10 @@ UNAVAILABLE=77
 
 need_program() { want "$1" "$1" && install_wanted; }
 need_pgbouncer() { want /usr/sbin/pgbouncer pgbouncer && install_wanted; }
+need_pkill() { want pkill procps && install_wanted; }
 need_relays() { want socat socat && want ss iproute2 && install_wanted; }
 need_servers() { want_servers && install_wanted; }
+need_wheel_tools() { install_maturin; }
 need_schemathesis() { install_schemathesis; }
 need_chart() { want pkill procps && install_wanted && install_chart_tools; }
 need_compose() { install_compose_tools; }
@@ -176,15 +187,30 @@ need_release() {
 # The reason why a test cannot run, by its name.
 declare -A SKIPPED=()
 
-# provide_needs TESTS SUITE: provides what the listed tests need, and fills SKIPPED.
+# check_needs_table ALL_TESTS: fails for a row that a renamed test has left behind.
+check_needs_table() {
+    local row
+    for ((row = 0; row < ${#NEEDS[@]}; row += 2)); do
+        grep -qE "${NEEDS[row + 1]}" <<<"$1" || die "no test needs \"${NEEDS[row]}\": correct its row in scripts/lib/test-needs.sh"
+    done
+}
+
+# Installs EVERYDAY_NEEDS. What fails here is tried again by provide_needs, which reports it.
+install_everyday_needs() {
+    local need
+    for need in "${EVERYDAY_NEEDS[@]}"; do
+        # shellcheck disable=SC2086 # a function and its arguments
+        need_$need &
+        wait $! || true
+    done
+}
+
+# provide_needs TESTS: provides what the listed tests need, and fills SKIPPED.
 provide_needs() {
-    local tests=$1 suite=$2 log=$TARGET/test-needs.log row need matching test status
+    local tests=$1 log=$TARGET/test-needs.log row need matching test status
     for ((row = 0; row < ${#NEEDS[@]}; row += 2)); do
         read -ra need <<<"${NEEDS[row]}"
-        if ! matching=$(grep -E "${NEEDS[row + 1]}" <<<"$tests"); then
-            [[ $suite != all ]] || die "no test needs \"${need[*]}\": correct its row in scripts/lib/test-needs.sh"
-            continue
-        fi
+        matching=$(grep -E "${NEEDS[row + 1]}" <<<"$tests") || continue
         # In the background, because `set -e` has no effect in a command whose status is tested.
         ("need_${need[0]}" "${need[@]:1}" 2>&1 | tee "$log") <&0 &
         wait $! && continue

@@ -1,9 +1,29 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # scripts/test sets `packages` and `options`
 # What scripts/test needs around its runner. Source this file; do not run it.
+
+# list_tests ARGUMENT…: prints the tests that these arguments of nextest select, each as "BINARY NAME".
+list_tests() {
+    cargo nextest list --locked "${packages[@]}" --cargo-quiet --message-format oneline "$@" | grep . ||
+        die "no test matches: \`cargo nextest list --workspace --ignore-default-filter\` shows their names"
+}
+
+# run_tests ARGUMENT…: runs the tests that these arguments select. After Ctrl-C, the output goes on until the runner has stopped them.
+run_tests() {
+    # Flush the build output to disk now, so that it does not disturb tests that measure latency.
+    sync
+    TMPDIR=${TMPDIR:-$(test_folder)} cargo nextest run --locked "${packages[@]}" --no-fail-fast "${options[@]}" "$@" 2>&1 |
+        tee --ignore-interrupts "$TARGET/test.log"
+}
+
+list_skipped() {
+    local test
+    for test in "${!SKIPPED[@]}"; do say "skipped $test: ${SKIPPED[$test]}"; done | sort
+}
 
 # show_progress TESTS: copies the runner's output, but replaces the lines of passed tests by one of progress every 20 seconds.
 show_progress() {
     local line passed=0 start=$SECONDS shown=$SECONDS
+    trap '' INT
     while IFS= read -r line; do
         if [[ $line =~ ^\ +PASS\ \[ ]]; then
             passed=$((passed + 1))

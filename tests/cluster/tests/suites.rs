@@ -1,5 +1,5 @@
-//! The tests of the JavaScript and Python packages that need no cluster. They run from here so that one runner selects, installs for
-//! and counts all tests.
+//! The tests of the JavaScript and Python packages and of the scripts that need no cluster. They run from here so that one runner
+//! selects, installs for and counts all tests.
 
 use std::{path::Path, process::Command};
 
@@ -36,8 +36,23 @@ fn the_react_native_provider_offline() {
     run_in("client/react/native", "npm test -- tests/provider/offline.test");
 }
 
+#[test]
+fn the_headline_figures() {
+    run_in("tests/scripts", "python3 -B -m unittest test_figures");
+}
+
+#[test]
+fn the_rest_api_is_compatible_with_the_last_release() {
+    run_in(".", "scripts/check-compatibility openapi");
+}
+
 mod long {
     use super::run_in;
+
+    #[test]
+    fn the_full_suites_record() {
+        run_in("tests/scripts", "python3 -B -m unittest test_all");
+    }
 
     #[test]
     fn the_typescript_clients_package_and_random_tests() {
