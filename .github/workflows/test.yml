@@ -1,4 +1,4 @@
-# The lints and the everyday suite on every change, and all tests before a release.
+# The lints and the everyday suite on every change. nightly.yml and release.yml call this for all tests, in four jobs.
 name: test
 
 on:
@@ -13,7 +13,7 @@ permissions:
   contents: read
 
 concurrency:
-  group: test-${{ github.ref }}
+  group: test-${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -31,11 +31,16 @@ jobs:
         with: {node-version: 20, package-manager-cache: false}
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none, generate-run-shell: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: scripts/lint
 
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(inputs.all && '[1,2,3,4]' || '[1]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 180
     # Debian 12, as the scripts expect, and the compiler of tests/instructions/baseline.toml. Some tests create network namespaces, and
     # --init reaps the daemons that end.
     container:
@@ -50,10 +55,18 @@ jobs:
         with: {node-version: 20, package-manager-cache: false}
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none, generate-run-shell: false}
+      # The compiled dependencies. This action empties the rest of target/ before it saves, so it must come first: saving is in reverse order.
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
+        with: {key: "${{ inputs.all }}-${{ matrix.part }}", cache-on-failure: true}
+      # The programs of earlier releases, which never change.
+      - uses: actions/cache@cdf6c1fa76f9f475f3d7449005a359c84ca0f306 # v5.0.3
+        with:
+          path: target/releases
+          key: releases-${{ inputs.all }}-${{ matrix.part }}-${{ hashFiles('tests/releases/*/commit') }}
       - if: ${{ !inputs.all }}
         run: scripts/test --upgrade
       - if: inputs.all
-        run: scripts/test --all
+        run: scripts/test --all --partition hash:${{ matrix.part }}/4
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-        with: {name: test-logs, path: target/test-logs, overwrite: true, if-no-files-found: ignore}
+        with: {name: "test-logs-${{ matrix.part }}", path: target/test-logs, overwrite: true, if-no-files-found: ignore}

@@ -38,6 +38,10 @@ def setup_micromamba(machine: Machine, _job: Job, _inputs: Inputs) -> None:
     machine.env["MAMBA_ROOT_PREFIX"] = "/root/micromamba"
 
 
+def miss_cache(_machine: Machine, _job: Job, _inputs: Inputs) -> None:
+    """Every job must work without its cache."""
+
+
 def upload_artifact(machine: Machine, job: Job, inputs: Inputs) -> None:
     found, artifact = list(machine.workspace.glob(inputs["path"])), ARTIFACTS / inputs["name"]
     if not found and inputs.get("if-no-files-found") == "error":
@@ -100,6 +104,10 @@ ACTIONS = {
     "mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476": Action(
         setup_micromamba, {"init-shell", "generate-run-shell"}
     ),
+    # v2.9.2
+    "Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6": Action(miss_cache, {"key", "cache-on-failure"}),
+    # v5.0.3
+    "actions/cache@cdf6c1fa76f9f475f3d7449005a359c84ca0f306": Action(miss_cache, {"path", "key"}),
     # v7.0.0
     "actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f": Action(
         upload_artifact, {"name", "path", "overwrite", "if-no-files-found"}

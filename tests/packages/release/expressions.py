@@ -1,5 +1,6 @@
 """The part of GitHub's expressions that the workflows use. Anything else is an error."""
 
+import json
 import re
 from collections.abc import Mapping
 
@@ -20,6 +21,9 @@ def evaluate(expression: str, context: Context) -> Value:
     if comparison := re.fullmatch(r"(\S+) *([=!])= *(\S+)", expression):
         left, right = (text(evaluate(side, context)).lower() for side in comparison.group(1, 3))
         return (left == right) == (comparison[2] == "=")
+    if re.fullmatch(r"hashFiles\('[^']*'\)", expression):
+        # Only the keys of caches have it, and the rehearsal has no caches.
+        return "hash"
     if expression.startswith("!"):
         return not evaluate(expression[1:], context)
     if literal := re.fullmatch(r"'([^']*)'", expression):
@@ -35,6 +39,16 @@ def text(value: Value) -> str:
 
 def expand(value: Value, context: Context) -> str:
     return EMBEDDED.sub(lambda match: text(evaluate(match[1], context)), text(value))
+
+
+def list_of(value: str | list[Value], context: Context) -> list[Value]:
+    """The values of a matrix: a list, or `fromJSON(CONDITION && 'LIST' || 'LIST')`."""
+    if isinstance(value, list):
+        return value
+    choice = re.fullmatch(r"\$\{\{ fromJSON\((\S+) && '([^']*)' \|\| '([^']*)'\) \}\}", value)
+    if not choice:
+        raise UnsupportedError(f"unknown matrix: {value}")
+    return list(json.loads(choice[2] if evaluate(choice[1], context) else choice[3]))
 
 
 def should_run(condition: str, context: Context, *, has_failed: bool) -> bool:

@@ -45,6 +45,7 @@ def tag_release(source: str) -> str:
     version: str = json.loads((REPOSITORY / "package.json").read_text())["version"]
     changelog = REPOSITORY / "CHANGELOG.md"
     changelog.write_text(changelog.read_text().replace(f"## {version} (unreleased)\n", f"## {version}\n"))
+    output(REPOSITORY / "scripts/bench", "figures")
     git("commit", "--quiet", "--no-gpg-sign", "--all", "--allow-empty", "--message", f"Release {version}")
     git("tag", "--no-sign", f"v{version}")
     print(f"rehearsing {commit[:8]} as v{version}, with {output('rustc', '--version')}")
@@ -112,7 +113,8 @@ def run_step(step: Yaml, job: Job, machine: Machine, context: Context) -> None:
         if not marker.exists():
             raise
         marker.unlink()
-        machine.run(["bash", "/rehearsal/release/test-tools.sh"], env)
+        if context["matrix.part"] == 1:
+            machine.run(["bash", "/rehearsal/release/test-tools.sh"], env)
 
 
 def install(part: str, machine: Machine) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from expressions import Context, UnsupportedError, expand
+from expressions import Context, UnsupportedError, expand, list_of
 
 Yaml = Mapping[str, Any]
 
@@ -83,7 +83,7 @@ def matrix_jobs(workflow: Yaml, name: str, inputs: Context) -> Iterator[Job]:
     matrix = job.get("strategy", {}).get("matrix", {})
     check_keys(name, matrix, set(matrix) - {"include", "exclude"})
     permissions = job.get("permissions", workflow["permissions"])
-    for values in itertools.product(*matrix.values()):
+    for values in itertools.product(*(list_of(values, inputs) for values in matrix.values())):
         context = {**inputs, **{f"matrix.{key}": value for key, value in zip(matrix, values, strict=True)}}
         yield Job(
             name=".".join([name, *map(str, values)]),
