@@ -44,3 +44,4 @@ mod socketio;
 pub mod websocket;
 
 pub use process::{Listening, part, start};
+pub use rest::openapi;

@@ -13,6 +13,7 @@ mod fake;
 mod health;
 mod keys;
 mod limits;
+mod openapi;
 mod passing_on;
 mod polling;
 mod protocol;

@@ -133,6 +133,11 @@ pub fn router<S: Clone + Send + Sync + 'static>(api: Api) -> Router<S> {
         .merge(staff_sign_in)
 }
 
+/// The document that `/v1/openapi.json` serves.
+pub fn openapi() -> utoipa::openapi::OpenApi {
+    document::routes().1
+}
+
 /// The fallback for paths that match no route.
 pub async fn not_found(uri: Uri) -> Response {
     match uri.path() {

@@ -29,8 +29,10 @@ fn every_point_in_time_in_a_request_has_one_type() {
     assert_eq!(found, HashSet::from([("duration_ms", false), ("created_at_ms", false), ("asked_at_ms", false)]));
 }
 
+/// The committed copy, which `tests/openapi.rs` keeps current. Calling [`routes`] here would compile every handler a second time.
 fn document() -> Value {
-    serde_json::to_value(routes().1).unwrap()
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/openapi.json");
+    serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap()
 }
 
 fn each_operation(document: &Value, mut see: impl FnMut(&str, &str, &Value)) {
@@ -39,17 +41,6 @@ fn each_operation(document: &Value, mut see: impl FnMut(&str, &str, &Value)) {
             see(path, method, operation);
         }
     }
-}
-
-#[test]
-fn the_committed_openapi_document_is_current() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/openapi.json");
-    let text = serde_json::to_string_pretty(&routes().1).unwrap() + "\n";
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(file, &text).unwrap();
-    }
-    let is_current = std::fs::read_to_string(file).is_ok_and(|committed| committed == text);
-    assert!(is_current, "docs/reference/openapi.json is out of date: run scripts/generate");
 }
 
 #[test]
