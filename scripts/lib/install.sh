@@ -137,7 +137,8 @@ make_venv() {
 # pip_install FOLDER REQUIREMENTS: creates a virtual environment with exactly the packages in the lock file.
 pip_install() {
     make_venv "$1/venv"
-    "$1/venv/bin/python3" -m pip install --quiet --disable-pip-version-check --no-deps -r "$2" ||
+    # Python compiles a module at its first import, and most are never imported.
+    "$1/venv/bin/python3" -m pip install --quiet --disable-pip-version-check --no-deps --no-compile -r "$2" ||
         die "pip could not install the packages in $2"
 }
 

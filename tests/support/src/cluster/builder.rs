@@ -278,7 +278,8 @@ impl Cluster {
         }
         let admin = self.sql_database("postgres").await.expect("Postgres is ready");
         for store in (1..=self.shape.stores).filter(|store| !self.elsewhere.contains_key(store)) {
-            let mut create = format!("CREATE DATABASE {}", config::store_database(store));
+            // The default strategy writes the whole template to the WAL, and takes three times as long.
+            let mut create = format!("CREATE DATABASE {} STRATEGY FILE_COPY", config::store_database(store));
             if let Some(disks) = self.postgres.disks() {
                 let folder = disks.folder(store);
                 let space = format!("CREATE TABLESPACE disk_{store} LOCATION '{}'", folder.display());
