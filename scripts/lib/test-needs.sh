@@ -70,7 +70,7 @@ NEEDS=(
 
 # What the everyday suite needs and no build of ours is needed for. It is installed during the build, before the tests can be listed.
 EVERYDAY_NEEDS=(
-    servers 'program faketime' 'program curl' 'program jq' 'program zstd' 'program tmux' browser
+    servers 'program faketime' 'program curl' 'program jq' 'program zstd' 'program tmux' fault_tools browser
     'node_tools web client/web-encryption' socketio_clients backend agents react wheel_tools
 )
 
@@ -148,8 +148,10 @@ need_webkit() {
     want xvfb-run xvfb && want xauth xauth && want dbus-run-session dbus-daemon && install_wanted
 }
 
+need_fault_tools() { want_fault_tools && install_wanted; }
+
 need_faults() {
-    want_fault_tools && install_wanted
+    need_fault_tools
     "$TARGET/debug/tertulia-test-probe" "$1"
 }
 
