@@ -331,6 +331,8 @@ fn show(queue: QueueName, depth: Option<&Depth>) {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use tertulia_queue::backoff;
     use tertulia_runtime::config::QueueConfig;
 
@@ -340,8 +342,9 @@ mod tests {
     #[test]
     fn retries_almost_always_outlast_a_two_minute_push_service_outage() {
         const OUTAGE_S: f64 = 120.0;
-        let waits = 1..QueueConfig::default().attempts_max;
-        let dead: f64 = waits.map(|wait| OUTAGE_S / (f64::from(wait) * backoff(wait, 1.0).as_secs_f64())).product();
+        let QueueConfig { attempts_max, first_retry_ms, .. } = QueueConfig::default();
+        let longest_s = |wait| backoff(Duration::from_millis(first_retry_ms), wait, 1.0).as_secs_f64();
+        let dead: f64 = (1..attempts_max).map(|wait| OUTAGE_S / (f64::from(wait) * longest_s(wait))).product();
         assert!(dead < 1e-5, "{dead} of all jobs have used up their attempts by then");
     }
 }

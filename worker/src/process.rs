@@ -98,6 +98,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         let timeout = Duration::from_millis(config.queue.job_timeout_ms);
         let rules = Rules {
             attempts_max: config.queue.attempts_max,
+            first_retry: Duration::from_millis(config.queue.first_retry_ms),
             claim: 2 * timeout,
             dead_max: config.queue.dead_letters_max,
         };

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-/// The longest delay after each failed attempt, in seconds. The last value applies to all later attempts.
-const LONGEST_S: [u64; 5] = [10, 30, 60, 120, 300];
+/// The longest delay after each failed attempt, as a multiple of the first. The last value applies to all later attempts.
+const FACTORS: [u32; 5] = [1, 3, 6, 12, 30];
 
 /// Exponential backoff with full jitter, so that jobs that failed together are not retried together. `random` is from 0
 /// to 1.
-pub fn backoff(attempts: u32, random: f64) -> Duration {
-    let place = usize::try_from(attempts.saturating_sub(1)).unwrap_or(usize::MAX).min(LONGEST_S.len() - 1);
-    Duration::from_secs(LONGEST_S[place]).mul_f64(random.clamp(0.0, 1.0))
+pub fn backoff(first: Duration, attempts: u32, random: f64) -> Duration {
+    let place = usize::try_from(attempts.saturating_sub(1)).unwrap_or(usize::MAX).min(FACTORS.len() - 1);
+    (first * FACTORS[place]).mul_f64(random.clamp(0.0, 1.0))
 }
 
 /// The delay for a job that found no capacity. It grows with the job's age, so that waiting jobs do not keep workers
@@ -26,6 +26,7 @@ mod tests {
 
     #[test]
     fn backoff_grows_to_its_maximum_with_full_jitter() {
+        let backoff = |attempts, random| backoff(Duration::from_secs(10), attempts, random);
         let longest: Vec<u64> = (0..8).map(|attempts| backoff(attempts, 1.0).as_secs()).collect();
         assert_eq!(longest, [10, 10, 30, 60, 120, 300, 300, 300]);
         assert_eq!((backoff(3, 0.0), backoff(3, 0.5)), (Duration::ZERO, Duration::from_secs(30)));

@@ -164,7 +164,7 @@ impl Consumer {
             return self.give_up(job, error).await;
         }
         // Add jitter on top of `not_before`, because a failing service asks all jobs to wait for the same time.
-        let after = not_before + backoff(job.attempts, rand::random());
+        let after = not_before + backoff(self.rules.first_retry, job.attempts, rand::random());
         Ok(match self.end(job, error, Some(after), 0).await? {
             0 => Failed::NotMine,
             _ => Failed::Retry { after },

@@ -129,6 +129,8 @@ impl FromStr for QueueName {
 pub struct Rules {
     /// Attempts before a job is a dead letter.
     pub attempts_max: u32,
+    /// The longest delay after the first failed attempt. Later delays grow from it.
+    pub first_retry: Duration,
     /// After this time, another worker may take an unfinished job. It must exceed the longest attempt.
     pub claim: Duration,
     /// Dead letters that are kept.

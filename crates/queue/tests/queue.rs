@@ -10,7 +10,8 @@ use tertulia_queue::{
 };
 use tertulia_test_support::{Cluster, Member, eventually};
 
-const RULES: Rules = Rules { attempts_max: 3, claim: Duration::from_secs(60), dead_max: 100 };
+const RULES: Rules =
+    Rules { attempts_max: 3, first_retry: Duration::from_secs(10), claim: Duration::from_secs(60), dead_max: 100 };
 const QUEUE: QueueName = QueueName::Push;
 
 async fn redis() -> (Cluster, redis::Client) {
@@ -80,7 +81,7 @@ async fn a_failed_job_is_retried_with_backoff_and_then_dead_lettered() {
         let hour = Duration::from_secs(3000);
         let Failed::Retry { after } = worker.fail(&taken, "no", hour).await.unwrap() else { panic!("it was the last") };
         assert!(
-            after > hour && after <= hour + backoff(attempt, 1.0),
+            after > hour && after <= hour + backoff(RULES.first_retry, attempt, 1.0),
             "those that wait an hour come back apart: {after:?}"
         );
         assert!(worker.take(10).await.unwrap().is_empty(), "it waits");

@@ -187,6 +187,7 @@ impl Config {
         check.range("worker.jobs_at_once", worker.jobs_at_once, 1..=4_096)?;
         check.range("worker.drain_ms", worker.drain_ms, 0..=MILLISECONDS_MAX)?;
         check.range("queue.attempts_max", queue.attempts_max, 1..=100)?;
+        check.range("queue.first_retry_ms", queue.first_retry_ms, 100..=60_000)?;
         check.range("queue.dead_letters_max", queue.dead_letters_max, 1..=10_000_000)?;
         check.range("queue.job_timeout_ms", queue.job_timeout_ms, 1_000..=MILLISECONDS_MAX)?;
         // Stay well below the ten minutes for which Redis remembers a finished job.

@@ -158,6 +158,7 @@ pub enum ServerSideEncryption {
 pub struct QueueConfig {
     pub enabled: bool,
     pub attempts_max: u32,
+    pub first_retry_ms: u64,
     pub dead_letters_max: u32,
     pub job_timeout_ms: u64,
     pub resweep_ms: u64,
@@ -165,7 +166,14 @@ pub struct QueueConfig {
 
 impl Default for QueueConfig {
     fn default() -> Self {
-        Self { enabled: true, attempts_max: 10, dead_letters_max: 100_000, job_timeout_ms: 30_000, resweep_ms: 30_000 }
+        Self {
+            enabled: true,
+            attempts_max: 10,
+            first_retry_ms: 10_000,
+            dead_letters_max: 100_000,
+            job_timeout_ms: 30_000,
+            resweep_ms: 30_000,
+        }
     }
 }
 

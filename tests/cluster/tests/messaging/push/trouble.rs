@@ -6,6 +6,7 @@ use std::{
 };
 
 use serde_json::{Value, json};
+use tertulia_runtime::config::QueueConfig;
 use tertulia_test_support::{
     Builder, Client, Login, Member, SLOTS_RETURN, actor::message_in, client::message, eventually, eventually_within,
     fcm::Behaviour,
@@ -324,23 +325,21 @@ async fn a_retried_dead_letter_is_pushed_unless_its_message_was_delivered() {
     assert_eq!(dead(), 0);
 }
 
-/// As long as the real thing may be away. That the attempts last for so long is proven among the worker's `jobs`, each time.
-///
-/// Takes up to seven minutes.
+/// The outage and the retries' schedule run ten times as fast as by default. A test of the worker's `jobs` checks the defaults.
 #[tokio::test]
 async fn a_two_minute_fcm_outage_delays_notifications_but_loses_none() {
-    let mut telling = Telling::begin(|builder| builder).await;
+    const SPEED: u32 = 10;
+    let first_retry_ms = QueueConfig::default().first_retry_ms / u64::from(SPEED);
+    let mut telling = Telling::begin(|builder| builder.set("queue.first_retry_ms", first_retry_ms)).await;
     telling.stage.fcm.behave(Behaviour::Down);
     let start = Instant::now();
-    while start.elapsed() < Duration::from_secs(120) {
+    while start.elapsed() < Duration::from_secs(120) / SPEED {
         telling.tell_both(&format!("{:?}", start.elapsed())).await;
-        sleep(Duration::from_secs(2)).await;
+        sleep(Duration::from_secs(2) / SPEED).await;
     }
     assert!(telling.stage.fcm.sent().is_empty());
     telling.stage.fcm.behave(Behaviour::Well);
-    // The longest wait after all the attempts that there was time for.
-    telling.all_is_told_within(Duration::from_secs(310)).await;
-    println!("the last came {:?} after FCM was back", start.elapsed() - Duration::from_secs(120));
+    telling.all_is_told_within(Duration::from_secs(300) / SPEED + AFTER_RETRIES).await;
     telling.stage.nothing_more(&PHONES, telling.expected.len()).await;
     telling.stage.cluster.assert_no_errors();
 }
