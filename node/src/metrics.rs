@@ -36,6 +36,8 @@ pub const PUSHES_TOTAL: &str = "tertulia_node_pushes_total";
 pub const EPHEMERAL_DROPPED_TOTAL: &str = "tertulia_node_ephemeral_dropped_total";
 pub const ATTACHED_SESSIONS: &str = "tertulia_node_attached_sessions";
 pub const PRESENCE_FAILURES_TOTAL: &str = "tertulia_node_presence_failures_total";
+pub const PRESENCE_WATCHES: &str = "tertulia_node_presence_watches";
+pub const PRESENCE_WATCHES_REFUSED_TOTAL: &str = "tertulia_node_presence_watches_refused_total";
 pub const SLOTS: &str = "tertulia_node_slots";
 pub const SLOT_EVENTS_PER_SECOND: &str = "tertulia_node_slot_events_per_second";
 pub const LEADING: &str = "tertulia_node_leading";
@@ -60,9 +62,10 @@ pub const CACHE_FAILURES_TOTAL: &str = "tertulia_node_cache_failures_total";
 
 /// The unlabelled counters that alerts use. They are registered at start, so that the first error shows as an increase
 /// from 0.
-const ALERTING: [&str; 5] = [
+const ALERTING: [&str; 6] = [
     INBOX_GAPS_TOTAL,
     PRESENCE_FAILURES_TOTAL,
+    PRESENCE_WATCHES_REFUSED_TOTAL,
     SLOTS_MOVED_TOTAL,
     NOTIFICATION_OFFER_FAILURES_TOTAL,
     WEBHOOK_OFFER_FAILURES_TOTAL,
@@ -230,6 +233,16 @@ fn describe_mailboxes() {
         "Typing, presence, signals and deltas dropped under load: a sign of overload"
     );
     describe_gauge!(ATTACHED_SESSIONS, Unit::Count, "Sessions attached to mailboxes of this node");
+    describe_gauge!(
+        PRESENCE_WATCHES,
+        Unit::Count,
+        "Pairs of a session and a user of this node whose presence it watches"
+    );
+    describe_counter!(
+        PRESENCE_WATCHES_REFUSED_TOTAL,
+        Unit::Count,
+        "Watches of presence that node.presence_watches_max left no room for"
+    );
     describe_counter!(PRESENCE_FAILURES_TOTAL, Unit::Count, "Failed presence writes to Redis");
     describe_gauge!(
         NOTIFICATIONS_WAITING,

@@ -104,7 +104,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let stores = Stores::new(&supervisor);
     let catalog = StoreCatalog::new(stores.clone(), &config, writer)?;
 
-    let endpoint = setup.bind(&supervisor)?.beside(neighbours);
+    let endpoint = setup.bind(&config, &supervisor)?.beside(neighbours);
     tracing::info!(%node, %incarnation, "starting");
     let admin_listener = TcpListener::bind(admin_address.resolve()?)
         .await
@@ -194,6 +194,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         stores: stores.clone(),
         peers: peers.clone(),
         map: raft.map(),
+        presence_watches_max: tuning.presence_watches_max,
         presence_redis: tuning.presence_in_redis.then(|| redis.clone()),
         notify: notify.clone(),
         webhooks: webhooks.clone(),

@@ -2,8 +2,8 @@
 
 use tertulia_node::store::{
     BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch,
-    Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, SyncPlan, WatchPair, Writer,
-    WrittenNotice,
+    PagePlan, ServedPair, Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile,
+    WatchPair, Writer, WrittenNotice,
 };
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DirectPair, Epoch, EventId, Incarnation, MessageNo, NodeId, Rev, Seq, Slot,
@@ -158,7 +158,7 @@ async fn a_planned_page_is_the_page_that_a_scan_finds_or_none() {
     summaries.sort_by_key(|(_, summary)| summary.rev);
     assert_eq!(summaries, expected);
 
-    let plan = SyncPlan {
+    let plan = PagePlan {
         rows: summaries.iter().map(|(conversation, summary)| (*conversation, summary.rev)).collect(),
         has_more: false,
         large: vec![large.conversation],
@@ -227,8 +227,11 @@ async fn pagination_of_the_inbox_and_of_unnotified_rows_skips_nothing() {
 async fn blocks_and_profiles_decide_who_sees_whom() {
     let cluster = Cluster::builder().start_servers().await;
     let (store, mut lane) = owner(&cluster).await;
-    let watch_pairs = [BEA, CARO].map(|watcher| WatchPair { user: ANA, watcher });
-    let seen = async || store.presence_is_shared(SLOT, EPOCH, &watch_pairs).await.expect("the store answers");
+    let watch_pairs =
+        [BEA, CARO].map(|watcher| ServedPair { slot: SLOT, epoch: EPOCH, pair: WatchPair { user: ANA, watcher } });
+    let seen = async || {
+        Vec::from_iter(store.presence_is_shared(&watch_pairs).await.expect("the store answers").into_iter().flatten())
+    };
     assert_eq!(seen().await, [false, false], "strangers");
     let rows = vec![stored(direct_row(BEA, 1, 5), 1), stored(direct_row(CARO, 1, 5), 2)];
     lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
@@ -295,7 +298,8 @@ async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
     assert!(matches!(old.inbox_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner)));
     assert!(matches!(old.blocks_page(SLOT, EPOCH, ANA, None, 10).await, Err(StoreError::NotOwner)));
     assert!(matches!(old.profiles(SLOT, EPOCH, &[ANA]).await, Err(StoreError::NotOwner)));
-    assert!(matches!(old.presence_is_shared(SLOT, EPOCH, &[watch_pair]).await, Err(StoreError::NotOwner)));
+    let served = ServedPair { slot: SLOT, epoch: EPOCH, pair: watch_pair };
+    assert_eq!(old.presence_is_shared(&[served]).await.expect("the store answers"), [None]);
     for batch in [
         FoldBatch { rows: vec![stored(direct_row(BEA, 1, 5), 1)], ..batch() },
         FoldBatch { profiles: vec![(SLOT, profile(true, NameFrom::Own))], ..batch() },

@@ -2,8 +2,8 @@
 
 use tertulia_node::store::{
     HOT_CONVERSATION_STATEMENTS, HOT_DUPLICATE_STATEMENTS, HOT_HISTORY_STATEMENTS, HOT_INBOX_STATEMENTS,
-    HOT_KEY_STATEMENTS, HOT_LIST_STATEMENTS, HOT_LOAD_STATEMENTS, HOT_NOTICE_STATEMENTS, HOT_THREAD_STATEMENTS, Layout,
-    PLANNING,
+    HOT_KEY_STATEMENTS, HOT_LIST_STATEMENTS, HOT_LOAD_STATEMENTS, HOT_NOTICE_STATEMENTS, HOT_THREAD_STATEMENTS,
+    HOT_USER_STATEMENTS, Layout, PLANNING,
 };
 use tertulia_test_support::Cluster;
 use tokio_postgres::Client;
@@ -59,7 +59,8 @@ async fn check_all(layout: Layout) {
         &HOT_LIST_STATEMENTS,
         &HOT_THREAD_STATEMENTS,
     ];
-    let loads = [&HOT_CONVERSATION_STATEMENTS[..], &HOT_DUPLICATE_STATEMENTS, &HOT_LOAD_STATEMENTS];
+    let loads =
+        [&HOT_CONVERSATION_STATEMENTS[..], &HOT_DUPLICATE_STATEMENTS, &HOT_LOAD_STATEMENTS, &HOT_USER_STATEMENTS];
     for (name, statement) in [reads.concat(), loads.concat()].concat() {
         let rest: &[&str] = match name {
             "history after" | "history before" => &[ID, ID, "0", "7", "50"],
@@ -67,9 +68,10 @@ async fn check_all(layout: Layout) {
             "thread" => &[ID, ID, "0", "7", "50", ID],
             "threads" => &[ID, ID, "0", "'{1}'", "'{2}'", "0", "100", "50", "0"],
             "previews" => &[IDS, ID, "0", "'{1}'", "'{7}'", "1000", "true"],
-            "unread" => &[ID, "10"],
             "reactions" => &[ID, ID, "0", ID, ID, "'+'", "50"],
-            "show presence" => &[IDS, ID],
+            "profiles" => &["'{1}'", IDS, "1", "1"],
+            "show presence" => &["'{1}'", IDS, "1", "1", ID],
+            "presence" => &["'{1}'", IDS, IDS, IDS, "1", "1"],
             "sync" => &[ID, "1", "10"],
             "planned sync" => &[ID, IDS],
             "inbox from the top" => &[ID, "10"],
@@ -79,7 +81,7 @@ async fn check_all(layout: Layout) {
             "key devices" => &[IDS],
             "key messages" => &[ID, ID, "0", "50"],
             "backup entries" => &[ID, "''", "50"],
-            "conversations" | "members" | "mailboxes" => &[IDS],
+            "conversations" | "members" | "mailboxes" | "unread" => &[IDS],
             "newest events" => &[IDS, "'{32}'"],
             "duplicates" => &[IDS, IDS, "'{key}'"],
             "rows" => &[IDS, IDS],

@@ -65,7 +65,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         .await
         .with_context(|| format!("cannot listen on {admin_address}"))?;
 
-    let endpoint = setup.bind(&supervisor)?.beside(neighbours);
+    let endpoint = setup.bind(&config, &supervisor)?.beside(neighbours);
     let (routes, offers) = (Routes::new(), Offers::new());
     let (reporter, report, asked) = (routes.clone(), setup.report.clone(), offers.clone());
     let checked = (endpoint.clone(), redis.clone(), services.clone(), setup.clone(), config.clone());

@@ -17,7 +17,7 @@ use tertulia_wire::{
 };
 use tokio::time::{Instant, timeout_at};
 
-use super::{HoldReason, Key, Routes, Unanswered};
+use super::{HoldReason, Key, Routes, Unanswered, UsersOfOwner};
 
 /// How long a fetch waits for an owner: longer than a take-over.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -74,14 +74,14 @@ impl Routes {
     /// does not answer, the others are still asked.
     pub async fn fetch_texts(&self, users: &[UserId], trace: Option<Trace>) -> Result<(), Unanswered> {
         let deadline = Instant::now() + FETCH_TIMEOUT;
-        self.slot_by_slot(users, |slot, users| async move {
-            let texts = self.ask_directly(slot, call::UserTexts { slot, users }, deadline, trace).await?;
+        let fetch = |UsersOfOwner { slot, users }| async move {
+            let texts = self.ask_once(Key::Slot(slot), call::UserTexts { slot, users }, deadline, trace).await?;
             // Parsing an external id also adds it to the process's cache.
             let found: Vec<UserId> = texts.iter().filter_map(|text| UserId::of_text(text).ok()).collect();
             self.stored_texts().note(&found);
             Ok(())
-        })
-        .await
+        };
+        self.with_owners(users, EXTERNAL_IDS_MAX, deadline, fetch).await.into_iter().collect()
     }
 
     pub(super) async fn store_texts(
@@ -138,7 +138,8 @@ impl Routes {
     where
         F: Future<Output = Result<(), Unanswered>>,
     {
-        let by_slot = self.users_by_slot(users).ok_or(Unanswered::Hold(HoldReason::NoMap))?;
+        let by_slot =
+            self.by_slot(users, |slots, user| slots.of_user(*user)).ok_or(Unanswered::Hold(HoldReason::NoMap))?;
         let mut calls = Vec::new();
         for (slot, users) in by_slot {
             calls.extend(users.chunks(EXTERNAL_IDS_MAX).map(|users| work(slot, users.to_vec())));

@@ -13,6 +13,7 @@ mod erased;
 mod external_ids;
 mod follow;
 pub mod metrics;
+mod owners;
 mod processes;
 mod routes;
 
@@ -20,4 +21,5 @@ pub use ask::{Unanswered, read_answer};
 pub use attempt_outcome::{AttemptOutcome, HoldReason, backoff, judge};
 pub use external_ids::StoredExternalIds;
 pub use follow::{Follower, Offers};
-pub use routes::{Attachment, Health, Key, Routes, Target};
+pub use owners::UsersOfOwner;
+pub use routes::{Attachment, Health, Key, Routes, Target, count_retry};

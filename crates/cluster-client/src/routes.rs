@@ -145,11 +145,6 @@ impl Routes {
         self.table.load().map.clone()
     }
 
-    /// Groups users by slot. Returns `None` if there is no map yet.
-    pub fn users_by_slot(&self, users: &[UserId]) -> Option<BTreeMap<Slot, Vec<UserId>>> {
-        self.by_slot(users, |slots, user| slots.of_user(*user))
-    }
-
     /// Groups items by slot. Returns `None` if there is no map yet.
     pub fn by_slot<T: Clone>(
         &self,
@@ -325,10 +320,7 @@ impl Routes {
             let (attempt_outcome, attachment) = self.attempt(key, call.clone(), deadline, trace).await;
             match attempt_outcome {
                 AttemptOutcome::Hold { reason, .. } if Instant::now() < deadline => {
-                    if failures == 0 {
-                        metrics::counter!(HOLDS, "reason" => reason.as_str()).increment(1);
-                    }
-                    metrics::counter!(RETRIES, "reason" => reason.as_str()).increment(1);
+                    count_retry(reason, failures);
                     failures += 1;
                     self.wait_to_retry(key, failures, deadline).await;
                 }
@@ -351,4 +343,12 @@ impl Routes {
             () = self.moves(key, known) => {}
         }
     }
+}
+
+/// Counts a retry of a call that has failed so many times before.
+pub fn count_retry(reason: HoldReason, failures: u32) {
+    if failures == 0 {
+        metrics::counter!(HOLDS, "reason" => reason.as_str()).increment(1);
+    }
+    metrics::counter!(RETRIES, "reason" => reason.as_str()).increment(1);
 }

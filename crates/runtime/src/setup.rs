@@ -4,7 +4,7 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::PathBuf,
     sync::Arc,
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 use anyhow::Context as _;
@@ -18,7 +18,7 @@ use crate::{
     metrics::CERTIFICATE_RENEWAL_PENDING,
     reload,
     report::shared_settings,
-    rpc::{Endpoint, EndpointConfig},
+    rpc::{Endpoint, EndpointConfig, IDLE_TIMEOUT},
     tasks::{Supervisor, TaskSpec},
     tls::Identity,
 };
@@ -105,12 +105,15 @@ impl Setup {
     }
 
     /// Opens the process's QUIC endpoint, and keeps its certificate valid. Only nodes listen on a fixed port.
-    pub fn bind(&self, supervisor: &Supervisor) -> anyhow::Result<Endpoint> {
+    pub fn bind(&self, config: &Config, supervisor: &Supervisor) -> anyhow::Result<Endpoint> {
         let listen = match (self.name(), &self.address) {
             (PeerName::Node(_), Some(address)) => address.resolve()?,
             _ => SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),
         };
-        let endpoint = Endpoint::bind(EndpointConfig { listen, identity: self.identity.clone() }, supervisor)?;
+        // A pause that costs a node none of its slots must not cost it its connections either.
+        let idle_timeout = IDLE_TIMEOUT.max(Duration::from_millis(config.node.node_timeout_ms));
+        let endpoint =
+            Endpoint::bind(EndpointConfig { listen, identity: self.identity.clone(), idle_timeout }, supervisor)?;
         metrics::gauge!(CERTIFICATE_RENEWAL_PENDING).set(0.0);
         if let Some(joiner) = self.joiner.clone() {
             supervisor

@@ -23,7 +23,8 @@ use tertulia_shard_map::Level;
 /// - 17: [`CROWDS`].
 /// - 18: [`RECOVERY_DEVICES`], [`SEEN_POSITION`], [`ENCRYPTION_POLICY`], [`APP_OWNERSHIP`], [`TEAMS`], [`ROOMS`] and
 ///   [`ANSWERS`].
-pub const LEVEL: Level = RECOVERY_DEVICES;
+/// - 19: [`ACROSS_SLOTS`] and [`SCREENS`].
+pub const LEVEL: Level = ACROSS_SLOTS;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -111,3 +112,9 @@ pub const ANSWERS: Level = Level::new(18);
 
 /// The level of a node that takes part in the cluster's routine checks.
 pub const MONITOR: Level = Level::new(18);
+
+/// The level at which one call reads the users of all slots that a node has in one store.
+pub const ACROSS_SLOTS: Level = Level::new(19);
+
+/// The level of `conversation:previews` and `profile:sync`, with which a client fetches only what its screen lacks.
+pub const SCREENS: Level = Level::new(19);

@@ -46,7 +46,15 @@ client_limits! {
     SYNC_PAGE_MAX: u32 = 200;
     /// Default number of rows in one page of `sync`.
     SYNC_PAGE_DEFAULT: u32 = 100;
-    /// Most users in one `profile:get`.
+    /// Most rows in one `conversation:previews`.
+    PREVIEWS_MAX: u32 = 50;
+    /// Default number of rows in one `conversation:previews`.
+    PREVIEWS_DEFAULT: u32 = 20;
+    /// A page of `conversation:previews` ends before it exceeds this size as JSON. It has at least one row.
+    PREVIEW_PAGE_BYTES: usize = 18 * 1024;
+    /// The length to which `conversation:previews` cuts a message's text.
+    PREVIEW_TEXT_BYTES: usize = 160;
+    /// Most users in one `profile:get` or `profile:sync`.
     PROFILES_MAX: usize = 100;
     /// Longest emoji of a reaction, in bytes of UTF-8.
     EMOJI_BYTES: usize = 64;

@@ -50,7 +50,7 @@ use self::{
     delivery::{Budget, DeliverReply, announcement_bytes, delivery_bytes},
     inbox_writer::{InboxWriterParts, PersonJob, PersonReply, PersonWork},
     interest::InterestHandle,
-    presence::{PresenceHandle, PresenceParts, RedisHandle},
+    presence::{PresenceHandle, PresenceParts, RedisHandle, WatchRequest},
     pushes::Batch,
     sessions::{Control, Ephemeral, Input, SessionsParts},
 };
@@ -61,10 +61,12 @@ use crate::{
         webhooks::WebhooksHandle,
     },
     metrics as names,
-    store::{LaneConnection, LaneId, PerStore, Stores, cache::Cache},
+    store::{LaneConnection, LaneId, PerStore, ServedUser, Stores, cache::Cache},
 };
 
-pub use inbox_writer::{FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
+pub use inbox_writer::{
+    FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, PageOrder, SignOutJob, SignOutTarget,
+};
 
 /// The most queued deliveries and attachments. When full, deliveries must be resent and sessions get `Overloaded`.
 const CHANNEL: usize = 8192;
@@ -81,6 +83,7 @@ pub struct MailboxParts {
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     /// Where to publish who is online, if anywhere.
     pub presence_redis: Option<RedisClient>,
+    pub presence_watches_max: usize,
     pub notify: NotifyHandle,
     pub webhooks: WebhooksHandle,
     pub cache: Cache,
@@ -126,7 +129,8 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     if let Some(redis) = presence_redis {
         supervisor.spawn(TaskSpec::fatal("presence in Redis"), presence::run_redis(redis, redis_inputs, token.clone()));
     }
-    let parts = PresenceParts { inputs: presence_inputs, stores, redis: redis_handle };
+    let parts =
+        PresenceParts { inputs: presence_inputs, stores, redis: redis_handle, watches_max: parts.presence_watches_max };
     supervisor.spawn(TaskSpec::fatal("presence"), presence::run(parts, token.clone()));
     let (interest, parts) = InterestHandle::new(peers.clone(), updates);
     supervisor.spawn(TaskSpec::fatal("interest in large groups"), interest::run(parts, token.clone()));
@@ -347,8 +351,9 @@ impl MailboxHandle {
         answer.await.ok()
     }
 
-    pub fn watch(&self, watch: WatchPresence, connection: Connection, reply: Responder) {
-        self.presence.watch(watch, connection, reply);
+    pub fn watch(&self, watch: &WatchPresence, users: &[ServedUser], connection: Connection, reply: Responder) {
+        let users = users.iter().map(|it| (it.slot, it.user)).collect();
+        self.presence.watch(WatchRequest { watcher: watch.watcher, session: watch.session, users }, connection, reply);
     }
 
     /// Those of the users who are online, in slots of this node.

@@ -1,5 +1,7 @@
 //! Passes each call to its handler. The table in [`call`] says who may make it, and what it is answered with.
 
+use std::sync::Arc;
+
 use futures_util::TryFutureExt;
 use tertulia_runtime::{
     PeerName,
@@ -9,19 +11,21 @@ use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, HistoryRead, Refusal,
+        Answer, Call, EXTERNAL_IDS_MAX, HistoryRead, LIST_ITEMS_MAX, Refusal, WhoAddsRead,
         call::{self, Callers, Request as _},
     },
+    limits::{PRESENCE_USERS_MAX, PROFILES_MAX},
 };
 use tokio::time::Instant;
 
 use super::{
-    NodeService, Shared, conversations, external_ids, genesis, keys, mailboxes, notifications, processes, relayed,
-    schedule, strangers, unread,
+    NodeService, Shared, conversations, genesis, keys, mailboxes, notifications, processes, relayed, schedule,
+    strangers, unread, users,
 };
 use crate::{
     cluster::{controller::Heartbeat, slots::Serving},
     log::append::Request,
+    store::Store,
 };
 
 /// The slot of a call, or why this node does not serve it.
@@ -152,9 +156,13 @@ impl NodeService {
             Call::Inbox(read) => self.read_at(self.of_user(read.user), read, trace, reply, mailboxes::inbox),
             Call::Blocks(read) => self.read_at(self.of_user(read.user), read, trace, reply, mailboxes::blocks),
             Call::Strangers(read) => self.read_at(self.of_user(read.user), read, trace, reply, strangers::find),
-            Call::WhoAdds(read) => self.read_at(self.slot(|_| read.slot), read, trace, reply, mailboxes::who_adds),
+            Call::WhoAdds(WhoAddsRead { slot, adder, users }) => {
+                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.who_adds(&users, adder).await };
+                self.read_users(self.of_users(slot, &users, LIST_ITEMS_MAX), (trace, reply), Answer::WhoAdds, read);
+            }
             Call::Profiles { slot, users } => {
-                self.read_at(self.slot(|_| slot), call::Profiles { slot, users }, trace, reply, mailboxes::profiles)
+                let served = self.of_users(slot, &users, PROFILES_MAX);
+                self.read_users(served, (trace, reply), Answer::Profiles, users::profiles);
             }
             Call::SetProfile(change) => {
                 let served = checked(self.of_user(change.user), mailboxes::check_profile(&change));
@@ -172,10 +180,10 @@ impl NodeService {
             Call::Keep(keep) => pass(self.of_user(keep.user), reply, |slot, at, reply| {
                 shared.mailboxes.keep(slot, at.epoch, at.store, keep, reply)
             }),
-            Call::WatchPresence(watch) => {
-                let served = checked(self.slot(|_| watch.slot), self.check_watched(&watch));
-                pass(served, reply, |_, _, reply| shared.mailboxes.watch(watch, from.clone(), reply));
-            }
+            Call::WatchPresence(watch) => match self.of_users(watch.slot, &watch.users, PRESENCE_USERS_MAX) {
+                Ok((_, users)) => shared.mailboxes.watch(&watch, &users, from.clone(), reply),
+                Err(refusal) => reply.refuse(refusal),
+            },
             Call::UnwatchPresence(unwatch) => shared.mailboxes.unwatch(unwatch, from, reply),
             Call::ChangeSchedule(change) => pass(self.of_user(change.user()), reply, |slot, at, reply| {
                 shared.schedule.change(slot, at, *change, reply)
@@ -185,8 +193,8 @@ impl NodeService {
             }
             Call::StoreUserTexts { slot, texts } => self.store_texts(slot, texts, reply),
             Call::UserTexts { slot, users } => {
-                let served = self.of_all(slot, &users);
-                self.read_at(served, call::UserTexts { slot, users }, trace, reply, external_ids::texts);
+                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.external_ids(&users).await };
+                self.read_users(self.of_users(slot, &users, EXTERNAL_IDS_MAX), (trace, reply), Answer::UserTexts, read);
             }
             Call::Relay { user, command, origin } => {
                 self.read_at(self.of_user(user), call::Relay { user, command, origin }, trace, reply, relayed::relay)

@@ -1,16 +1,14 @@
-//! Handles calls that store and fetch the app's own string ids of users.
-
-use std::sync::Arc;
+//! Handles calls that store the app's own string ids of users.
 
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Slot, UserId};
-use tertulia_wire::cluster::{EXTERNAL_IDS_MAX, Refusal, call};
+use tertulia_wire::cluster::{EXTERNAL_IDS_MAX, Refusal};
 
 use super::{
-    NodeService, Shared,
+    NodeService,
     calls::{Served, pass},
 };
-use crate::{cluster::slots::Serving, features::external_ids::ExternalIds};
+use crate::features::external_ids::ExternalIds;
 
 impl NodeService {
     pub(super) fn store_texts(&self, slot: Slot, texts: Vec<String>, reply: Responder) {
@@ -24,22 +22,13 @@ impl NodeService {
         });
     }
 
-    pub(super) fn of_all(&self, slot: Slot, users: &[UserId]) -> Served {
+    fn of_all(&self, slot: Slot, users: &[UserId]) -> Served {
         let slots = self.shared.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_count();
         if !(1..=EXTERNAL_IDS_MAX).contains(&users.len()) || users.iter().any(|user| slots.of_user(*user) != slot) {
             return Err(Refusal::Invalid(format!("expected 1 to {EXTERNAL_IDS_MAX} users, all in slot {slot}")));
         }
         self.slot(|_| slot)
     }
-}
-
-pub(super) async fn texts(
-    shared: Arc<Shared>,
-    slot: Slot,
-    serving: Serving,
-    read: call::UserTexts,
-) -> Result<Vec<String>, Refusal> {
-    shared.store(serving)?.external_ids(slot, serving.epoch, &read.users).await.map_err(|error| shared.refusal(&error))
 }
 
 /// Derives each user id from its external id here, so that no caller can store a mismatched pair.

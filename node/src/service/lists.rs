@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, future::join_all, stream};
 use tertulia_runtime::{clock, rpc::Responder};
-use tertulia_shard_map::{ShardMap, Slot, UserId};
+use tertulia_shard_map::{ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     Role, Trace,
     cluster::{
@@ -14,14 +14,14 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{NodeService, Shared, directory, mailboxes::flush};
+use super::{NodeService, Shared, directory, mailboxes};
 use crate::{
     cluster::slots::Serving,
-    store::{PreviewDetail, page_bytes},
+    store::{PreviewDetail, ServedUser, UnreadRow, page_bytes},
 };
 
 const SLOTS_AT_ONCE: usize = 4;
-/// A call that spans slots starts no further read after this time, so that its partial result arrives before the
+/// A call for previews starts no further read after this time, so that its partial result arrives before the
 /// router's timeout.
 const BEGIN_WITHIN: Duration = Duration::from_millis(1500);
 
@@ -29,7 +29,7 @@ impl NodeService {
     pub(super) fn list_call(&self, trace: Option<Trace>, call: ListCall, reply: Responder) {
         // A call that spans slots counts as one read of the first slot's store.
         let first = match &call {
-            ListCall::Unread { user } => self.slot(|map| map.slot_of_user(*user)),
+            ListCall::Unread { user } | ListCall::Rows { user, .. } => self.slot(|map| map.slot_of_user(*user)),
             ListCall::Reactions(read) => self.slot(|map| map.slot_of_conversation(read.conversation)),
             ListCall::Previews { spans, .. } | ListCall::Counts { spans, .. } => self.first_served(spans, slot_of_span),
             ListCall::Online { users, .. } => self.first_served(users, slot_of_user),
@@ -57,10 +57,14 @@ impl NodeService {
 
     fn first_served<T>(&self, items: &[T], slot_of: fn(&ShardMap, &T) -> Slot) -> Result<(Slot, Serving), Refusal> {
         if items.len() > LIST_ITEMS_MAX {
-            return Err(Refusal::Invalid(format!("expected at most {LIST_ITEMS_MAX} conversations or users")));
+            return Err(too_many());
         }
         items.iter().find_map(|item| self.slot(|map| slot_of(map, item)).ok()).ok_or(Refusal::NotServing)
     }
+}
+
+fn too_many() -> Refusal {
+    Refusal::Invalid(format!("expected at most {LIST_ITEMS_MAX} conversations or users"))
 }
 
 fn slot_of_span(map: &ShardMap, span: &UnreadSpan) -> Slot {
@@ -75,12 +79,14 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     let (store, at) = (shared.store(serving)?, (slot, serving.epoch));
     match call {
         ListCall::Unread { user } => {
-            flush(shared, slot, serving.store, user).await?;
-            let mut spans =
-                store.unread_spans(at, user, clock::unix_ms()).await.map_err(|error| shared.refusal(&error))?;
-            let further = spans.iter().skip(LIST_ITEMS_MAX).map(|span| span.unread).sum();
-            spans.truncate(LIST_ITEMS_MAX);
+            let rows = mailboxes::unread_rows(shared, (slot, serving), user).await?;
+            store.check_owner(slot, serving.epoch).await.map_err(|error| shared.refusal(&error))?;
+            let (spans, further) = UnreadRow::badge_spans(rows, clock::unix_ms());
             Ok(ListAnswer::Unread { spans, further })
+        }
+        ListCall::Rows { conversations, .. } if conversations.len() > LIST_ITEMS_MAX => Err(too_many()),
+        ListCall::Rows { user, conversations } => {
+            mailboxes::rows(shared, (slot, serving), user, &conversations).await.map(ListAnswer::Rows)
         }
         ListCall::Previews { user, spans } => Ok(previews(shared, user, spans, PreviewDetail::Full).await),
         ListCall::Counts { user, spans } => Ok(previews(shared, user, spans, PreviewDetail::Count).await),
@@ -115,57 +121,52 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     }
 }
 
+/// Reads the previews of each slot that this node serves, and returns as many as fit in a page. A slot that fails is
+/// left out.
 async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail: PreviewDetail) -> ListAnswer {
-    let read = |slot, serving: Serving, spans: Vec<UnreadSpan>| async move {
-        let found = shared.store(serving)?.previews((slot, serving.epoch), user, &spans, detail).await;
-        found.map_err(|error| shared.refusal(&error))
-    };
-    let bytes = |it: &PreviewRecord| it.last_message.as_ref().map_or(0, page_bytes);
-    ListAnswer::Previews(slot_by_slot(shared, spans, slot_of_span, read, bytes).await)
-}
-
-async fn online(shared: &Shared, reader: Reader, users: Vec<UserId>) -> Vec<UserId> {
-    let online = shared.mailboxes.online(users).await;
-    let Some(watcher) = reader.user() else { return online };
-    let read = |slot, serving: Serving, users: Vec<UserId>| async move {
-        let found = shared.store(serving)?.showing_presence((slot, serving.epoch), watcher, &users).await;
-        found.map_err(|error| shared.refusal(&error))
-    };
-    slot_by_slot(shared, online, slot_of_user, read, |_| 0).await
-}
-
-/// Calls `read` for the items of each slot that this node serves, and returns as many results as fit in a page. A slot
-/// that fails is left out.
-async fn slot_by_slot<T, R, F>(
-    shared: &Shared,
-    items: Vec<T>,
-    slot_of: fn(&ShardMap, &T) -> Slot,
-    read: impl Fn(Slot, Serving, Vec<T>) -> F,
-    bytes: fn(&R) -> usize,
-) -> Vec<R>
-where
-    F: Future<Output = Result<Vec<R>, Refusal>>,
-{
-    let Some(map) = shared.map.borrow().clone() else { return Vec::new() };
-    let mut by_slot: BTreeMap<Slot, Vec<T>> = BTreeMap::new();
-    for item in items {
-        by_slot.entry(slot_of(&map, &item)).or_default().push(item);
+    let mut by_slot: BTreeMap<Slot, Vec<UnreadSpan>> = BTreeMap::new();
+    if let Some(map) = shared.map.borrow().as_ref() {
+        spans.into_iter().for_each(|span| by_slot.entry(slot_of_span(map, &span)).or_default().push(span));
     }
     let (until, mut reads) = (Instant::now() + BEGIN_WITHIN, Vec::new());
-    for (slot, items) in by_slot {
-        let Some(serving) = shared.table.get(slot) else { continue };
-        let reading = read(slot, serving, items);
-        reads.push(async move { if Instant::now() < until { reading.await.unwrap_or_default() } else { Vec::new() } });
+    for (slot, spans) in by_slot {
+        reads.push(async move {
+            let serving = shared.table.get(slot).filter(|_| Instant::now() < until)?;
+            let found = shared.store(serving).ok()?.previews((slot, serving.epoch), user, &spans, detail).await;
+            found.map_err(|error| shared.refusal(&error)).ok()
+        });
     }
     let mut reads = stream::iter(reads).buffer_unordered(SLOTS_AT_ONCE);
-    let (mut all, mut room) = (Vec::new(), HISTORY_PAGE_BYTES);
+    let (mut all, mut room) = (Vec::<PreviewRecord>::new(), HISTORY_PAGE_BYTES);
     while let Some(found) = reads.next().await {
-        for it in found {
-            if let Some(left) = room.checked_sub(bytes(&it)) {
+        for preview in found.into_iter().flatten() {
+            if let Some(left) = room.checked_sub(preview.last_message.as_ref().map_or(0, page_bytes)) {
                 room = left;
-                all.push(it);
+                all.push(preview);
             }
         }
     }
-    all
+    ListAnswer::Previews(all)
+}
+
+/// The users who are online and show that to the reader. A store that fails is left out.
+async fn online(shared: &Shared, reader: Reader, users: Vec<UserId>) -> Vec<UserId> {
+    let online = shared.mailboxes.online(users).await;
+    let Some(watcher) = reader.user() else { return online };
+    let Some(map) = shared.map.borrow().clone() else { return Vec::new() };
+    let mut by_store: BTreeMap<StoreId, Vec<ServedUser>> = BTreeMap::new();
+    for user in online {
+        let slot = map.slot_of_user(user);
+        if let Some(serving) = shared.table.get(slot) {
+            by_store.entry(serving.store).or_default().push(ServedUser { slot, epoch: serving.epoch, user });
+        }
+    }
+    let mut reads = Vec::new();
+    for (store, users) in by_store {
+        reads.push(async move {
+            let showing = shared.stores.get(&store)?.showing_presence(&users, watcher).await;
+            showing.map_err(|error| shared.refusal(&error)).ok()
+        });
+    }
+    join_all(reads).await.into_iter().flatten().flatten().collect()
 }

@@ -5,33 +5,24 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use tertulia_shard_map::{ConversationId, Rev, Seq, Slot, StoreId, UserId};
 use tertulia_wire::{
     cluster::{
-        BlocksPage, BlocksRead, Head, InboxPosition, InboxRead, InboxRow, InboxRows, ProfileRecord, Refusal,
-        SetProfile, SyncRead, SyncRows, WatchPresence, WhoAdds, WhoAddsRead, call,
+        BlocksPage, BlocksRead, Head, InboxPosition, InboxRead, InboxRow, InboxRows, Refusal, SetProfile, SyncRead,
+        SyncRows,
     },
-    limits::{AVATAR_URL_BYTES, BLOCKS_PAGE_MAX, NAME_BYTES, PROFILES_MAX, SYNC_PAGE_MAX},
+    limits::{AVATAR_URL_BYTES, BLOCKS_PAGE_MAX, NAME_BYTES, SYNC_PAGE_MAX},
 };
 use tokio::time::timeout;
 
-use super::{NodeService, Shared};
+use super::Shared;
 use crate::{
     cluster::slots::Serving,
-    mailbox::{FlushScope, Flushed},
-    store::{InboxPage, cache::At},
+    mailbox::{FlushScope, Flushed, PageOrder},
+    store::{InboxPage, UnreadRow},
 };
 
 /// How long a read waits for pending inbox rows to be written.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a read waits for the owners of large groups.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
-
-impl NodeService {
-    pub(super) fn check_watched(&self, watch: &WatchPresence) -> Result<(), Refusal> {
-        match self.shared.map.borrow().as_ref() {
-            Some(map) if watch.users.iter().all(|user| map.slot_of_user(*user) == watch.slot) => Ok(()),
-            _ => Err(Refusal::Invalid("all watched users must belong to the requested slot".to_owned())),
-        }
-    }
-}
 
 pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
     // Reject invalid text now, because in the store it would fail the whole batch.
@@ -64,24 +55,13 @@ pub(super) async fn sync(
     serving: Serving,
     read: SyncRead,
 ) -> Result<SyncRows, Refusal> {
-    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    let (user, epoch, limit) = (read.user, serving.epoch, read.limit.clamp(1, SYNC_PAGE_MAX));
     let map = shared.map.borrow().clone().ok_or(Refusal::NotServing)?;
     let after = match read.after {
         Rev::ZERO => Rev::ZERO,
         // A rev from before a restore is treated like one from the future, which makes the client resync.
         client_rev => map.own_rev(client_rev).unwrap_or(Rev::new(u64::MAX)),
     };
-    let flushed = flush_for(&shared, slot, serving.store, FlushScope::Sync { user, epoch, after, limit }).await?;
-    let reading = async {
-        if let Some(plan) = flushed.plan
-            && let Some(page) = store.planned_page(slot, epoch, user, plan).await?
-        {
-            return Ok(page);
-        }
-        store.sync_page(slot, epoch, user, after, limit).await
-    };
-    let page = reading.await.map_err(|error| shared.refusal(&error))?;
+    let page = page(&shared, (slot, serving), read.user, PageOrder::ChangedAfter(after), read.limit).await?;
     let rev = match page.rows.last() {
         Some(last) if page.has_more => last.rev,
         _ => page.rev,
@@ -103,18 +83,77 @@ pub(super) async fn inbox(
     serving: Serving,
     read: InboxRead,
 ) -> Result<InboxRows, Refusal> {
-    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, slot, serving.store, read.user).await?;
     let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
-    let page = store.inbox_page(slot, serving.epoch, read.user, read.before, limit).await;
     let InboxPage { rows, has_more, mut large, unread: of_others, .. } =
-        page.map_err(|error| shared.refusal(&error))?;
+        page(&shared, (slot, serving), read.user, PageOrder::NewestBelow(read.before), limit).await?;
     let above = take_those_above(&mut large, read.before);
     let large = derive(&shared, large).await?;
     let unread_total = of_others + unread(&above) + unread(&large);
     let rows = rows.into_iter().map(|stored| stored.row).collect();
     let (rows, has_more) = merge(rows, has_more, large, read.before, limit as usize);
     Ok(InboxRows { rows, has_more, unread_total })
+}
+
+/// Reads a page by the mailbox's index, or else by reading all of its rows.
+async fn page(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    user: UserId,
+    order: PageOrder,
+    limit: u32,
+) -> Result<InboxPage, Refusal> {
+    let (store, epoch, limit) = (shared.store(serving)?, serving.epoch, limit.clamp(1, SYNC_PAGE_MAX));
+    let flushed = flush_for(shared, slot, serving.store, FlushScope::Page { user, epoch, order, limit }).await?;
+    let reading = async {
+        if let Some(plan) = flushed.plan
+            && let Some(page) = store.planned_page(slot, epoch, user, plan).await?
+        {
+            return Ok(page);
+        }
+        match order {
+            PageOrder::ChangedAfter(after) => store.sync_page(slot, epoch, user, after, limit).await,
+            PageOrder::NewestBelow(before) => store.inbox_page(slot, epoch, user, before, limit).await,
+        }
+    };
+    reading.await.map_err(|error| shared.refusal(&error))
+}
+
+/// The user's rows of these conversations, in order.
+pub(super) async fn rows(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    user: UserId,
+    conversations: &[ConversationId],
+) -> Result<Vec<InboxRow>, Refusal> {
+    flush(shared, slot, serving.store, user).await?;
+    let stored = shared.store(serving)?.inbox_rows(slot, serving.epoch, user, conversations).await;
+    let (small, large): (Vec<_>, Vec<_>) =
+        stored.map_err(|error| shared.refusal(&error))?.into_values().partition(|it| it.summary().is_some());
+    let mut rows = derive(shared, large.into_iter().map(|stored| stored.row).collect()).await?;
+    rows.extend(small.into_iter().map(|stored| stored.row));
+    rows.sort_by_key(|row| conversations.iter().position(|it| *it == row.conversation));
+    Ok(rows)
+}
+
+/// The user's rows that may have unread messages, from memory. The caller must check the slot's fence.
+pub(super) async fn unread_rows(
+    shared: &Shared,
+    (slot, serving): (Slot, Serving),
+    user: UserId,
+) -> Result<Vec<UnreadRow>, Refusal> {
+    let flushed = flush_for(shared, slot, serving.store, FlushScope::Unread { user, epoch: serving.epoch }).await?;
+    flushed.unread.ok_or(Refusal::NotServing)
+}
+
+/// The unread messages of these rows, with those of large groups up to date.
+pub(super) async fn unread_total(shared: &Shared, rows: &[UnreadRow]) -> Result<u64, Refusal> {
+    let large = rows.iter().filter(|row| row.is_of_large_group());
+    let heads = heads(shared, large.map(|row| row.span.conversation).collect()).await?;
+    let unread = |row: &UnreadRow| {
+        let newest = heads.get(&row.span.conversation).map_or(0, |head| head.last_message_no.get());
+        row.span.unread.max(newest.saturating_sub(row.read_message_no.get()))
+    };
+    Ok(rows.iter().map(unread).sum())
 }
 
 fn unread(rows: &[InboxRow]) -> u64 {
@@ -146,20 +185,23 @@ fn merge(
     (rows, has_more)
 }
 
-/// Updates large groups' rows with the newest events from their owners. Fails rather than return a stale row.
+/// Updates large groups' rows with the newest events from their owners.
 async fn derive(shared: &Shared, rows: Vec<InboxRow>) -> Result<Vec<InboxRow>, Refusal> {
-    if rows.is_empty() {
-        return Ok(rows);
+    let heads = heads(shared, rows.iter().map(|row| row.conversation).collect()).await?;
+    let current = |row: InboxRow| heads.get(&row.conversation).map(|head| derived(row, head));
+    Ok(rows.into_iter().filter_map(current).collect())
+}
+
+/// The newest event of each of these large groups. Fails if one is missing, rather than let a stale row pass.
+async fn heads(shared: &Shared, conversations: Vec<ConversationId>) -> Result<HashMap<ConversationId, Head>, Refusal> {
+    let wanted = conversations.len();
+    if wanted == 0 {
+        return Ok(HashMap::new());
     }
-    let conversations = rows.iter().map(|row| row.conversation).collect();
     let heads = timeout(HEADS_TIMEOUT, shared.peers.heads(conversations)).await.map_err(|_| Refusal::NotServing)?;
-    let heads: HashMap<ConversationId, Option<Head>> = heads.into_iter().collect();
-    rows.into_iter()
-        .map(|row| match heads.get(&row.conversation) {
-            Some(Some(head)) => Ok(derived(row, head)),
-            Some(None) | None => Err(Refusal::NotServing),
-        })
-        .collect()
+    let heads: HashMap<_, _> =
+        heads.into_iter().filter_map(|(conversation, head)| Some((conversation, head?))).collect();
+    if heads.len() == wanted { Ok(heads) } else { Err(Refusal::NotServing) }
 }
 
 fn derived(row: InboxRow, head: &Head) -> InboxRow {
@@ -179,15 +221,6 @@ fn derived(row: InboxRow, head: &Head) -> InboxRow {
     }
 }
 
-pub(super) async fn who_adds(
-    shared: Arc<Shared>,
-    _: Slot,
-    serving: Serving,
-    read: WhoAddsRead,
-) -> Result<Vec<WhoAdds>, Refusal> {
-    shared.store(serving)?.who_adds(serving.epoch, &read).await.map_err(|error| shared.refusal(&error))
-}
-
 pub(super) async fn blocks(
     shared: Arc<Shared>,
     slot: Slot,
@@ -199,20 +232,6 @@ pub(super) async fn blocks(
     let limit = read.limit.clamp(1, BLOCKS_PAGE_MAX);
     let page = store.blocks_page(slot, serving.epoch, read.user, read.after, limit).await;
     page.map_err(|error| shared.refusal(&error))
-}
-
-pub(super) async fn profiles(
-    shared: Arc<Shared>,
-    slot: Slot,
-    serving: Serving,
-    read: call::Profiles,
-) -> Result<Vec<ProfileRecord>, Refusal> {
-    if read.users.len() > PROFILES_MAX {
-        return Err(Refusal::Invalid(format!("expected at most {PROFILES_MAX} users")));
-    }
-    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    let at = At { store: &store, slot, epoch: serving.epoch };
-    shared.cache.profiles(at, &read.users).await.map_err(|error| shared.refusal(&error))
 }
 
 #[cfg(test)]

@@ -31,6 +31,7 @@ mod schedule;
 mod sign_ins;
 mod strangers;
 mod unread;
+mod users;
 
 use std::{
     collections::HashMap,

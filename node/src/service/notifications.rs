@@ -7,15 +7,15 @@ use tertulia_shard_map::Slot;
 use tertulia_wire::{
     Open,
     cluster::{
-        DeviceRecord, DeviceWork, InboxRead, MINUTES_PER_DAY, NewDevice, Notification, NotificationRead,
-        NotificationSettings, QuietHours, Refusal, SetNotifications, Unneeded, call,
+        DeviceRecord, DeviceWork, MINUTES_PER_DAY, NewDevice, Notification, NotificationRead, NotificationSettings,
+        QuietHours, Refusal, SetNotifications, Unneeded, call,
     },
     limits::{APP_VERSION_BYTES, DEVICE_TOKEN_BYTES},
 };
 
 use super::{
     Shared,
-    mailboxes::{flush, inbox},
+    mailboxes::{unread_rows, unread_total},
 };
 use crate::{
     cluster::slots::Serving,
@@ -101,8 +101,8 @@ pub(super) async fn notification(
     let NotificationRead { user, conversation, seq, sender, mentioned, revived } = read;
     let unneeded = |why| Ok(Notification::Unneeded(why));
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    // Flush first, so that the query sees the user's latest read mark.
-    flush(&shared, slot, serving.store, user).await?;
+    // This also flushes, so that the query sees the user's latest read mark.
+    let unread = unread_rows(&shared, (slot, serving), user).await?;
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
     let facts = facts.map_err(|error| shared.refusal(&error))?;
     // Two kinds of job can be needed although the tracker does not know them: a retried dead letter, and a job that a
@@ -133,8 +133,7 @@ pub(super) async fn notification(
     if devices.iter().any(|it| it.takes_withdrawals()) {
         shared.notify.shown((serving.epoch, serving.store), Item { slot, user, conversation, seq });
     }
-    let newest = InboxRead { user, before: None, limit: 1 };
-    let badge = inbox(shared, slot, serving, newest).await?.unread_total;
+    let badge = unread_total(&shared, &unread).await?;
     Ok(Notification::Wanted { devices, badge, hides_previews: facts.hides_previews })
 }
 

@@ -10,9 +10,9 @@ use uuid::Uuid;
 
 use super::{
     Store, StoreError, column, conversation_column,
-    look_up::{column_of, wanted_at},
+    look_up::{Column, column_of},
     meter::Query,
-    slot_column, user_column,
+    user_column,
 };
 
 /// Uses the primary key.
@@ -27,19 +27,18 @@ const PAGE: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 
          (SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user \
           AND ($6::uuid IS NULL OR x.other_id > $6) ORDER BY x.other_id LIMIT $7) b ON true";
 /// Whether each watcher may see a user's presence, with an ownership check in the same snapshot. Uses primary keys.
-const SEEN: &str = "SELECT want.ord, \
-            EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), \
-            NOT EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id \
-                            AND b.other_id = want.watcher_id AND (b.by_user OR b.by_other)) \
-            AND NOT EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id \
-                            AND NOT p.shares_presence), \
-            ARRAY(SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
-                  AND i.conversation_id = want.conversation_id AND i.left_seq IS NULL) \
-     FROM unnest($5::uuid[], $6::uuid[], $7::uuid[]) WITH ORDINALITY AS want (user_id, watcher_id, conversation_id, ord)";
+pub(super) const SEEN: &str = "SELECT want.ord, found.* \
+     FROM unnest($2::bigint[], $3::uuid[], $4::uuid[], $5::uuid[]) WITH ORDINALITY AS want (epoch, user_id, watcher_id, conversation_id, ord) \
+     CROSS JOIN LATERAL (SELECT \
+         EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = want.epoch AND f.node = $6 AND f.incarnation = $7 OFFSET 0), \
+         (SELECT b.by_user OR b.by_other FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id AND b.other_id = want.watcher_id) IS NOT TRUE \
+             AND (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id) IS NOT FALSE, \
+         ARRAY(SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
+               AND i.conversation_id = want.conversation_id AND i.left_seq IS NULL) OFFSET 0) found";
 /// The newest direct conversations of each pair that may have a key. By the primary key's (slot, user_id).
-const KEYED: &str = "SELECT want.ord, ARRAY(SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
-            AND i.peer_id = want.watcher_id AND i.left_seq IS NULL AND i.fields IS NOT NULL ORDER BY i.last_at_ms DESC LIMIT 100) \
-     FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, watcher_id, ord)";
+const KEYED: &str = "SELECT want.ord, found.* FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, watcher_id, ord) \
+     CROSS JOIN LATERAL (SELECT ARRAY(SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
+         AND i.peer_id = want.watcher_id AND i.left_seq IS NULL AND i.fields IS NOT NULL ORDER BY i.last_at_ms DESC LIMIT 100) OFFSET 0) found";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BlockKey {
@@ -60,6 +59,14 @@ pub struct StoredBlock {
 pub struct WatchPair {
     pub user: UserId,
     pub watcher: UserId,
+}
+
+/// A pair, and the slot and epoch at which this node serves the watched user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ServedPair {
+    pub slot: Slot,
+    pub epoch: Epoch,
+    pub pair: WatchPair,
 }
 
 impl Store {
@@ -100,47 +107,30 @@ impl Store {
     }
 
     /// For each pair, in order: whether the two share an open direct conversation, neither blocks the other, and the user shares
-    /// presence at all. All users are of the slot.
-    pub async fn presence_is_shared(
-        &self,
-        slot: Slot,
-        epoch: Epoch,
-        watch_pairs: &[WatchPair],
-    ) -> Result<Vec<bool>, StoreError> {
+    /// presence at all. `None` if this node does not own the user's slot.
+    pub async fn presence_is_shared(&self, pairs: &[ServedPair]) -> Result<Vec<Option<bool>>, StoreError> {
         let (node, incarnation) = self.writer_columns();
-        let users: Vec<Uuid> = watch_pairs.iter().map(|watch_pair| user_column(watch_pair.user)).collect();
-        let watchers: Vec<Uuid> = watch_pairs.iter().map(|watch_pair| user_column(watch_pair.watcher)).collect();
-        let conversations: Vec<Uuid> = watch_pairs
-            .iter()
-            .map(|watch_pair| {
-                conversation_column(DirectPair::new(watch_pair.user, watch_pair.watcher).conversation_id())
-            })
-            .collect();
+        let users = |pairs: &[&ServedPair]| column_of(pairs, |it| user_column(it.pair.user));
+        let watchers = |pairs: &[&ServedPair]| column_of(pairs, |it| user_column(it.pair.watcher));
+        let columns = |pairs: &[&ServedPair]| -> Vec<Column> {
+            let direct = |it: &ServedPair| DirectPair::new(it.pair.user, it.pair.watcher).conversation_id();
+            let epochs = column_of(pairs, |it| column(it.epoch.get()));
+            let conversations = column_of(pairs, |it| conversation_column(direct(it)));
+            vec![epochs, users(pairs), watchers(pairs), conversations, Box::new(node), Box::new(incarnation)]
+        };
         let client = self.loader().await?;
-        let slot = slot_column(slot);
-        let statement = self.layout().planned(&client, SEEN, slot).await?;
-        let rows = client
-            .query(&statement, &[&slot, &column(epoch.get()), &node, &incarnation, &users, &watchers, &conversations])
-            .await?;
-        let indexes: Vec<usize> = (0..watch_pairs.len()).collect();
-        let (mut shared, mut undecided) = (vec![false; watch_pairs.len()], Vec::new());
-        for row in &rows {
-            if !row.try_get::<_, bool>(1)? {
-                return Err(StoreError::NotOwner);
-            }
-            if row.try_get::<_, bool>(2)? {
-                let index = wanted_at(&indexes, row.try_get(0)?)?;
-                shared[index] = any_row(row, 3, |it| !it.hides_presence)?;
-                undecided.extend((!shared[index]).then_some(index));
-            }
+        let (mut shared, mut undecided) = (vec![None; pairs.len()], Vec::new());
+        for (index, row) in self.rows_of_keys(&client, SEEN, pairs, |it| it.slot, columns).await? {
+            let (is_owned, is_allowed): (bool, bool) = (row.try_get(1)?, row.try_get(2)?);
+            let is_shared = is_allowed && any_row(&row, 3, |it| !it.hides_presence)?;
+            shared[index] = is_owned.then_some(is_shared);
+            undecided.extend((is_owned && is_allowed && !is_shared).then_some(index));
         }
         if !undecided.is_empty() {
-            let (users, watchers): (Vec<Uuid>, Vec<Uuid>) =
-                undecided.iter().map(|&it| (users[it], watchers[it])).unzip();
-            let statement = self.layout().planned(&client, KEYED, slot).await?;
-            for row in client.query(&statement, &[&slot, &users, &watchers]).await? {
-                shared[wanted_at(&undecided, row.try_get(0)?)?] =
-                    any_row(&row, 1, |it| it.has_key && !it.hides_presence)?;
+            let keyed: Vec<ServedPair> = undecided.iter().map(|&index| pairs[index]).collect();
+            let columns = |pairs: &[&ServedPair]| vec![users(pairs), watchers(pairs)];
+            for (index, row) in self.rows_of_keys(&client, KEYED, &keyed, |it| it.slot, columns).await? {
+                shared[undecided[index]] = Some(any_row(&row, 1, |it| it.has_key && !it.hides_presence)?);
             }
         }
         Ok(shared)

@@ -4,25 +4,23 @@
 use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
 use tertulia_wire::{
     client::{ProfileFields, WhoAddsMe},
-    cluster::{WhoAdds, WhoAddsRead},
+    cluster::WhoAdds,
 };
 use tokio_postgres::Row;
-use uuid::Uuid;
 
 use super::{
     Store, StoreError, conversation_column,
     history::{owned, owner},
     meter::Query,
+    of_users::{ServedUser, USER_COLUMNS, of_users},
     record::open,
-    user_column, user_from,
+    user_column,
 };
 
 /// Uses primary keys.
-const WHO_ADDS: &str = concat!(
-    "SELECT ",
-    owner!(),
-    ", want.id, (SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.id AND b.other_id = $6) IS TRUE, \
-       (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) FROM unnest($5::uuid[]) AS want (id)"
+const WHO_ADDS: &str = of_users!(
+    "(SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id AND b.other_id = $6) IS TRUE, \
+     (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id)"
 );
 /// Uses the partition's index on (conversation_id, sender_id, temp_id). Only a message counts, also a shadowed one
 /// (129).
@@ -34,18 +32,13 @@ const HAS_WRITTEN: &str = concat!(
 );
 
 impl Store {
-    pub async fn who_adds(&self, epoch: Epoch, read: &WhoAddsRead) -> Result<Vec<WhoAdds>, StoreError> {
-        let users: Vec<Uuid> = read.users.iter().copied().map(user_column).collect();
-        let (claim, adder) = (self.claim(read.slot, epoch), user_column(read.adder));
-        let rows = self.ask(Query::Consent, WHO_ADDS, &claim.and(&[&users, &adder])).await?;
-        owned(&rows)?;
-        let of_user = |row: &Row| {
-            let fields = open::<ProfileFields>(row, 3)?.value();
-            let who =
-                if row.try_get(2)? || fields.merged_into.is_some() { WhoAddsMe::Nobody } else { fields.who_adds_me };
-            Ok(WhoAdds { user: user_from(row.try_get(1)?), who })
+    pub async fn who_adds(&self, users: &[ServedUser], adder: UserId) -> Result<Vec<WhoAdds>, StoreError> {
+        let of_user = |(user, row): (UserId, Row)| {
+            let fields = open::<ProfileFields>(&row, USER_COLUMNS + 1)?.value();
+            let is_closed = row.try_get(USER_COLUMNS)? || fields.merged_into.is_some();
+            Ok(WhoAdds { user, who: if is_closed { WhoAddsMe::Nobody } else { fields.who_adds_me } })
         };
-        rows.iter().map(of_user).collect()
+        self.rows_of_users((Query::Consent, WHO_ADDS), users, Some(adder)).await?.into_iter().map(of_user).collect()
     }
 
     pub async fn has_written(

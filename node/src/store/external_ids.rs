@@ -1,29 +1,21 @@
 //! Reads the app's own string ids of users. `lane::external_ids` writes them.
 
-use tertulia_shard_map::{Epoch, Slot, UserId};
-use uuid::Uuid;
-
 use super::{
     Store, StoreError,
-    history::{owned, owner},
     meter::Query,
-    user_column,
+    of_users::{ServedUser, USER_COLUMNS, of_users},
 };
 
 /// Uses the primary key.
-const TEXTS: &str = concat!(
-    "SELECT ",
-    owner!(),
-    ", t.text FROM (VALUES (1)) one LEFT JOIN user_text t ON t.slot = $1 AND t.user_id = ANY ($5)"
-);
+const TEXTS: &str = of_users!("(SELECT t.text FROM user_text t WHERE t.slot = $1 AND t.user_id = want.user_id)");
 
 impl Store {
     /// The external ids of the users who have one.
-    pub async fn external_ids(&self, slot: Slot, epoch: Epoch, users: &[UserId]) -> Result<Vec<String>, StoreError> {
-        let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
-        let rows = self.ask(Query::UserTexts, TEXTS, &self.claim(slot, epoch).and(&[&users])).await?;
-        owned(&rows)?;
-        let texts: Result<Vec<Option<String>>, _> = rows.iter().map(|row| row.try_get("text")).collect();
-        Ok(texts?.into_iter().flatten().collect())
+    pub async fn external_ids(&self, users: &[ServedUser]) -> Result<Vec<String>, StoreError> {
+        let mut texts = Vec::with_capacity(users.len());
+        for (_, row) in self.rows_of_users((Query::UserTexts, TEXTS), users, None).await? {
+            texts.extend(row.try_get::<_, Option<String>>(USER_COLUMNS)?);
+        }
+        Ok(texts)
     }
 }

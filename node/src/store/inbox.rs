@@ -43,7 +43,7 @@ const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.
                           array_agg(x.fields) FILTER (WHERE x.large AND x.left_seq IS NULL) AS fields \
                    FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m";
 /// Uses the primary key's prefix (slot, user_id). Counts unread messages as [`StoredInboxRow::summary`] does.
-const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, \
+const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, x.last_at_ms, \
             CASE WHEN x.left_seq IS NULL THEN greatest(x.last_message_no - x.read_message_no, 0) ELSE 0 END \
      FROM inbox x WHERE x.slot = $1 AND x.user_id = $2 AND NOT (x.large AND x.left_seq IS NULL)";
 /// Checks the fence, and reads rows by primary key.
@@ -114,20 +114,21 @@ impl StoredInboxRow {
             (None, GroupSize::Small) => row.last_message_no.get().saturating_sub(row.read_message_no.get()),
             (Some(_), _) => 0,
         };
-        Some(RowSummary { rev: self.rev, unread })
+        Some(RowSummary { rev: self.rev, last_at_ms: row.last_at_ms, unread })
     }
 }
 
-/// What a sync needs to know of a row without reading it.
+/// What a page needs to know of a row without reading it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RowSummary {
     pub rev: Rev,
+    pub last_at_ms: i64,
     pub unread: u64,
 }
 
 /// An [`InboxPage`] whose rows are still to be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SyncPlan {
+pub struct PagePlan {
     pub rows: Vec<(ConversationId, Rev)>,
     pub has_more: bool,
     pub large: Vec<ConversationId>,
@@ -199,22 +200,22 @@ impl Store {
         let (client, slot) = (self.loader().await?, slot_column(slot));
         let statement = self.layout().planned(&client, SUMMARIES, slot).await?;
         let read = |row: &Row| {
-            let summary = RowSummary { rev: rev(row.try_get(1)?), unread: counter(row.try_get(2)?) };
+            let summary =
+                RowSummary { rev: rev(row.try_get(1)?), last_at_ms: row.try_get(2)?, unread: counter(row.try_get(3)?) };
             Ok((conversation(row.try_get(0)?), summary))
         };
         client.query(&statement, &[&slot, &user_column(user)]).await?.iter().map(read).collect()
     }
 
-    /// Reads the rows of a plan. `None` if one has changed since, so that the plan's total and rev may not fit it.
-    pub async fn planned_page(
+    /// The user's rows of those of these conversations that have one.
+    pub async fn inbox_rows(
         &self,
         slot: Slot,
         epoch: Epoch,
         user: UserId,
-        plan: SyncPlan,
-    ) -> Result<Option<InboxPage>, StoreError> {
-        let ids = plan.rows.iter().map(|(id, _)| id).chain(&plan.large);
-        let ids: Vec<Uuid> = ids.copied().map(conversation_column).collect();
+        conversations: &[ConversationId],
+    ) -> Result<HashMap<ConversationId, StoredInboxRow>, StoreError> {
+        let ids: Vec<Uuid> = conversations.iter().copied().map(conversation_column).collect();
         let (claim, of) = (self.claim(slot, epoch), user_column(user));
         let found = self.ask_for(Some(user), Query::Sync, PLANNED, &claim.and(&[&of, &ids])).await?;
         if !found.first().ok_or(StoreError::Unreadable("inbox"))?.try_get::<_, bool>(0)? {
@@ -226,10 +227,23 @@ impl Store {
                 stored.insert(conversation(id), inbox_row(row, 1)?);
             }
         }
+        Ok(stored)
+    }
+
+    /// Reads the rows of a plan. `None` if one has changed since, so that the plan's total and rev may not fit it.
+    pub async fn planned_page(
+        &self,
+        slot: Slot,
+        epoch: Epoch,
+        user: UserId,
+        plan: PagePlan,
+    ) -> Result<Option<InboxPage>, StoreError> {
+        let ids: Vec<ConversationId> = plan.rows.iter().map(|(id, _)| id).chain(&plan.large).copied().collect();
+        let mut stored = self.inbox_rows(slot, epoch, user, &ids).await?;
         let rows: Option<_> = plan.rows.iter().map(|(id, rev)| stored.remove(id).filter(|it| it.rev == *rev)).collect();
         let large: Option<_> =
             plan.large.iter().map(|id| Some(stored.remove(id).filter(|it| it.rev <= plan.rev)?.row)).collect();
-        let SyncPlan { has_more, rev, unread, .. } = plan;
+        let PagePlan { has_more, rev, unread, .. } = plan;
         Ok(rows.zip(large).map(|(rows, large)| InboxPage { rows, has_more, large, rev, unread }))
     }
 

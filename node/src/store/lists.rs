@@ -1,31 +1,20 @@
-//! Reads the conversations that count for a badge, who reacted to a message, and who shows their presence.
+//! Reads who reacted to a message, and who shows their presence.
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::{
     client::{ReactionPage, UserReactions},
-    cluster::{GroupSize, ReactionsRead, RowFields, UnreadSpan},
+    cluster::ReactionsRead,
 };
 use uuid::Uuid;
 
 use super::{
     Store, StoreError, event_column,
     history::{owned, owner, view},
-    inbox::{inbox_row, row_columns},
     meter::Query,
+    of_users::{ServedUser, USER_COLUMNS, of_users},
     previews::PREVIEWS,
     user_column, user_from,
 };
-
-/// Uses the primary keys' prefix (slot, user_id). `$6` is the most rows.
-const UNREAD: &str = concat!(
-    "SELECT ",
-    owner!(),
-    ", (SELECT n.muted_until_ms FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = i.conversation_id), ",
-    row_columns!(),
-    " FROM (VALUES (1)) one LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.left_seq IS NULL \
-          AND (i.large OR i.last_message_no > i.read_message_no) ORDER BY i.large DESC, i.last_at_ms DESC LIMIT $6"
-);
-const UNREAD_ROWS_MAX: i64 = 10_000;
 
 /// The message by the partition's index on (id), its reactions by primary key.
 const REACTIONS: &str = concat!(
@@ -44,43 +33,15 @@ const REACTIONS: &str = concat!(
 );
 
 /// Uses primary keys.
-const SHOW_PRESENCE: &str = concat!(
-    "SELECT ",
-    owner!(),
-    ", ARRAY(SELECT want.id FROM unnest($5::uuid[]) AS want (id) \
-         WHERE (SELECT b.by_user OR b.by_other FROM block b WHERE b.slot = $1 AND b.user_id = want.id AND b.other_id = $6) IS NOT TRUE \
-           AND (want.id = $6 OR (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) IS NOT FALSE))"
+pub(super) const SHOW_PRESENCE: &str = of_users!(
+    "(SELECT b.by_user OR b.by_other FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id AND b.other_id = $6) IS NOT TRUE \
+     AND (want.user_id = $6 OR (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id) IS NOT FALSE)"
 );
 
 /// Frequent statements, by name. A test checks their query plans.
-pub const HOT_LIST_STATEMENTS: [(&str, &str); 4] =
-    [("previews", PREVIEWS), ("unread", UNREAD), ("reactions", REACTIONS), ("show presence", SHOW_PRESENCE)];
+pub const HOT_LIST_STATEMENTS: [(&str, &str); 2] = [("previews", PREVIEWS), ("reactions", REACTIONS)];
 
 impl Store {
-    /// The user's conversations that are not muted and may have unread messages: large groups, then the newest first.
-    pub async fn unread_spans(
-        &self,
-        (slot, epoch): (Slot, Epoch),
-        user: UserId,
-        now_ms: i64,
-    ) -> Result<Vec<UnreadSpan>, StoreError> {
-        let (claim, of) = (self.claim(slot, epoch), user_column(user));
-        let rows = self.ask_for(Some(user), Query::Lists, UNREAD, &claim.and(&[&of, &UNREAD_ROWS_MAX])).await?;
-        let mut spans = Vec::new();
-        if owned(&rows)?.try_get::<_, Option<Uuid>>(2)?.is_none() {
-            return Ok(spans);
-        }
-        for found in &rows {
-            let row = inbox_row(found, 2)?.row;
-            let muted_until_ms = row.fields.get().and_then(RowFields::muted_until_ms).or(found.try_get(1)?);
-            if muted_until_ms.is_none_or(|until| until <= now_ms) {
-                let last_seq = (row.size == GroupSize::Small).then_some(row.last_seq);
-                spans.push(UnreadSpan { last_seq, ..UnreadSpan::of(&row) });
-            }
-        }
-        Ok(spans)
-    }
-
     /// `None` if the reader may not read the message.
     pub async fn reactions(&self, at: (Slot, Epoch), read: &ReactionsRead) -> Result<Option<ReactionPage>, StoreError> {
         let (message, after, fetch) =
@@ -101,15 +62,11 @@ impl Store {
     }
 
     /// Those of `users` who share their presence, and have no block with `watcher`.
-    pub async fn showing_presence(
-        &self,
-        (slot, epoch): (Slot, Epoch),
-        watcher: UserId,
-        users: &[UserId],
-    ) -> Result<Vec<UserId>, StoreError> {
-        let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
-        let (claim, other) = (self.claim(slot, epoch), user_column(watcher));
-        let rows = self.ask_for(Some(watcher), Query::Lists, SHOW_PRESENCE, &claim.and(&[&users, &other])).await?;
-        Ok(owned(&rows)?.try_get::<_, Vec<Uuid>>(1)?.into_iter().map(user_from).collect())
+    pub async fn showing_presence(&self, users: &[ServedUser], watcher: UserId) -> Result<Vec<UserId>, StoreError> {
+        let mut showing = Vec::new();
+        for (user, row) in self.rows_of_users((Query::Lists, SHOW_PRESENCE), users, Some(watcher)).await? {
+            showing.extend(row.try_get::<_, bool>(USER_COLUMNS)?.then_some(user));
+        }
+        Ok(showing)
     }
 }

@@ -8,11 +8,11 @@ use std::{
 
 use deadpool_postgres::Object;
 use metrics::{Counter, Histogram, counter, histogram};
-use tertulia_shard_map::{StoreId, UserId};
+use tertulia_shard_map::{Slot, StoreId, UserId};
 use tokio::time::timeout;
 use tokio_postgres::Row;
 
-use super::{AppendBatch, REPLY_TIMEOUT, Store, StoreError, claim::Params};
+use super::{AppendBatch, REPLY_TIMEOUT, Store, StoreError, claim::Params, look_up::Column};
 use crate::metrics as names;
 
 /// The kinds of client queries, used as a metric label.
@@ -206,24 +206,51 @@ impl Store {
         sql: &str,
         params: &Params<'_>,
     ) -> Result<Vec<Row>, StoreError> {
-        let started = Instant::now();
-        let asking = async {
-            let _turn = self.turn(user).await?;
-            let client = self.reader().await?;
+        let reading = async {
+            let (_turn, client) = (self.turn(user).await?, self.reader().await?);
             let answered = timeout(REPLY_TIMEOUT, params.ask(&client, sql)).await;
-            match answered {
-                Ok(found) => Ok(found?),
-                Err(_) => {
-                    // The query is still running, so remove the connection from the pool.
-                    drop(Object::take(client));
-                    Err(StoreError::Unavailable(None))
-                }
-            }
+            Ok(answered.map_err(|_| abandon(client))??)
         };
-        let found = asking.await;
+        self.measured(query, reading).await
+    }
+
+    /// Like [`ask_for`](Self::ask_for), for [`rows_of_keys`](Self::rows_of_keys).
+    pub(super) async fn read_by_keys<K>(
+        &self,
+        user: Option<UserId>,
+        query: Query,
+        sql: &str,
+        keys: &[K],
+        slot: impl Fn(&K) -> Slot,
+        columns: impl Fn(&[&K]) -> Vec<Column>,
+    ) -> Result<Vec<(usize, Row)>, StoreError> {
+        if keys.is_empty() {
+            return Ok(Vec::new());
+        }
+        let reading = async {
+            let (_turn, client) = (self.turn(user).await?, self.reader().await?);
+            let answered = timeout(REPLY_TIMEOUT, self.rows_of_keys(&client, sql, keys, slot, columns)).await;
+            answered.map_err(|_| abandon(client))?
+        };
+        self.measured(query, reading).await
+    }
+
+    async fn measured<T>(
+        &self,
+        query: Query,
+        reading: impl Future<Output = Result<T, StoreError>>,
+    ) -> Result<T, StoreError> {
+        let started = Instant::now();
+        let found = reading.await;
         self.meter.asked(query, &found, started.elapsed());
         found
     }
+}
+
+/// Removes a connection whose query is still running from its pool.
+fn abandon(client: Object) -> StoreError {
+    drop(Object::take(client));
+    StoreError::Unavailable(None)
 }
 
 #[cfg(test)]

@@ -38,6 +38,7 @@ mod look_up;
 mod meter;
 mod moves;
 mod notices;
+mod of_users;
 mod open;
 mod overview;
 mod partitions;
@@ -59,6 +60,8 @@ mod standby;
 mod threads;
 mod turns;
 mod unread;
+mod unread_counts;
+mod unread_rows;
 mod unwritten_marks;
 
 use std::{
@@ -80,7 +83,7 @@ use uuid::Uuid;
 
 pub use adopt::{Holdings, StoredSlots};
 pub use bans::Bans;
-pub use blocks::{BlockKey, StoredBlock, WatchPair};
+pub use blocks::{BlockKey, ServedPair, StoredBlock, WatchPair};
 pub use conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,
     StoredMember, StoredPosition,
@@ -99,7 +102,7 @@ pub use health_check::HealthCheck;
 pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, ReaderView, page_bytes};
 pub use imported::{FoundEvent, SoughtEvent, SoughtReaction};
 pub use inbox::{
-    HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, RowSummary, StoredInboxRow, SyncPlan,
+    HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, PagePlan, RowSummary, StoredInboxRow,
 };
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
@@ -116,6 +119,7 @@ pub use notices::{
     DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Unnotified, UnnotifiedEvent,
     WrittenNotice,
 };
+pub use of_users::{HOT_USER_STATEMENTS, ServedUser};
 pub use open::{PerStore, Stores};
 pub use planned::PLANNING;
 pub use previews::PreviewDetail;
@@ -129,6 +133,7 @@ pub use slow_faults::BackupAge;
 use standby::Standbys;
 pub use threads::HOT_THREAD_STATEMENTS;
 use turns::{Turn, Turns};
+pub use unread_rows::{UnreadRow, UnreadRows};
 pub use unwritten_marks::{MarksAhead, UnwrittenMarks};
 
 /// A statement that takes longer is cancelled by Postgres; its outcome is then known: not committed.
@@ -190,6 +195,7 @@ pub struct Store {
     meter: Arc<StoreMeter>,
     feed_ends: Arc<FeedEnds>,
     unwritten_marks: UnwrittenMarks,
+    unread_counts: unread_counts::UnreadCounts,
     lane_clients: Arc<idle::LaneClients>,
     has_shared_tables: Arc<AtomicBool>,
     copies_wanted: Live<u32>,
@@ -242,6 +248,7 @@ impl Store {
             meter,
             feed_ends: Arc::default(),
             unwritten_marks: UnwrittenMarks::default(),
+            unread_counts: unread_counts::UnreadCounts::default(),
             lane_clients: Arc::default(),
             failures: Arc::default(),
             sightings: Arc::default(),

@@ -70,8 +70,36 @@ pub enum PreviewDetail {
 }
 
 impl Store {
-    /// A preview for each span. It is empty where the user is not a member.
+    /// A preview for each span, in any order. It is empty where the user is not a member.
     pub async fn previews(
+        &self,
+        at: (Slot, Epoch),
+        user: UserId,
+        spans: &[UnreadSpan],
+        detail: PreviewDetail,
+    ) -> Result<Vec<PreviewRecord>, StoreError> {
+        let as_of = self.unread_counts.as_of(at);
+        let (mut found, mut missing) = (Vec::with_capacity(spans.len()), Vec::new());
+        for span in spans {
+            let usable = as_of.filter(|_| detail == PreviewDetail::Count);
+            match usable.and_then(|as_of| self.unread_counts.get(as_of, user, span)) {
+                Some(count) => found.push(PreviewRecord::of_count(span.conversation, count)),
+                None => missing.push(*span),
+            }
+        }
+        if missing.is_empty() {
+            return Ok(found);
+        }
+        for (preview, span) in self.read_previews(at, user, &missing, detail).await?.into_iter().zip(missing) {
+            if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
+                self.unread_counts.insert(as_of, user, span, preview.unread_visible);
+            }
+            found.push(preview);
+        }
+        Ok(found)
+    }
+
+    async fn read_previews(
         &self,
         (slot, epoch): (Slot, Epoch),
         user: UserId,

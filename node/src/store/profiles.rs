@@ -5,7 +5,14 @@ use tertulia_wire::cluster::ProfileRecord;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{Store, StoreError, look_up::column_of, meter::Query, record::open, user_column};
+use super::{
+    Store, StoreError,
+    look_up::column_of,
+    meter::Query,
+    of_users::{ServedUser, USER_COLUMNS, of_users},
+    record::open,
+    user_column,
+};
 
 macro_rules! profile_columns {
     () => {
@@ -14,12 +21,10 @@ macro_rules! profile_columns {
 }
 pub(super) use profile_columns;
 
-/// Checks the fence, and reads profiles by primary key.
-const PROFILES: &str = concat!(
-    "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                    AND f.incarnation = $4) AS owner, ",
+/// Uses the primary key.
+pub(super) const PROFILES: &str = of_users!(
     profile_columns!(),
-    " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = ANY ($5)"
+    " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = want.user_id"
 );
 /// Uses the primary key.
 const OWNS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
@@ -50,15 +55,15 @@ pub enum NameFrom {
 impl Store {
     /// The profiles of those users who have one.
     pub async fn profiles(&self, slot: Slot, epoch: Epoch, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
-        let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
-        let rows = self.ask(Query::Profiles, PROFILES, &self.claim(slot, epoch).and(&[&users])).await?;
-        if !rows.first().ok_or(StoreError::Unreadable("profiles"))?.try_get::<_, bool>(0)? {
-            return Err(StoreError::NotOwner);
-        }
-        let mut found = Vec::with_capacity(rows.len());
-        for row in &rows {
-            if row.try_get::<_, Option<Uuid>>(1)?.is_some() {
-                found.push(record(row, 1)?);
+        self.profiles_of(&Vec::from_iter(users.iter().map(|&user| ServedUser { slot, epoch, user }))).await
+    }
+
+    /// The same for users in any of this store's slots.
+    pub async fn profiles_of(&self, users: &[ServedUser]) -> Result<Vec<ProfileRecord>, StoreError> {
+        let mut found = Vec::with_capacity(users.len());
+        for (_, row) in self.rows_of_users((Query::Profiles, PROFILES), users, None).await? {
+            if row.try_get::<_, Option<Uuid>>(USER_COLUMNS)?.is_some() {
+                found.push(record(&row, USER_COLUMNS)?);
             }
         }
         Ok(found)

@@ -112,6 +112,7 @@ impl Receipts {
                 pages.iter_mut().flat_map(|page| &mut page.events).for_each(|event| self.add_to(event));
             }
             Reply::SyncPage(page) => self.add_to_previews(&mut page.conversations),
+            Reply::PreviewPage(page) => self.add_to_previews(&mut page.conversations),
             Reply::ThreadPage(page) => page.messages.iter_mut().for_each(|event| self.add_to(event)),
             Reply::Schedule(all) => {
                 all.messages.iter_mut().for_each(|it| self.add_to_files(all.sender_id, &mut it.message.attachments));

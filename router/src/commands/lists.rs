@@ -9,20 +9,21 @@ use std::{
 };
 
 use futures_util::{StreamExt, future::OptionFuture, stream};
+use serde::Serialize;
 use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
     client::{
-        Badge, ConversationPreview, ConversationRow, ErrorReply, MembersQuery, OnlineMembers, ReactionPage,
-        ReactionsQuery, Reply, SyncPage,
+        Badge, ConversationPreview, ConversationRow, ErrorReply, Event, MembersQuery, OnlineMembers, PreviewPage,
+        PreviewQuery, ReactionPage, ReactionsQuery, Reply, SyncPage,
     },
     cluster::{
-        APP_DATA, APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow,
+        APP_DATA, APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRead, InboxRow,
         LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead,
         UnreadSpan,
         call::{self, Request},
     },
-    limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
+    limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX, PREVIEW_PAGE_BYTES, PREVIEW_TEXT_BYTES},
 };
 use tokio::time::Instant;
 
@@ -40,6 +41,10 @@ const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 pub enum ListWork {
     /// A `sync` that asks for previews.
     Sync(SyncRead),
+    /// The rows at the top of the list, with short previews.
+    NewestPreviews(InboxRead),
+    /// The same for named conversations.
+    Previews(UserId, Vec<ConversationId>),
     Badge(UserId),
     Reactions(ReactionsRead),
     Online(ConversationId),
@@ -61,6 +66,14 @@ impl ListWork {
         }))
     }
 
+    pub(super) fn previews(caller: &Caller, command: PreviewQuery) -> Result<Self, ErrorReply> {
+        let (user, limit) = (caller.user, command.validate()?);
+        Ok(match command.conversation_ids {
+            Some(conversations) => Self::Previews(user, conversations),
+            None => Self::NewestPreviews(InboxRead { user, before: None, limit }),
+        })
+    }
+
     pub(super) fn bans(caller: &Caller, command: &MembersQuery) -> Result<Self, ErrorReply> {
         let (page, conversation) = (command.validate()?, command.conversation_id);
         Ok(Self::Bans(MembersRead { conversation, reader: caller.reader(), after: page.after, limit: page.limit }))
@@ -74,6 +87,7 @@ impl ListWork {
     pub const fn command(&self) -> &'static str {
         match self {
             Self::Sync(_) => "sync",
+            Self::NewestPreviews(_) | Self::Previews(..) => "conversation:previews",
             Self::Badge(_) => "badge:get",
             Self::Reactions(_) => "reaction:list",
             Self::Online(_) => "conversation:online",
@@ -86,6 +100,17 @@ impl Steps<'_> {
     pub(super) async fn list(&self, reader: Reader, work: &ListWork) -> Outcome {
         let reply = match work {
             ListWork::Sync(read) => self.sync(read).await,
+            ListWork::NewestPreviews(read) => match self.ask(Key::User(read.user), read.clone()).await {
+                Ok(page) => Ok(self.preview_page(read.user, page.rows).await),
+                Err(failure) => Err(failure),
+            },
+            ListWork::Previews(user, conversations) => {
+                let read = call::list::Rows { user: *user, conversations: conversations.clone() };
+                match self.ask(Key::User(*user), read).await {
+                    Ok(rows) => Ok(self.preview_page(*user, rows).await),
+                    Err(failure) => Err(failure),
+                }
+            }
             ListWork::Badge(user) => self.badge(*user).await.map(|count| Reply::Badge(Badge { count })),
             ListWork::Reactions(read) => self.reactions(read.clone()).await.map(Reply::ReactionPage),
             ListWork::Online(conversation) => self.online(reader, *conversation).await,
@@ -115,14 +140,32 @@ impl Steps<'_> {
         Ok(Reply::SyncPage(SyncPage { conversations, badge: badge.flatten(), ..sync_page(page) }))
     }
 
+    /// The first of these rows that fit in a page, with short previews.
+    async fn preview_page(&self, user: UserId, rows: Vec<InboxRow>) -> Reply {
+        let mut rows = self.previewed_as(user, rows, shorten).await;
+        let (all, mut bytes) = (rows.len(), 0_usize);
+        let fits = |row: &&ConversationRow| {
+            bytes = bytes.saturating_add(measure(*row).0);
+            bytes <= PREVIEW_PAGE_BYTES
+        };
+        let fitting = rows.iter().take_while(fits).count().max(1);
+        rows.truncate(fitting);
+        Reply::PreviewPage(PreviewPage::new(rows, fitting < all))
+    }
+
     /// Converts inbox rows for the client, and adds the previews whose owners answer in time.
     pub async fn previewed(&self, user: UserId, rows: Vec<InboxRow>) -> Vec<ConversationRow> {
+        self.previewed_as(user, rows, |_| {}).await
+    }
+
+    async fn previewed_as(&self, user: UserId, rows: Vec<InboxRow>, change: fn(&mut Event)) -> Vec<ConversationRow> {
         let spans: Vec<_> = rows.iter().filter(|row| row.left_seq.is_none()).map(UnreadSpan::of).collect();
         let mut found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
         let mut rows: Vec<ConversationRow> = rows.into_iter().map(conversation_row).collect();
         let (mut room, mut missing) = (HISTORY_PAGE_BYTES, Vec::new());
         for row in &mut rows {
-            let Some(preview) = found.remove(&row.conversation_id).map(|it| preview(it, user)) else { continue };
+            let Some(mut preview) = found.remove(&row.conversation_id).map(|it| preview(it, user)) else { continue };
+            preview.last_message.iter_mut().for_each(change);
             let (bytes, lacking) = measure(&preview);
             if let Some(left) = room.checked_sub(bytes) {
                 (room, row.preview) = (left, Some(Box::new(preview)));
@@ -132,7 +175,7 @@ impl Steps<'_> {
         // A user id whose text cannot be fetched would fail the whole reply.
         if !missing.is_empty() && self.routes.fetch_texts(&missing, self.trace).await.is_err() {
             for row in &mut rows {
-                row.preview.take_if(|preview| !measure(preview).1.is_empty());
+                row.preview.take_if(|preview| !measure(&*preview).1.is_empty());
             }
         }
         rows
@@ -250,7 +293,7 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
         // A list shows only the text, and a page has limited room for previews.
-        tertulia_wire::client::Event { parts: None, ..shown(&message) }
+        Event { parts: None, ..shown(&message) }
     });
     ConversationPreview {
         last_message,
@@ -268,7 +311,15 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
     }
 }
 
-/// A preview's size in JSON, and the users in it whose texts this router lacks.
-fn measure(preview: &ConversationPreview) -> (usize, Vec<UserId>) {
-    with_missing_texts(|| serde_json::to_vec(preview).map_or(usize::MAX, |json| json.len()))
+/// Leaves of a message what one line of a list can show.
+fn shorten(message: &mut Event) {
+    if let Some(text) = &mut message.content {
+        text.truncate(text.floor_char_boundary(PREVIEW_TEXT_BYTES));
+    }
+    message.reactions.clear();
+}
+
+/// A value's size in JSON, and the users in it whose texts this router lacks.
+fn measure(value: &impl Serialize) -> (usize, Vec<UserId>) {
+    with_missing_texts(|| serde_json::to_vec(value).map_or(usize::MAX, |json| json.len()))
 }

@@ -6,7 +6,8 @@ use tertulia_wire::{
     Open,
     client::{
         self, ConversationQuery, ErrorReply, HistoryBatch, HistoryPosition, HistoryQuery, ListBlocks, MembersQuery,
-        PresenceQuery, ProfileChange, ProfileQuery, Relayed, SetTyping, SyncQuery, ThreadQuery, ValidHistory,
+        PresenceQuery, ProfileChange, ProfileQuery, Relayed, SetTyping, SyncProfiles, SyncQuery, ThreadQuery,
+        ValidHistory,
     },
     cluster::{
         APP_USERS, BlocksRead, Call, ConversationRead, FramedCommand, HistoryFrom, HistoryRange, HistoryRead, Mark,
@@ -102,8 +103,15 @@ pub(super) fn history_batch(caller: &Caller, command: &HistoryBatch) -> Result<P
 
 pub(super) fn profiles(caller: &Caller, command: ProfileQuery) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let asked = ReplyContext::Profiles { reader: caller.user };
+    let asked = ReplyContext::Profiles { reader: caller.user, copies: None };
     Ok(Planned::Query(Query { work: Work::Profiles(command.user_ids), asked }))
+}
+
+pub(super) fn sync_profiles(caller: &Caller, command: SyncProfiles) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    let work = Work::Profiles(command.users.iter().map(|it| it.user_id).collect());
+    let asked = ReplyContext::Profiles { reader: caller.user, copies: Some(command.users) };
+    Ok(Planned::Query(Query { work, asked }))
 }
 
 pub(super) fn set_profile(caller: &Caller, command: ProfileChange) -> Result<Planned, ErrorReply> {

@@ -5,14 +5,16 @@ use tertulia_wire::{
     EventRecord,
     client::{
         BlockList, ConversationInfo, ConversationKind, ConversationRow, Event, HistoryPage, HistoryPages, Marked,
-        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileFields, ProfileList, Reply, StreamList,
-        SyncPage, ThreadList, ThreadPage, ThreadSummary, WhoAddsMe,
+        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileChanges, ProfileFields, ProfileList,
+        ProfileVersion, Reply, StreamList, SyncPage, ThreadList, ThreadPage, ThreadSummary, VersionedProfile,
+        WhoAddsMe,
     },
     cluster::{
         Answer, ConversationRecord, ConversationView, GroupSize, HistoryEvents, InboxRow, MemberRecord, MembersPage,
         Presence, ProfileRecord, RowFields, SyncRows,
     },
 };
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Outcome, refusal::unexpected, schedule};
 
@@ -34,6 +36,8 @@ pub enum ReplyContext {
     Schedule(UserId),
     Profiles {
         reader: UserId,
+        /// The client's copies, if it wants only the profiles that differ from them.
+        copies: Option<Vec<ProfileVersion>>,
     },
     OwnProfile,
     Blocks,
@@ -86,9 +90,12 @@ impl ReplyContext {
             }
             (Self::ScheduleChange, Answer::ChangeSchedule) => Reply::Ok,
             (Self::Schedule(user), Answer::Schedule(all)) => Reply::Schedule(schedule::listed(user, all)),
-            (Self::Profiles { reader }, Answer::Profiles(records)) => {
-                let users = records.into_iter().map(|record| profile(record, reader)).collect();
-                Reply::Profiles(ProfileList { users })
+            (Self::Profiles { reader, copies }, Answer::Profiles(records)) => {
+                let users: Vec<Profile> = records.into_iter().map(|record| profile(record, reader)).collect();
+                match copies {
+                    Some(copies) => Reply::ProfileChanges(profile_changes(&copies, &users)),
+                    None => Reply::Profiles(ProfileList { users }),
+                }
             }
             (Self::OwnProfile, Answer::SetProfile(record)) => {
                 let owner = record.user;
@@ -222,13 +229,31 @@ pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
     }
 }
 
-/// The presence of every requested user; offline if the owner reported none.
+/// The profiles that differ from the client's copies. The reply names no stranger, whose id could reveal the text behind it.
+fn profile_changes(copies: &[ProfileVersion], current: &[Profile]) -> ProfileChanges {
+    let (mut changed, mut missing) = (Vec::new(), Vec::new());
+    for (copy, position) in copies.iter().zip(0..) {
+        let Some(profile) = current.iter().find(|it| it.user_id == copy.user_id) else {
+            missing.push(position);
+            continue;
+        };
+        // In JSON, the id would depend on whether this router has its text.
+        let version = xxh3_64(&rmp_serde::to_vec_named(profile).unwrap_or_default()) as u32;
+        if copy.version != Some(version) {
+            changed.push(VersionedProfile::new(profile.clone(), version));
+        }
+    }
+    ProfileChanges::new(changed, missing)
+}
+
+/// The presence of every requested user. One whom the owner has left out is not watched, and appears offline.
 fn presence_list(users: &[UserId], known: &[Presence]) -> PresenceList {
     let state = |user: &UserId| {
         let found = known.iter().find(|it| it.user == *user);
         found.map_or(PresenceState { user_id: *user, online: false, last_seen_ms: None }, |it| presence_state(*it))
     };
-    PresenceList { users: users.iter().map(state).collect() }
+    let unwatched = users.iter().copied().filter(|user| known.iter().all(|it| it.user != *user)).collect();
+    PresenceList { users: users.iter().map(state).collect(), unwatched }
 }
 
 pub fn presence_state(presence: Presence) -> PresenceState {

@@ -8,8 +8,8 @@ use tertulia_wire::{
     Open, Trace,
     client::{EncryptionPolicy, Invitation, Kept, KeptChange, WhoAddsMe},
     cluster::{
-        Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, Mark, Mute, OPEN_FIELDS,
-        ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
+        Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, LIST_ITEMS_MAX, Mark, Mute,
+        OPEN_FIELDS, ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
         ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
         call::{self, Request},
     },
@@ -21,8 +21,8 @@ use tokio::time::Instant;
 
 use super::{Failure, Outcome};
 
-/// Owners that one command asks at the same time.
-const OWNERS_AT_ONCE: usize = 16;
+/// The concurrent calls of one command.
+const CALLS_AT_ONCE: usize = 16;
 
 /// The users whose `who_adds_me` setting must allow this command to add them.
 pub(super) fn newcomers(append: &Append) -> &[UserId] {
@@ -80,14 +80,8 @@ impl Steps<'_> {
     }
 
     pub async fn profiles(&self, users: &[UserId]) -> Result<Vec<ProfileRecord>, Failure> {
-        self.routes.wait_for_map(self.deadline).await;
-        let by_slot = self.routes.users_by_slot(users).ok_or(Failure::Hold(HoldReason::NoMap))?;
-        let mut reads = Vec::new();
-        for (slot, users) in by_slot {
-            reads.extend(users.chunks(PROFILES_MAX).map(|users| call::Profiles { slot, users: users.to_vec() }));
-        }
-        let ask = |read: call::Profiles| self.ask(Key::Slot(read.slot), read);
-        stream::iter(reads).map(ask).buffer_unordered(OWNERS_AT_ONCE).try_concat().await
+        let read = |slot, users| call::Profiles { slot, users };
+        Ok(self.routes.ask_owners(users, PROFILES_MAX, read, self.deadline, self.trace).await?)
     }
 
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
@@ -123,28 +117,27 @@ impl Steps<'_> {
     }
 
     pub(super) async fn unwilling(&self, adder: UserId, users: &[UserId]) -> Result<Vec<UserId>, Failure> {
-        let by_slot = self.routes.users_by_slot(users).ok_or(Failure::Hold(HoldReason::NoMap))?;
-        let of_slot = |(slot, users)| self.unwilling_of_slot(WhoAddsRead { slot, adder, users });
-        stream::iter(by_slot).map(of_slot).buffer_unordered(OWNERS_AT_ONCE).try_concat().await
+        let read = |slot, users| WhoAddsRead { slot, adder, users };
+        let all = self.routes.ask_owners(users, LIST_ITEMS_MAX, read, self.deadline, self.trace).await?;
+        let mut checks = Vec::new();
+        for WhoAdds { user, who } in all {
+            checks.push(async move { Ok((!self.is_willing(user, who, adder).await?).then_some(user)) });
+        }
+        let unwilling: Result<Vec<_>, Failure> =
+            stream::iter(checks).buffer_unordered(CALLS_AT_ONCE).try_collect().await;
+        Ok(unwilling?.into_iter().flatten().collect())
     }
 
-    async fn unwilling_of_slot(&self, read: WhoAddsRead) -> Result<Vec<UserId>, Failure> {
-        let adder = read.adder;
-        let all = self.ask(Key::Slot(read.slot), read).await?;
-        let mut unwilling = Vec::new();
-        for WhoAdds { user, who } in all {
-            let is_willing = match who {
-                _ if user == adder => true,
-                WhoAddsMe::Everybody => true,
-                WhoAddsMe::Nobody => false,
-                WhoAddsMe::Contacts => {
-                    let conversation = DirectPair::new(user, adder).conversation_id();
-                    self.ask(Key::Conversation(conversation), call::HasWritten { conversation, user }).await?
-                }
-            };
-            unwilling.extend((!is_willing).then_some(user));
+    async fn is_willing(&self, user: UserId, who: WhoAddsMe, adder: UserId) -> Result<bool, Failure> {
+        match who {
+            _ if user == adder => Ok(true),
+            WhoAddsMe::Everybody => Ok(true),
+            WhoAddsMe::Nobody => Ok(false),
+            WhoAddsMe::Contacts => {
+                let conversation = DirectPair::new(user, adder).conversation_id();
+                self.ask(Key::Conversation(conversation), call::HasWritten { conversation, user }).await
+            }
         }
-        Ok(unwilling)
     }
 
     /// Marks messages as delivered to an idle session. A delivered mark cancels notifications up to its `seq`, so it is

@@ -21,7 +21,7 @@ impl Work {
         rooms: impl IntoIterator<Item = ConversationId>,
     ) -> Self {
         match (self, asked, screen.map(|it| it.moderation.conversations())) {
-            (Self::Profiles(users), &ReplyContext::Profiles { reader }, Some(config)) if config.has_strangers() => {
+            (Self::Profiles(users), &ReplyContext::Profiles { reader, .. }, Some(config)) if config.has_strangers() => {
                 Self::KnownProfiles { reader, users, config, rooms: Vec::from_iter(rooms) }
             }
             (work, ..) => work,

@@ -241,7 +241,10 @@ fn queries_go_to_the_owner_of_what_they_ask_about() {
 
     let profiles = Command::Profiles(ProfileQuery { user_ids: vec![ME, OTHER] });
     let work = Work::Profiles(vec![ME, OTHER]);
-    assert_eq!(planned(profiles), Planned::Query(Query { work, asked: ReplyContext::Profiles { reader: ME } }));
+    assert_eq!(
+        planned(profiles),
+        Planned::Query(Query { work, asked: ReplyContext::Profiles { reader: ME, copies: None } })
+    );
     let typing = SetTyping { conversation_id: GROUP, typing: true };
     let want = Typing { conversation: GROUP, user: ME, origin: Some(SESSION), typing: true };
     assert_eq!(planned(Command::Typing(typing)), Planned::Typing(want));

@@ -39,6 +39,7 @@ impl Pictures {
             Reply::Welcome(it) => self.hide(&mut it.user.avatar_url),
             Reply::Profile(it) => self.hide(&mut it.avatar_url),
             Reply::Profiles(list) => list.users.iter_mut().for_each(|it| self.hide(&mut it.avatar_url)),
+            Reply::ProfileChanges(all) => all.changed.iter_mut().for_each(|it| self.hide(&mut it.profile.avatar_url)),
             Reply::OpenGroups(page) => page.groups.iter_mut().for_each(|it| self.hide(&mut it.picture_url)),
             Reply::Conversation(it) => it.settings.iter_mut().for_each(|it| self.hide_in_settings(it)),
             Reply::Ack(it) => self.hide_in_event(&mut it.message),
@@ -47,6 +48,7 @@ impl Pictures {
                 all.pages.iter_mut().flat_map(|it| &mut it.events).for_each(|it| self.hide_in_event(it))
             }
             Reply::SyncPage(page) => self.hide_in_rows(&mut page.conversations),
+            Reply::PreviewPage(page) => self.hide_in_rows(&mut page.conversations),
             _ => {}
         }
     }

@@ -3,13 +3,12 @@
 //! Invariant: a session's presence commands run one at a time (see [`core`](super::core)). So a late unsubscribe cannot
 //! undo a newer subscribe, and a failed command cannot roll back another's work.
 
-use futures_util::{StreamExt, stream};
-use tertulia_cluster_client::{Attachment, HoldReason, Key, Routes};
+use tertulia_cluster_client::{Attachment, HoldReason, Key, Routes, Unanswered, UsersOfOwner};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
     client::{Push, encode_push},
-    cluster::{Answer, Presence, Refusal, UnwatchPresence, WatchPresence, call::Request},
+    cluster::{ACROSS_SLOTS, Answer, Presence, Refusal, UnwatchPresence, WatchPresence},
     limits::PRESENCE_USERS_MAX,
 };
 use tokio::time::Instant;
@@ -17,10 +16,7 @@ use tokio::time::Instant;
 use super::{PushQueue, watches::TooManyWatched};
 use crate::commands::{Failure, Outcome, presence_state};
 
-/// Owners that one command calls at the same time.
-const CALLS_AT_ONCE: usize = 16;
-
-/// Subscribes the session to all of these users, or to none.
+/// Subscribes the session to those of these users whose owners have room. If an owner fails, it subscribes to none.
 pub async fn watch(
     routes: &Routes,
     push_queue: &PushQueue,
@@ -35,101 +31,84 @@ pub async fn watch(
             return Outcome::Failed(Failure::Refused(Refusal::LimitReached(limit)));
         }
     };
-    match subscribe(routes, push_queue, users, RetryMode::Hold, deadline, trace, |changes| {
-        push_queue.record_sent(changes)
-    })
-    .await
-    {
+    let subscription = Subscription { routes, push_queue, deadline, trace };
+    match subscription.make(users, deadline, &|change| push_queue.record_sent(change)).await {
         // The reply includes the changes that were pushed during the calls.
         Ok(()) => Outcome::Answered(Answer::WatchPresence(push_queue.last_sent(users))),
-        Err(failure) => {
+        Err(unanswered) => {
             push_queue.unwatch(&new);
             end(routes, push_queue.id, &new, deadline, trace).await;
-            failure
+            Outcome::Failed(unanswered.into())
         }
     }
 }
 
-#[derive(Clone, Copy)]
-enum RetryMode {
-    /// Retry until the deadline.
-    Hold,
-    /// Make one attempt. The caller retries later.
-    Once,
-}
-
-/// Subscribes at the owners of these users, and calls `record_sent` with each state that is new to the client. Waits
-/// for all owners, then returns the first failure, if any.
-async fn subscribe(
-    routes: &Routes,
-    push_queue: &PushQueue,
-    users: &[UserId],
-    retry_mode: RetryMode,
-    deadline: Instant,
-    trace: Option<Trace>,
-    mut record_sent: impl FnMut(&Presence),
-) -> Result<(), Outcome> {
-    let (Some(signed_in), Some(by_slot)) = (push_queue.signed_in(), routes.users_by_slot(users)) else {
-        return Err(Outcome::Failed(Failure::Hold(HoldReason::NoMap)));
-    };
-    let (watcher, session) = (signed_in.user, push_queue.id);
-    let mut answers = stream::iter(by_slot)
-        .map(|(slot, users)| async move {
-            let key = Key::Slot(slot);
-            let call = WatchPresence { slot, watcher, session, users: users.clone() }.into_call();
-            let answer = match retry_mode {
-                RetryMode::Hold => routes.hold(key, &call, deadline, trace).await,
-                RetryMode::Once => routes.attempt(key, call, deadline, trace).await,
-            };
-            (users, answer)
-        })
-        .buffer_unordered(CALLS_AT_ONCE);
-    let mut result = Ok(());
-    while let Some((users, (verdict, at))) = answers.next().await {
-        match (verdict.answer_to::<WatchPresence>(), at) {
-            (Ok(states), Some(at)) => {
-                push_queue.watched(&users, &states, at).iter().for_each(&mut record_sent);
-                settle(routes, push_queue, &users, at, deadline, trace).await;
-            }
-            (other, _) => result = result.and(Err(other.map(Answer::WatchPresence).into())),
-        }
-    }
-    result
-}
-
-/// Renews the subscriptions to users whose owner has changed, and pushes any changes.
+/// Renews the subscriptions to users whose owner has changed, with one attempt, and pushes any changes.
 pub async fn renew(
     routes: &Routes,
     push_queue: &PushQueue,
     users: &[UserId],
     deadline: Instant,
-) -> Result<(), Outcome> {
+) -> Result<(), Unanswered> {
     push_queue.ask_watches(users);
     let push = |presence: &Presence| {
         let mut envelope = Vec::new();
         encode_push(push_queue.format, &Push::Presence(presence_state(*presence)), &mut envelope);
         push_queue.push_presence(presence, envelope.into());
     };
-    subscribe(routes, push_queue, users, RetryMode::Once, deadline, None, push).await
+    Subscription { routes, push_queue, deadline, trace: None }.make(users, Instant::now(), &push).await
 }
 
-/// Handles what changed during a subscribe call: the slot may have moved, or the session may have unsubscribed.
-async fn settle(
-    routes: &Routes,
-    push_queue: &PushQueue,
-    users: &[UserId],
-    at: Attachment,
+/// Takes a state that is new to the client.
+type OnChange<'a> = &'a (dyn Fn(&Presence) + Sync);
+
+#[derive(Clone, Copy)]
+struct Subscription<'a> {
+    routes: &'a Routes,
+    push_queue: &'a PushQueue,
     deadline: Instant,
     trace: Option<Trace>,
-) {
-    // The users share one slot. If it moved during the call, `reattach` has missed that and must run again.
-    let key = users.first().map(|user| Key::User(*user));
-    if key.is_some_and(|key| routes.target(key).is_ok_and(|target| target.attachment != at)) {
-        routes.changed();
+}
+
+impl Subscription<'_> {
+    /// Subscribes at the owners of these users. Waits for all of them, then returns the first failure, if any.
+    async fn make(&self, users: &[UserId], retry_until: Instant, on_change: OnChange<'_>) -> Result<(), Unanswered> {
+        let watcher = self.push_queue.signed_in().ok_or(Unanswered::Hold(HoldReason::NoMap))?.user;
+        let attempt = |call| self.attempt(watcher, call, on_change);
+        self.routes.with_owners(users, PRESENCE_USERS_MAX, retry_until, attempt).await.into_iter().collect()
     }
-    let gone = push_queue.not_watched(users);
-    if !gone.is_empty() {
-        end(routes, push_queue.id, &gone, deadline, trace).await;
+
+    async fn attempt(&self, watcher: UserId, call: UsersOfOwner, on_change: OnChange<'_>) -> Result<(), Unanswered> {
+        let (Self { routes, push_queue, deadline, trace }, UsersOfOwner { slot, users }) = (*self, call);
+        let target = |user: UserId| routes.target(Key::User(user)).map(|target| target.attachment);
+        // Taken before the call, so that a slot that moves during it counts as misplaced.
+        let placed: Result<Vec<(UserId, Attachment)>, _> =
+            users.iter().map(|&user| Ok((user, target(user)?))).collect();
+        let placed = placed.map_err(Unanswered::Hold)?;
+        let watch = WatchPresence { slot, watcher, session: push_queue.id, users: users.clone() };
+        let states = routes.ask_once(Key::Slot(slot), watch, deadline, trace).await?;
+        push_queue.watched(&placed, &states).iter().for_each(on_change);
+        // `reattach` has skipped these users while their call was in flight.
+        if placed.iter().any(|&(user, at)| target(user).is_ok_and(|now| now != at)) {
+            routes.changed();
+        }
+        let unsubscribed = push_queue.not_watched(&users);
+        if !unsubscribed.is_empty() {
+            end(routes, push_queue.id, &unsubscribed, deadline, trace).await;
+        }
+        if routes.level() >= ACROSS_SLOTS {
+            self.drop_omitted(users, &states, on_change);
+        }
+        Ok(())
+    }
+
+    /// Ends the subscriptions for which the owner had no room. No update will come, so nobody may stay online.
+    fn drop_omitted(&self, mut users: Vec<UserId>, states: &[Presence], on_change: OnChange<'_>) {
+        users.retain(|user| states.iter().all(|it| it.user != *user));
+        for last in self.push_queue.last_sent(&users).into_iter().filter(|it| it.online) {
+            on_change(&Presence { online: false, ..last });
+        }
+        self.push_queue.unwatch(&users);
     }
 }
 
@@ -149,12 +128,8 @@ pub async fn unwatch(
 /// Ends the subscriptions with one attempt. Later updates are dropped here, and an owner forgets the session when the
 /// link closes.
 pub async fn end(routes: &Routes, session: SessionId, users: &[UserId], deadline: Instant, trace: Option<Trace>) {
-    let Some(by_slot) = routes.users_by_slot(users) else { return };
-    let calls = stream::iter(by_slot)
-        .map(|(slot, users)| async move {
-            let call = UnwatchPresence { slot, session, users }.into_call();
-            routes.attempt(Key::Slot(slot), call, deadline, trace).await;
-        })
-        .buffer_unordered(CALLS_AT_ONCE);
-    calls.collect::<()>().await;
+    let unwatch = |UsersOfOwner { slot, users }| {
+        routes.ask_once(Key::Slot(slot), UnwatchPresence { slot, session, users }, deadline, trace)
+    };
+    routes.with_owners(users, PRESENCE_USERS_MAX, Instant::now(), unwatch).await;
 }

@@ -260,8 +260,8 @@ impl PushQueue {
     }
 
     /// Records an owner's answer to a subscription. Returns the states that are new to the client.
-    pub fn watched(&self, users: &[UserId], states: &[Presence], at: Attachment) -> Vec<Presence> {
-        self.state.lock().watches.as_mut().map_or_else(Vec::new, |it| it.answered(users, states, at))
+    pub fn watched(&self, users: &[(UserId, Attachment)], states: &[Presence]) -> Vec<Presence> {
+        self.state.lock().watches.as_mut().map_or_else(Vec::new, |it| it.answered(users, states))
     }
 
     /// Whether the session watches the user, and its client does not know this yet.

@@ -4,8 +4,6 @@
 //! A subscription lives at the owner of the watched user's mailbox, and is renewed after a change of owner or
 //! connection (see [`attachments`](super::attachments)).
 
-use std::collections::BTreeMap;
-
 use tertulia_cluster_client::Attachment;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{cluster::Presence, limits::PRESENCE_USERS_MAX};
@@ -13,7 +11,8 @@ use tertulia_wire::{cluster::Presence, limits::PRESENCE_USERS_MAX};
 /// A session's subscriptions: at most [`PRESENCE_USERS_MAX`].
 #[derive(Debug, Default)]
 pub struct Watches {
-    users: BTreeMap<UserId, Watch>,
+    /// Sorted by user, without spare capacity. A map would take twice the memory.
+    users: Vec<(UserId, Watch)>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -48,11 +47,23 @@ impl Watches {
     }
 
     pub fn users(&self) -> impl Iterator<Item = UserId> {
-        self.users.keys().copied()
+        self.users.iter().map(|(user, _)| *user)
     }
 
     pub fn has(&self, user: UserId) -> bool {
-        self.users.contains_key(&user)
+        self.get(user).is_some()
+    }
+
+    fn index(&self, user: UserId) -> Option<usize> {
+        self.users.binary_search_by_key(&user, |(user, _)| *user).ok()
+    }
+
+    fn get(&self, user: UserId) -> Option<&Watch> {
+        self.index(user).map(|index| &self.users[index].1)
+    }
+
+    fn get_mut(&mut self, user: UserId) -> Option<&mut Watch> {
+        self.index(user).map(|index| &mut self.users[index].1)
     }
 
     /// Adds all of these users or none, before their owners are called. Returns those that were not watched before.
@@ -63,45 +74,46 @@ impl Watches {
         if self.users.len() + new.len() > PRESENCE_USERS_MAX {
             return Err(TooManyWatched);
         }
+        self.users.reserve_exact(new.len());
         self.users.extend(new.iter().map(|user| (*user, Watch::default())));
+        self.users.sort_unstable_by_key(|(user, _)| *user);
         self.asked(users);
         Ok(new)
     }
 
     pub fn remove(&mut self, users: &[UserId]) {
-        for user in users {
-            self.users.remove(user);
-        }
+        self.users.retain(|(user, _)| !users.contains(user));
+        self.users.shrink_to_fit();
     }
 
     /// Call before subscribing to these users, so that a push during the call takes precedence over its answer.
     pub fn asked(&mut self, users: &[UserId]) {
         for user in users {
-            if let Some(watch) = self.users.get_mut(user) {
+            if let Some(watch) = self.get_mut(*user) {
                 watch.is_updated = false;
             }
         }
     }
 
     /// Records an owner's answer to a subscription. Returns the states that are new to the client.
-    pub fn answered(&mut self, users: &[UserId], states: &[Presence], at: Attachment) -> Vec<Presence> {
-        for user in users {
-            if let Some(watch) = self.users.get_mut(user) {
+    pub fn answered(&mut self, users: &[(UserId, Attachment)], states: &[Presence]) -> Vec<Presence> {
+        for &(user, at) in users {
+            if let Some(watch) = self.get_mut(user) {
                 watch.at = Some(at);
             }
         }
-        let current = |it: &&Presence| self.users.get(&it.user).is_some_and(|watch| !watch.is_updated);
+        let current = |it: &&Presence| self.get(it.user).is_some_and(|watch| !watch.is_updated);
         states.iter().filter(current).filter(|it| self.is_change(it)).copied().collect()
     }
 
     /// Whether the user is watched, and this state differs from the one last sent.
     pub fn is_change(&self, presence: &Presence) -> bool {
-        self.users.get(&presence.user).is_some_and(|watch| watch.last_sent != Some(presence.into()))
+        self.get(presence.user).is_some_and(|watch| watch.last_sent != Some(presence.into()))
     }
 
     /// Records presence that is being sent to the client.
     pub fn record_sent(&mut self, presence: &Presence) {
-        if let Some(watch) = self.users.get_mut(&presence.user) {
+        if let Some(watch) = self.get_mut(presence.user) {
             watch.last_sent = Some(presence.into());
             watch.is_updated = true;
         }
@@ -110,7 +122,7 @@ impl Watches {
     /// The presence last sent to the client for these users.
     pub fn last_sent(&self, users: &[UserId]) -> Vec<Presence> {
         let last_sent = |user: &UserId| {
-            let State { online, last_seen_ms } = self.users.get(user)?.last_sent?;
+            let State { online, last_seen_ms } = self.get(*user)?.last_sent?;
             Some(Presence { user: *user, online, last_seen_ms })
         };
         users.iter().filter_map(last_sent).collect()
@@ -120,7 +132,7 @@ impl Watches {
     /// excluded.
     pub fn misplaced(&self, target: impl Fn(UserId) -> Option<Attachment>) -> Vec<UserId> {
         let misplaced = |watch: &Watch, user| watch.at.is_some_and(|at| target(user).is_some_and(|it| it != at));
-        self.users.iter().filter(|(user, watch)| misplaced(watch, **user)).map(|(user, _)| *user).collect()
+        self.users.iter().filter(|(user, watch)| misplaced(watch, *user)).map(|(user, _)| *user).collect()
     }
 }
 
@@ -144,6 +156,10 @@ mod tests {
 
     fn ids(range: std::ops::Range<u128>) -> Vec<UserId> {
         range.map(user).collect()
+    }
+
+    fn placed(range: std::ops::Range<u128>, epoch: u64) -> Vec<(UserId, Attachment)> {
+        range.map(|id| (user(id), at(epoch))).collect()
     }
 
     #[test]
@@ -174,14 +190,14 @@ mod tests {
         let mut watches = Watches::default();
         watches.add(&ids(1..4)).unwrap();
         assert!(watches.misplaced(|_| Some(at(1))).is_empty(), "their subscription is under way");
-        let changes = watches.answered(&ids(1..3), &[online(1), online(2)], at(1));
+        let changes = watches.answered(&placed(1..3, 1), &[online(1), online(2)]);
         assert_eq!(changes, [online(1), online(2)]);
         changes.iter().for_each(|it| watches.record_sent(it));
         assert!(watches.misplaced(|_| None).is_empty(), "an owner that is away is waited for");
         assert_eq!(watches.misplaced(|_| Some(at(2))), ids(1..3));
         watches.asked(&ids(1..3));
         let now = [online(1), Presence { online: false, ..online(2) }];
-        assert_eq!(watches.answered(&ids(1..3), &now, at(2)), [now[1]]);
+        assert_eq!(watches.answered(&placed(1..3, 2), &now), [now[1]]);
         assert!(watches.misplaced(|_| Some(at(2))).is_empty());
     }
 
@@ -191,7 +207,7 @@ mod tests {
         watches.add(&[user(1)]).unwrap();
         let left = Presence { online: false, ..online(1) };
         watches.record_sent(&left);
-        assert!(watches.answered(&[user(1)], &[online(1)], at(1)).is_empty());
+        assert!(watches.answered(&placed(1..2, 1), &[online(1)]).is_empty());
         assert_eq!(watches.last_sent(&[user(1)]), [left]);
     }
 }

@@ -101,7 +101,7 @@ impl FakeNode {
         let supervisor = Supervisor::new();
         // After a restart, the previous socket closes a moment after its endpoint.
         let endpoint = eventually("its address to be free", async || {
-            Endpoint::bind(EndpointConfig { listen: address, identity: identity.clone() }, &supervisor).ok()
+            Endpoint::bind(EndpointConfig::new(address, identity.clone()), &supervisor).ok()
         })
         .await;
         let (memory, map, changes) = (Mutex::default(), Mutex::new(map), watch::Sender::new(0));

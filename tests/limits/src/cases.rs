@@ -183,6 +183,8 @@ pub const CASES: &[Case] = cases! {
         "custom": CUSTOM_DEPTH_MAX, Nested;
     }
     "profile:get" { "user_ids": PROFILES_MAX, Users; }
+    "profile:sync" { "users": PROFILES_MAX, Copies("user_id"); }
+    "conversation:previews" { "limit": PREVIEWS_MAX, Number; }
     "block" { "user_id": EXTERNAL_ID_BYTES, Text; }
     "block:list" { "limit": BLOCKS_PAGE_MAX, Number; }
     "presence:subscribe" { "user_ids": PRESENCE_USERS_MAX, Users; }

@@ -105,6 +105,7 @@ impl Scene {
             "profile:get" | "presence:subscribe" | "presence:unsubscribe" | "POST /v1/keys/query" => {
                 json!({ "user_ids": [id] })
             }
+            "profile:sync" => json!({ "users": [{ "user_id": id }] }),
             "profile:set" => json!({ "name": text(16) }),
             "block" | "unblock" => json!({ "user_id": id }),
             "schedule:set" => json!({ "send_at_ms": days_ahead_ms(1), "message": said }),

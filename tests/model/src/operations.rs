@@ -30,6 +30,7 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("dm:delivered", USER, SHARED),
     ("dm:typing", &[Socket, Backend], "PUT /conversations/{conversation_id}/typing"),
     ("sync", USER, SHARED),
+    ("conversation:previews", &[Socket], ""),
     ("own conversations", &[Rest], "GET /conversations"),
     ("conversations", &[Backend], "GET /users/{user_id}/conversations"),
     ("history", ALL, SHARED),
@@ -102,6 +103,7 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("all users", &[Backend], "GET /directory/users"),
 
     ("profile:get", ALL, SHARED),
+    ("profile:sync", &[Socket], ""),
     ("profile:set", USER, SHARED),
     ("own profile", &[Rest], "GET /profile"),
     ("user", HTTP, "GET /users/{user_id}"),

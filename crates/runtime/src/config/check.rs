@@ -129,6 +129,7 @@ impl Config {
         check.range("node.write_behind_ms", node.write_behind_ms, 0..=5_000)?;
         check.range("node.mark_interval_ms", node.mark_interval_ms, 0..=500)?;
         check.range("node.pool_size", node.pool_size, 1..=256)?;
+        check.range("node.presence_watches_max", node.presence_watches_max, 0..=100_000_000)?;
         check.range("node.node_timeout_ms", node.node_timeout_ms, 200..=600_000)?;
         check.range("node.move_bytes_per_second", node.move_bytes_per_second, 65_536..=17_179_869_184)?;
         check.range("node.move_sealed_ms", node.move_sealed_ms, 100..=60_000)?;

@@ -135,7 +135,7 @@ fn config(shown: Option<&Keys>) -> anyhow::Result<quinn::ClientConfig> {
     };
     tls.alpn_protocols = vec![join::ALPN.to_vec()];
     let mut config = quinn::ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls)?));
-    config.transport_config(Arc::new(rpc::transport()));
+    config.transport_config(Arc::new(rpc::transport(IDLE_TIMEOUT)));
     Ok(config)
 }
 

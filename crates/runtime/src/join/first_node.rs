@@ -14,7 +14,7 @@ use crate::{
     Holder, PeerName,
     config::{Config, TlsConfig},
     issuer::Issuer,
-    rpc::transport,
+    rpc::{IDLE_TIMEOUT, transport},
     tls::Keys,
 };
 
@@ -57,7 +57,7 @@ fn server_config(tls: &TlsConfig) -> anyhow::Result<(quinn::ServerConfig, Keys)>
     let mut accepting = keys.accepting(true)?;
     accepting.alpn_protocols = vec![join::ALPN.to_vec()];
     let mut config = quinn::ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(accepting)?));
-    config.transport_config(Arc::new(transport()));
+    config.transport_config(Arc::new(transport(IDLE_TIMEOUT)));
     Ok((config, keys))
 }
 

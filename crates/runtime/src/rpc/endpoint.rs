@@ -42,12 +42,18 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct EndpointConfig {
     pub listen: SocketAddr,
     pub identity: Arc<Identity>,
+    /// A connection that has received nothing for this long is lost. The shorter time of its two ends applies.
+    pub idle_timeout: Duration,
 }
 
 impl EndpointConfig {
+    pub const fn new(listen: SocketAddr, identity: Arc<Identity>) -> Self {
+        Self { listen, identity, idle_timeout: IDLE_TIMEOUT }
+    }
+
     /// For a process that only connects: any free port.
     pub fn client(identity: Arc<Identity>) -> Self {
-        Self { listen: (Ipv4Addr::UNSPECIFIED, 0).into(), identity }
+        Self::new((Ipv4Addr::UNSPECIFIED, 0).into(), identity)
     }
 }
 
@@ -76,7 +82,7 @@ pub struct Endpoint {
 impl Endpoint {
     /// Binds the socket. Nothing is accepted before [`Endpoint::serve`].
     pub fn bind(config: EndpointConfig, supervisor: &Supervisor) -> Result<Self, BindError> {
-        let credentials = Credentials::new(config.identity.clone(), Arc::new(transport()))?;
+        let credentials = Credentials::new(config.identity.clone(), Arc::new(transport(config.idle_timeout)))?;
         let address = config.listen;
         let socket_error = |source| BindError::Socket { address, source };
         let socket = bind_socket(address).map_err(socket_error)?;
@@ -231,11 +237,11 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
     Ok(socket.into())
 }
 
-pub(crate) fn transport() -> TransportConfig {
+pub(crate) fn transport(idle_timeout: Duration) -> TransportConfig {
     let mut transport = TransportConfig::default();
     let mut congestion = CubicConfig::default();
     congestion.initial_window(INITIAL_CONGESTION_WINDOW_BYTES);
-    let idle = VarInt::from_u32(IDLE_TIMEOUT.as_millis() as u32);
+    let idle = VarInt::from_u32(idle_timeout.as_millis() as u32);
     transport
         .max_idle_timeout(Some(IdleTimeout::from(idle)))
         .keep_alive_interval(Some(KEEP_ALIVE))

@@ -67,7 +67,7 @@ impl Class {
     }
 }
 
-/// A connection that has received nothing for this long is lost.
+/// The shortest time without a packet after which a connection is lost. See [`EndpointConfig::idle_timeout`].
 pub const IDLE_TIMEOUT: Duration = Duration::from_millis(1500);
 /// The interval of the connecting side's keep-alives.
 pub const KEEP_ALIVE: Duration = Duration::from_millis(300);

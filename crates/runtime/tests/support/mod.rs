@@ -103,7 +103,7 @@ impl Process {
 
     fn bind(identity: Arc<Identity>, listen: SocketAddr) -> Result<Self, BindError> {
         let supervisor = Supervisor::new();
-        let endpoint = Endpoint::bind(EndpointConfig { listen, identity }, &supervisor)?;
+        let endpoint = Endpoint::bind(EndpointConfig::new(listen, identity), &supervisor)?;
         Ok(Self { endpoint, supervisor, service: Arc::default(), notices: Arc::default() })
     }
 

@@ -220,12 +220,16 @@ commands! {
         Members(MembersQuery) = "conversation:members",
         /// → `sync:page`
         Sync(SyncQuery) = "sync",
+        /// → `preview:page`
+        Previews(PreviewQuery) = "conversation:previews" in "v0_6",
         /// → `history:page`
         History(HistoryQuery) = "history",
         /// → `history:pages`
         HistoryBatch(HistoryBatch) = "history:batch",
         /// → `profile:list`
         Profiles(ProfileQuery) = "profile:get",
+        /// → `profile:changes`
+        SyncProfiles(SyncProfiles) = "profile:sync" in "v0_6",
         /// → `profile`
         SetProfile(ProfileChange) = "profile:set",
         /// → `presence:list`
@@ -335,9 +339,11 @@ replies! {
         MemberPage(MemberPage) = "member:page",
         BanPage(BanPage) = "ban:page" in "v0_4",
         SyncPage(SyncPage) = "sync:page",
+        PreviewPage(PreviewPage) = "preview:page" in "v0_6",
         HistoryPage(HistoryPage) = "history:page",
         HistoryPages(HistoryPages) = "history:pages",
         Profiles(ProfileList) = "profile:list",
+        ProfileChanges(ProfileChanges) = "profile:changes" in "v0_6",
         Profile(Profile) = "profile",
         Presence(PresenceList) = "presence:list",
         Blocks(BlockList) = "block:page",

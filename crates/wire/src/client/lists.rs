@@ -3,8 +3,11 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, UserId};
 
-use super::{ErrorReply, Event, MembersQuery, Page};
-use crate::{checks::check_text, limits::EMOJI_BYTES};
+use super::{ConversationRow, ErrorCode, ErrorReply, Event, MembersQuery, Page};
+use crate::{
+    checks::check_text,
+    limits::{EMOJI_BYTES, PREVIEWS_DEFAULT, PREVIEWS_MAX},
+};
 
 /// What a list shows of a conversation, at the time of the read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +52,61 @@ pub struct ConversationPreview {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub encryption_on: bool,
+}
+
+/// `conversation:previews`: returns the rows that a screen shows, with their previews. Needs level 19.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PreviewQuery {
+    /// 1 to 50 conversations. If omitted, the newest are returned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conversation_ids: Option<Vec<ConversationId>>,
+    /// How many of the newest: 1 to 50; the default is 20. Not with `conversation_ids`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u32>,
+}
+
+impl PreviewQuery {
+    pub const fn newest(limit: u32) -> Self {
+        Self { conversation_ids: None, limit: Some(limit) }
+    }
+
+    pub const fn of(conversation_ids: Vec<ConversationId>) -> Self {
+        Self { conversation_ids: Some(conversation_ids), limit: None }
+    }
+
+    /// Returns the most rows of the reply.
+    pub fn validate(&self) -> Result<u32, ErrorReply> {
+        let bad = |message: String| Err(ErrorReply::new(ErrorCode::BadRequest, message));
+        let (field, rows) = match (&self.conversation_ids, self.limit) {
+            (Some(_), Some(_)) => return bad("`data.limit`: not allowed with `conversation_ids`".to_owned()),
+            (Some(ids), None) => ("conversation_ids", u32::try_from(ids.len()).unwrap_or(u32::MAX)),
+            (None, limit) => ("limit", limit.unwrap_or(PREVIEWS_DEFAULT)),
+        };
+        if (1..=PREVIEWS_MAX).contains(&rows) {
+            return Ok(rows);
+        }
+        bad(format!("`data.{field}`: expected 1 to {PREVIEWS_MAX}, got {rows}"))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct PreviewPage {
+    /// The rows in the order of the request, or the newest first. A conversation that is not in the user's list is left
+    /// out. A preview's message has at most 160 bytes of `content`, and no `reactions`: do not store it as history.
+    pub conversations: Vec<ConversationRow>,
+    /// Whether the page ended at its size of 18 KiB. Request the remaining conversations again.
+    pub has_more: bool,
+}
+
+impl PreviewPage {
+    pub const fn new(conversations: Vec<ConversationRow>, has_more: bool) -> Self {
+        Self { conversations, has_more }
+    }
 }
 
 /// `badge:get`: returns the number for the app's icon.

@@ -3,9 +3,13 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 
+use super::{ErrorCode, ErrorReply};
 #[cfg(feature = "v0_5")]
 use crate::audience::Grants;
-use crate::{Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_FIELDS, sanctions::Sanctions};
+use crate::{
+    Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_FIELDS, limits::PROFILES_MAX,
+    sanctions::Sanctions,
+};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -53,6 +57,82 @@ pub struct Profile {
     #[cfg(feature = "v0_5")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<String>,
+}
+
+/// `profile:sync`: returns the profiles that differ from the client's copies. Needs level 19.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SyncProfiles {
+    /// 1 to 100 users.
+    pub users: Vec<ProfileVersion>,
+}
+
+impl SyncProfiles {
+    pub const fn new(users: Vec<ProfileVersion>) -> Self {
+        Self { users }
+    }
+
+    pub fn validate(&self) -> Result<(), ErrorReply> {
+        match self.users.len() {
+            1..=PROFILES_MAX => Ok(()),
+            users => {
+                let message = format!("`data.users`: expected 1 to {PROFILES_MAX}, got {users}");
+                Err(ErrorReply::new(ErrorCode::BadRequest, message))
+            }
+        }
+    }
+}
+
+/// The copy of a profile that a client has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ProfileVersion {
+    pub user_id: UserId,
+    /// The `version` that came with the copy. Omit it if there is no copy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<u32>,
+}
+
+impl ProfileVersion {
+    pub const fn new(user_id: UserId, version: Option<u32>) -> Self {
+        Self { user_id, version }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ProfileChanges {
+    /// The profiles whose version differs from the requested one.
+    pub changed: Vec<VersionedProfile>,
+    /// The positions in `users`, from 0, of those whom `profile:get` would leave out. Delete their copies.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<u32>,
+}
+
+impl ProfileChanges {
+    pub const fn new(changed: Vec<VersionedProfile>, missing: Vec<u32>) -> Self {
+        Self { changed, missing }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct VersionedProfile {
+    pub profile: Profile,
+    /// A hash of the profile, for the next `profile:sync`. Versions have no order.
+    pub version: u32,
+}
+
+impl VersionedProfile {
+    pub const fn new(profile: Profile, version: u32) -> Self {
+        Self { profile, version }
+    }
 }
 
 /// A field of a profile that others see.
@@ -190,6 +270,11 @@ pub struct PresenceQuery {
 pub struct PresenceList {
     /// The presence of every requested user. A user who does not share it with the caller appears offline.
     pub users: Vec<PresenceState>,
+    /// The requested users who were not subscribed to, because their node has reached `node.presence_watches_max`. They
+    /// appear offline in `users`. Request them again later, with growing pauses.
+    #[cfg(feature = "v0_6")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unwatched: Vec<UserId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

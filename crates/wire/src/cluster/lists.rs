@@ -26,6 +26,7 @@ pub enum ListAnswer {
     Users(DirectoryPage<ProfileRecord>),
     Conversations(DirectoryPage<ListedConversation>),
     Labels(Vec<ConversationLabel>),
+    Rows(Vec<InboxRow>),
 }
 
 /// What can be read of a conversation even after its deletion.
@@ -77,6 +78,23 @@ pub struct PreviewRecord {
     pub unread_mentions: u64,
     #[serde(default, skip_serializing_if = "Open::is_empty")]
     pub fields: Open<PreviewFields>,
+}
+
+impl PreviewRecord {
+    /// A preview with only its count.
+    pub fn of_count(conversation: ConversationId, unread_visible: u64) -> Self {
+        Self {
+            conversation,
+            last_message: None,
+            r#type: None,
+            picture_url: None,
+            key: None,
+            closed: false,
+            unread_visible,
+            unread_mentions: 0,
+            fields: Open::default(),
+        }
+    }
 }
 
 /// Further settings that a preview shows. Since level 14.

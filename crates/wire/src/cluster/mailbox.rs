@@ -180,7 +180,7 @@ pub struct Keep {
     pub threads_read: Vec<ThreadMark>,
 }
 
-/// Whether these users, all of one slot, let `adder` add them to a group.
+/// Whether these users let `adder` add them to a group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WhoAddsRead {
     pub slot: Slot,
@@ -278,9 +278,9 @@ pub struct SetProfile {
     pub fields: Open<ProfileFieldsChange>,
 }
 
-/// Subscribes the session to the presence of these users, who are all in one slot. A user who does not share presence
-/// with the watcher is silently never reported. Presence is shared between the two users of a direct conversation
-/// without a block.
+/// Subscribes the session to the presence of these users. Presence is shared between the two users of a direct
+/// conversation without a block; anybody else is reported as offline. The answer leaves out the users for whom the node
+/// has no room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchPresence {
     pub slot: Slot,

@@ -145,7 +145,7 @@ impl Cluster {
             Some(address) => address.parse().unwrap(),
             None => (Ipv4Addr::LOCALHOST, 0).into(),
         };
-        let config = EndpointConfig { listen, identity: Arc::new(identity) };
+        let config = EndpointConfig::new(listen, Arc::new(identity));
         let endpoint = Endpoint::bind(config, &supervisor).unwrap();
         self.addresses.insert(node, endpoint.local_address().to_string());
         let calls = Arc::new(Calls { node, raft: OnceLock::new(), cut_off: self.cut_off.subscribe() });

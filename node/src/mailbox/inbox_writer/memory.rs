@@ -3,33 +3,35 @@
 use std::collections::HashSet;
 
 use futures_util::future::try_join_all;
-use tertulia_shard_map::{Generations, Rev, Slot, UserId};
+use tertulia_shard_map::{Generations, Slot, UserId};
 use tertulia_wire::cluster::{ConversationView, GroupSize, InboxRow};
 
 use super::{
     changes::{BlockSeen, Changes, RowKey},
-    queue::{FoldEntry, FoldItem, PersonWork, Round},
-    rev_index::RevIndex,
+    index::MailboxIndex,
+    queue::{FlushScope, Flushed, FoldEntry, FoldItem, PersonWork, Round},
 };
 use crate::{
     mailbox::fold::{only_advances, peer_of},
-    store::{BlockKey, FoldBatch, InboxKey, MailboxHead, Store, StoreError, StoredBlock, StoredProfile, SyncPlan},
+    store::{BlockKey, FoldBatch, InboxKey, MailboxHead, Store, StoreError, StoredBlock, StoredProfile, UnreadRows},
 };
 
 /// The capacity of each generation of each cache.
 const REMEMBERED: usize = 64 * 1024;
 /// This many bytes of a row's or profile's extensible fields count as one more cache entry.
 const FIELD_BYTES_PER_WEIGHT: usize = 2048;
-/// A mailbox with at least this many rows gets a [`RevIndex`] at its first sync. The store reads a smaller one in about
-/// a millisecond.
-const INDEXED_ROWS_MIN: u64 = 256;
-/// The most rows in all [`RevIndex`]es, per cache generation.
+/// A mailbox with at least this many rows gets a [`MailboxIndex`] at its first page. The store reads a smaller one whole.
+const INDEXED_ROWS_MIN: u64 = 64;
+/// The most rows in all [`MailboxIndex`]es, per cache generation.
 const INDEXED_ROWS_MAX: usize = 256 * 1024;
+/// The most entries in all [`UnreadRows`], per cache generation.
+const UNREAD_ROWS_MAX: usize = 256 * 1024;
 
 pub(super) struct Memory {
     rows: Generations<RowKey, (Slot, Option<InboxRow>)>,
     heads: Generations<UserId, (Slot, MailboxHead)>,
-    indexes: Generations<UserId, (Slot, RevIndex)>,
+    indexes: Generations<UserId, (Slot, MailboxIndex)>,
+    unread: Generations<UserId, (Slot, UnreadRows)>,
     blocks: Generations<BlockKey, (StoredBlock, BlockSeen)>,
     profiles: Generations<UserId, (Slot, Option<StoredProfile>)>,
 }
@@ -49,6 +51,7 @@ impl Memory {
             rows: Generations::new(REMEMBERED),
             heads: Generations::new(REMEMBERED),
             indexes: Generations::new(INDEXED_ROWS_MAX),
+            unread: Generations::in_rounds(UNREAD_ROWS_MAX),
             blocks: Generations::new(REMEMBERED),
             profiles: Generations::new(REMEMBERED),
         }
@@ -58,6 +61,7 @@ impl Memory {
         self.rows.retain(|_, (of, _)| *of != slot);
         self.heads.retain(|_, (of, _)| *of != slot);
         self.indexes.retain(|_, (of, _)| *of != slot);
+        self.unread.retain(|_, (of, _)| *of != slot);
         self.blocks.retain(|key, _| key.slot != slot);
         self.profiles.retain(|_, (of, _)| *of != slot);
     }
@@ -72,10 +76,19 @@ impl Memory {
         self.row(key).flatten().is_some_and(|committed| only_advances(committed, row))
     }
 
-    /// The rows of a sync's next page, if the mailbox has an index.
-    pub fn plan_sync(&mut self, user: UserId, after: Rev, limit: u32) -> Option<SyncPlan> {
-        let ((_, index), (_, head)) = (self.indexes.get_mut(&user)?, self.heads.get_mut(&user)?);
-        Some(index.plan(head, after, limit as usize))
+    /// What the cache knows for a reader whose rows were just written.
+    pub fn flushed(&mut self, scope: FlushScope) -> Flushed {
+        match scope {
+            FlushScope::Slot | FlushScope::User(_) => Flushed::default(),
+            FlushScope::Page { user, order, limit, .. } => {
+                let indexed = self.indexes.get_mut(&user).zip(self.heads.get_mut(&user));
+                let plan = indexed.map(|((_, index), (_, head))| index.plan(head, order, limit as usize));
+                Flushed { plan, unread: None }
+            }
+            FlushScope::Unread { user, .. } => {
+                Flushed { plan: None, unread: self.unread.get_mut(&user).map(|(_, rows)| rows.to_vec()) }
+            }
+        }
     }
 
     pub fn head(&mut self, user: UserId) -> Option<&MailboxHead> {
@@ -103,14 +116,12 @@ impl Memory {
         self.profiles.get_mut(&user).map(|(_, profile)| profile.as_ref())
     }
 
-    /// Loads the uncached state that the round and these users' syncs need.
+    /// Loads the uncached state that the round needs.
     ///
     /// Cached entries are marked as used first, so that loading does not evict them.
-    pub async fn load(&mut self, store: &Store, round: &Round, syncs: &[(Slot, UserId)]) -> Result<(), StoreError> {
+    pub async fn load(&mut self, store: &Store, round: &Round) -> Result<(), StoreError> {
         let mut wanted = MissingRows::default();
-        for &(slot, user) in syncs {
-            self.want_head(slot, user, &mut wanted);
-        }
+        self.unread.make_room();
         for fold in &round.folds {
             for item in &fold.items {
                 self.want(fold.slot, item, &mut wanted);
@@ -119,6 +130,10 @@ impl Memory {
         for person in &round.people {
             self.want_head(person.slot, person.user, &mut wanted);
             if let PersonWork::Keep(keep) = &person.what {
+                // The mute was first stored beside the row, and applies even if there is no row yet.
+                if keep.change.get().is_some_and(|it| it.muted_until_ms.is_some()) {
+                    self.unread.remove(&person.user);
+                }
                 self.want_row(
                     InboxKey { slot: person.slot, user: person.user, conversation: keep.conversation },
                     &mut wanted,
@@ -128,7 +143,23 @@ impl Memory {
                 wanted.profiles.push((person.slot, person.user));
             }
         }
-        let (heads, rows, blocks, profiles) = tokio::try_join!(
+        let mut pages = Vec::new();
+        for flush in &round.flushes {
+            match flush.scope {
+                FlushScope::Page { user, .. } => {
+                    self.want_head(flush.slot, user, &mut wanted);
+                    pages.push((flush.slot, user));
+                }
+                FlushScope::Unread { user, .. } if self.unread.get_mut(&user).is_none() => {
+                    wanted.unread.push((flush.slot, user));
+                }
+                _ => {}
+            }
+        }
+        wanted.unread.sort_unstable();
+        wanted.unread.dedup();
+        let (unread, heads, rows, blocks, profiles) = tokio::try_join!(
+            store.load_unread_rows(&wanted.unread),
             async { if wanted.heads.is_empty() { Ok(Vec::new()) } else { store.load_mailboxes(&wanted.heads).await } },
             async { if wanted.rows.is_empty() { Ok(Vec::new()) } else { store.load_inbox_rows(&wanted.rows).await } },
             async { if wanted.blocks.is_empty() { Ok(Vec::new()) } else { store.load_blocks(&wanted.blocks).await } },
@@ -136,6 +167,10 @@ impl Memory {
                 if wanted.profiles.is_empty() { Ok(Vec::new()) } else { store.load_profiles(&wanted.profiles).await }
             },
         )?;
+        for ((slot, user), rows) in wanted.unread.into_iter().zip(unread) {
+            let weight = rows.weight();
+            self.unread.insert_weighed(user, (slot, rows), weight);
+        }
         for ((slot, user), head) in wanted.heads.into_iter().zip(heads) {
             self.heads.insert(user, (slot, head));
         }
@@ -148,17 +183,17 @@ impl Memory {
         for ((slot, user), profile) in wanted.profiles.into_iter().zip(profiles) {
             self.remember_profile(user, slot, profile);
         }
-        self.load_indexes(store, syncs).await
+        self.load_indexes(store, &pages).await
     }
 
-    async fn load_indexes(&mut self, store: &Store, syncs: &[(Slot, UserId)]) -> Result<(), StoreError> {
+    async fn load_indexes(&mut self, store: &Store, pages: &[(Slot, UserId)]) -> Result<(), StoreError> {
         let is_large = |user| self.heads.peek(user).is_some_and(|(_, head)| head.rows >= INDEXED_ROWS_MIN);
         let wanted: HashSet<_> =
-            syncs.iter().filter(|(_, user)| is_large(user) && !self.indexes.contains(user)).collect();
+            pages.iter().filter(|(_, user)| is_large(user) && !self.indexes.contains(user)).collect();
         let loaded = try_join_all(wanted.iter().map(|(slot, user)| store.load_row_summaries(*slot, *user))).await?;
         for (&(slot, user), rows) in wanted.into_iter().zip(loaded) {
             let weight = rows.len();
-            self.indexes.insert_weighed(user, (slot, RevIndex::new(rows)), weight);
+            self.indexes.insert_weighed(user, (slot, MailboxIndex::new(rows)), weight);
         }
         Ok(())
     }
@@ -209,6 +244,10 @@ impl Memory {
                 self.indexes.reweigh(&user, |(_, index)| index.rows());
             }
             let row = stored.row;
+            if let Some((_, unread)) = self.unread.get_mut(&user) {
+                unread.set(&row);
+                self.unread.reweigh(&user, |(_, unread)| unread.weight());
+            }
             if let Some((_, head)) = self.heads.get_mut(&user) {
                 head.rows += u64::from(matches!(self.rows.peek(&(user, row.conversation)), Some((_, None))));
                 head.rev = head.rev.max(stored.rev);
@@ -235,6 +274,7 @@ impl Memory {
 #[derive(Default)]
 struct MissingRows {
     heads: Vec<(Slot, UserId)>,
+    unread: Vec<(Slot, UserId)>,
     rows: Vec<InboxKey>,
     blocks: Vec<BlockKey>,
     profiles: Vec<(Slot, UserId)>,

@@ -8,11 +8,11 @@
 mod changes;
 mod commit;
 mod events;
+mod index;
 mod kept;
 mod memory;
 mod people;
 mod queue;
-mod rev_index;
 mod sign_out;
 mod unwritten;
 
@@ -23,7 +23,7 @@ use std::{
 };
 
 use tertulia_runtime::clock;
-use tertulia_shard_map::{Epoch, ShardMap, Slot, UserId};
+use tertulia_shard_map::{Epoch, ShardMap, Slot};
 use tertulia_wire::cluster::{BlockChange, Refusal, SAFETY};
 use tokio::{
     sync::{mpsc, watch},
@@ -35,7 +35,7 @@ use tokio_util::sync::CancellationToken;
 use self::{
     changes::{Changes, ProfileOrigin},
     memory::Memory,
-    queue::{Control, FlushJob, Next, Round},
+    queue::{Control, Next, Round},
     unwritten::{FoldedDelivery, Unwritten},
 };
 use super::{presence::PresenceHandle, updates::SessionUpdate};
@@ -45,6 +45,7 @@ use crate::{
     store::{LaneConnection, WatchPair, cache::Cache},
 };
 
+pub use index::PageOrder;
 pub use queue::{FlushScope, Flushed, InboxWriterHandle, InboxWriterInputs};
 pub(super) use queue::{FoldEntry, FoldItem, FoldJob, PersonJob, PersonReply, PersonWork, Start};
 pub use sign_out::{SignOutJob, SignOutTarget};
@@ -170,8 +171,7 @@ impl InboxWriter {
     ) -> anyhow::Result<()> {
         let received = round.folds.len();
         self.drop_stale(&mut round);
-        let syncs: Vec<(Slot, UserId)> = round.flushes.iter().filter_map(|flush| self.syncing(flush)).collect();
-        if let Err(error) = self.memory.load(self.lane.store(), &round, &syncs).await {
+        if let Err(error) = self.memory.load(self.lane.store(), &round).await {
             self.lane.store().warn("failed to load mailboxes", &error);
             self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
             self.unwritten.write_by(Instant::now());
@@ -204,13 +204,7 @@ impl InboxWriter {
         }
         self.publish(changes).await;
         for flush in round.flushes {
-            let plan = match flush.scope {
-                FlushScope::Sync { user, after, limit, .. } if self.syncing(&flush).is_some() => {
-                    self.memory.plan_sync(user, after, limit)
-                }
-                _ => None,
-            };
-            let _ = flush.done.send(Flushed { plan });
+            let _ = flush.done.send(self.memory.flushed(flush.scope));
         }
         Ok(())
     }
@@ -228,12 +222,14 @@ impl InboxWriter {
         for stale in round.people.extract_if(.., |person| self.slots.get(&person.slot) != Some(&person.epoch)) {
             stale.reply.refuse(Refusal::NotServing);
         }
-    }
-
-    /// The mailbox that a sync is about to read, if the cache is of the sync's epoch.
-    fn syncing(&self, flush: &FlushJob) -> Option<(Slot, UserId)> {
-        let FlushScope::Sync { user, epoch, .. } = flush.scope else { return None };
-        (self.slots.get(&flush.slot) == Some(&epoch)).then_some((flush.slot, user))
+        // The cache must be of the reader's epoch.
+        for flush in &mut round.flushes {
+            if let FlushScope::Page { user, epoch, .. } | FlushScope::Unread { user, epoch } = flush.scope
+                && self.slots.get(&flush.slot) != Some(&epoch)
+            {
+                flush.scope = FlushScope::User(user);
+            }
+        }
     }
 
     /// Leaves in `changes` the rows to write now. Returns the deliveries that their commit completes.
@@ -249,7 +245,9 @@ impl InboxWriter {
         for flush in &round.flushes {
             match flush.scope {
                 FlushScope::Slot => self.unwritten.take_slot(flush.slot, rows),
-                FlushScope::User(user) | FlushScope::Sync { user, .. } => self.unwritten.take_user(user, rows),
+                FlushScope::User(user) | FlushScope::Page { user, .. } | FlushScope::Unread { user, .. } => {
+                    self.unwritten.take_user(user, rows)
+                }
             }
         }
         self.unwritten.take_due(rows, now)
@@ -273,14 +271,14 @@ impl InboxWriter {
     /// writer.
     async fn publish(&mut self, changes: Changes) {
         self.notify.facts(changes.facts);
-        for (_, watch_pair) in changes.begun {
-            self.presence.visibility_changed(watch_pair);
+        for (slot, watch_pair) in changes.begun {
+            self.presence.visibility_changed(slot, watch_pair);
         }
         for (key, change) in changes.blocks {
             if change.now == change.before {
                 continue;
             }
-            self.presence.visibility_changed(WatchPair { user: key.user, watcher: key.other });
+            self.presence.visibility_changed(key.slot, WatchPair { user: key.user, watcher: key.other });
             if change.now.by_user != change.before.by_user {
                 let block_change = if change.now.by_user { BlockChange::Block } else { BlockChange::Unblock };
                 let (slot, user, other) = (key.slot, key.user, key.other);
@@ -295,7 +293,7 @@ impl InboxWriter {
                 ProfileOrigin::Known => {}
             }
             if changed.before_shared != changed.profile.record.shares_presence {
-                self.presence.user_changed(changed.profile.record.user);
+                self.presence.user_changed(slot, changed.profile.record.user);
             }
             self.send(SessionUpdate::Profile { slot, record: changed.profile.record, origin: changed.origin }).await;
         }

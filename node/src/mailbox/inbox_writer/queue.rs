@@ -6,7 +6,7 @@
 use std::{collections::HashSet, sync::Arc};
 
 use tertulia_runtime::rpc::Responder;
-use tertulia_shard_map::{Epoch, Rev, SessionId, Slot, UserId};
+use tertulia_shard_map::{Epoch, SessionId, Slot, UserId};
 use tertulia_wire::{
     SignIn,
     cluster::{
@@ -26,10 +26,11 @@ use super::{
         delivery::{Budget, Ticket},
         fold::EventFacts,
     },
+    index::PageOrder,
     memory::Memory,
     sign_out::SignOutJob,
 };
-use crate::store::SyncPlan;
+use crate::store::{PagePlan, UnreadRow};
 
 /// The most queued jobs. When full, deliveries must be resent and sessions get `Overloaded`. A [`Budget`] bounds the bytes.
 const CHANNEL: usize = 16 * 1024;
@@ -55,19 +56,26 @@ pub struct FlushJob {
 pub enum FlushScope {
     Slot,
     User(UserId),
-    /// As `User`, for a page of at most `limit` rows that changed after a rev.
-    Sync {
+    /// As `User`, for a page of at most `limit` rows.
+    Page {
         user: UserId,
         epoch: Epoch,
-        after: Rev,
+        order: PageOrder,
         limit: u32,
+    },
+    /// As `User`, for the rows that may have unread messages.
+    Unread {
+        user: UserId,
+        epoch: Epoch,
     },
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Flushed {
-    /// The rows of the sync's page, if the mailbox is large enough to have an index.
-    pub plan: Option<SyncPlan>,
+    /// The rows of the page, if the mailbox is large enough to have an index.
+    pub plan: Option<PagePlan>,
+    /// For [`FlushScope::Unread`], unless the slot is not open at its epoch.
+    pub unread: Option<Vec<UnreadRow>>,
 }
 
 /// Opens and closes slots. Senders never wait, because changes of the map bound this queue.

@@ -22,7 +22,10 @@ use super::{
     board::{Board, Effect, Load, Now, Ticket},
     loads::Loads,
 };
-use crate::store::{Store, StoreError, Stores};
+use crate::{
+    metrics as names,
+    store::{Store, Stores},
+};
 
 const TICK: Duration = Duration::from_millis(250);
 const FACTS_AT_ONCE: usize = 1024;
@@ -35,6 +38,7 @@ pub struct PresenceParts {
     pub(in super::super) inputs: PresenceInputs,
     pub(in super::super) stores: Stores,
     pub(in super::super) redis: RedisHandle,
+    pub(in super::super) watches_max: usize,
 }
 
 struct Driver {
@@ -47,13 +51,13 @@ struct Driver {
     missed: HashSet<(ConnectionId, SessionId, UserId)>,
 }
 
-type Loaded = (Load, Result<Vec<bool>, Refusal>);
+type Loaded = (Load, Vec<Result<bool, Refusal>>);
 
 /// Runs until `stop`.
 pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let PresenceParts { mut inputs, stores, redis } = parts;
+    let PresenceParts { mut inputs, stores, redis, watches_max } = parts;
     let mut driver = Driver {
-        board: Board::new(),
+        board: Board::new(watches_max),
         connections: HashMap::new(),
         replies: HashMap::new(),
         next_ticket: 0,
@@ -77,6 +81,7 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
             }
             _ = tick.tick() => {
                 driver.board.tick(now(), &mut effects);
+                metrics::gauge!(names::PRESENCE_WATCHES).set(driver.board.watches() as f64);
                 for (connection, session, user) in driver.missed.drain() {
                     driver.board.resend(connection, session, user, &mut effects);
                 }
@@ -113,16 +118,17 @@ fn now() -> Now {
 }
 
 async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
-    let Some(store) = store else { return (load, Err(Refusal::Internal)) };
-    let asking = store.presence_is_shared(load.slot, load.epoch, &load.watch_pairs);
-    let found = match timeout(LOAD_TIMEOUT, asking).await {
-        Ok(Ok(found)) => Ok(found),
-        Ok(Err(StoreError::NotOwner)) => Err(Refusal::NotServing),
-        Ok(Err(error)) => {
-            store.warn("failed to look up presence permissions", &error);
-            Err(Refusal::StoreUnavailable)
-        }
-        Err(_) => Err(Refusal::StoreUnavailable),
+    let all = |refusal| vec![Err(refusal); load.pairs.len()];
+    let found = match store {
+        None => all(Refusal::Internal),
+        Some(store) => match timeout(LOAD_TIMEOUT, store.presence_is_shared(&load.pairs)).await {
+            Ok(Ok(found)) => found.into_iter().map(|is_shared| is_shared.ok_or(Refusal::NotServing)).collect(),
+            Ok(Err(error)) => {
+                store.warn("failed to look up presence permissions", &error);
+                all(Refusal::StoreUnavailable)
+            }
+            Err(_) => all(Refusal::StoreUnavailable),
+        },
     };
     (load, found)
 }
@@ -134,8 +140,8 @@ impl Driver {
             Fact::Close(slot) => self.board.close(slot, effects),
             Fact::Attached { slot, user } => self.board.attached(slot, user, now(), effects),
             Fact::Left { slot, user } => self.board.left(slot, user, now()),
-            Fact::VisibilityChanged(watch_pair) => self.board.visibility_changed(watch_pair),
-            Fact::UserChanged(user) => self.board.user_changed(user),
+            Fact::VisibilityChanged(slot, watch_pair) => self.board.visibility_changed(slot, watch_pair),
+            Fact::UserChanged(slot, user) => self.board.user_changed(slot, user),
         }
     }
 
@@ -182,6 +188,9 @@ impl Driver {
                     if let Some(reply) = self.replies.remove(&ticket) {
                         reply.refuse(refusal);
                     }
+                }
+                Effect::NoRoom { users } => {
+                    metrics::counter!(names::PRESENCE_WATCHES_REFUSED_TOTAL).increment(users as u64)
                 }
                 Effect::Online(user) => self.redis.online(user),
                 Effect::Offline(user) => self.redis.offline(user),

@@ -15,13 +15,14 @@ use std::sync::Arc;
 
 use tertulia_runtime::rpc::{Connection, ConnectionId, Responder};
 use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
-use tertulia_wire::cluster::{Refusal, UnwatchPresence, WatchPresence};
+use tertulia_wire::cluster::{Refusal, UnwatchPresence};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::RETRY_AFTER_MS;
 use crate::store::WatchPair;
 
 pub(super) use self::{
+    board::WatchRequest,
     driver::{PresenceParts, run},
     redis::{RedisHandle, run as run_redis},
 };
@@ -47,14 +48,14 @@ enum Fact {
         user: UserId,
     },
     /// A commit has changed whether the watcher may see the user, for example their first message or a block.
-    VisibilityChanged(WatchPair),
+    VisibilityChanged(Slot, WatchPair),
     /// A commit has changed the user's `shares_presence` setting.
-    UserChanged(UserId),
+    UserChanged(Slot, UserId),
 }
 
 enum Request {
     Watch {
-        watch: WatchPresence,
+        watch: WatchRequest,
         connection: Connection,
         reply: Responder,
         _waits: OwnedSemaphorePermit,
@@ -110,12 +111,12 @@ impl PresenceHandle {
         self.send_fact(Fact::Left { slot, user });
     }
 
-    pub(super) fn visibility_changed(&self, watch_pair: WatchPair) {
-        self.send_fact(Fact::VisibilityChanged(watch_pair));
+    pub(super) fn visibility_changed(&self, slot: Slot, watch_pair: WatchPair) {
+        self.send_fact(Fact::VisibilityChanged(slot, watch_pair));
     }
 
-    pub(super) fn user_changed(&self, user: UserId) {
-        self.send_fact(Fact::UserChanged(user));
+    pub(super) fn user_changed(&self, slot: Slot, user: UserId) {
+        self.send_fact(Fact::UserChanged(slot, user));
     }
 
     fn send_fact(&self, fact: Fact) {
@@ -123,7 +124,7 @@ impl PresenceHandle {
         let _ = self.facts.send(fact);
     }
 
-    pub(super) fn watch(&self, watch: WatchPresence, connection: Connection, reply: Responder) {
+    pub(super) fn watch(&self, watch: WatchRequest, connection: Connection, reply: Responder) {
         let Ok(waits) = self.may_wait.clone().try_acquire_owned() else {
             return reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
         };

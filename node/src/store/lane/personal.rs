@@ -132,7 +132,7 @@ impl LaneConnection {
         user: UserId,
         rows: &ErasedRows,
     ) -> Result<Answer, StoreError> {
-        let user = user_column(user);
+        let (user, _removal) = (user_column(user), self.store.unread_counts.begin_removal(owned.0));
         let counts = match *rows {
             ErasedRows::Own => self.ask_of_slot(ERASE_OWN, owned, now_ms, &[&user]).await?,
             ErasedRows::OfOthers(_) => self.ask_of_slot(ERASE_OF_OTHERS, owned, now_ms, &[&user]).await?,

@@ -93,6 +93,7 @@ impl LaneConnection {
             &collect(&rules.consumers, |it| it.as_str()),
             &STEP_EVENTS,
         ];
+        let _removal = self.store.unread_counts.begin_removal(owned.0);
         let rows = self.ask_for_slot(EXPIRE, owned, &params).await?;
         let row = rows.first().ok_or(StoreError::Unreadable("the result of a retention step"))?;
         Ok(ExpiryStep {

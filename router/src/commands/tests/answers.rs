@@ -176,7 +176,7 @@ fn whether_presence_is_shared_is_shown_to_the_user_alone() {
         fields: Default::default(),
     };
     let answer = Outcome::Answered(Answer::Profiles(vec![record(ME), record(OTHER)]));
-    let Reply::Profiles(list) = (ReplyContext::Profiles { reader: ME }).reply(answer) else { panic!() };
+    let Reply::Profiles(list) = (ReplyContext::Profiles { reader: ME, copies: None }).reply(answer) else { panic!() };
     assert_eq!(list.users.iter().map(|it| it.shares_presence).collect::<Vec<_>>(), [Some(false), None]);
     let Reply::Profile(own) = ReplyContext::OwnProfile.reply(Outcome::Answered(Answer::SetProfile(record(ME)))) else {
         panic!()

@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use tertulia_cluster_client::{
-    HoldReason, Key,
-    metrics::{HOLDS, RETRIES},
-};
+use tertulia_cluster_client::{Key, count_retry};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
@@ -289,7 +286,7 @@ impl Core {
             Outcome::Failed(Failure::Hold(reason)) => {
                 let pending = self.write_order.get(ticket).filter(|it| it.deadline > now.instant);
                 if let Some(pending) = pending {
-                    count_hold(*reason, pending.attempts);
+                    count_retry(*reason, pending.attempts);
                     if let Some(attempts) = self.write_order.hold(ticket).map(|it| it.attempts) {
                         self.attempt(ticket, attempts, effects);
                     }
@@ -427,11 +424,4 @@ impl Weight {
 
 const fn routed_mark(mark: Mark) -> Routed {
     Routed { key: Key::Conversation(mark.conversation), call: Call::Mark(mark) }
-}
-
-fn count_hold(reason: HoldReason, attempts_before: u32) {
-    if attempts_before == 0 {
-        metrics::counter!(HOLDS, "reason" => reason.as_str()).increment(1);
-    }
-    metrics::counter!(RETRIES, "reason" => reason.as_str()).increment(1);
 }

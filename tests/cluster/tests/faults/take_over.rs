@@ -1,5 +1,7 @@
 //! A node dies or stops while people chat: the others take its slots over by themselves, and nothing is lost.
 
+use std::time::Duration;
+
 use tertulia_test_support::{Cluster, Member, SLOTS, SLOTS_RETURN, eventually, eventually_within};
 
 use crate::fixtures::chatting::Chatting;
@@ -43,6 +45,34 @@ async fn a_node_that_stops_hands_its_slots_over_first() {
         cluster.wait_ready(Member::Node(node)).await;
     }
     chatting.check().await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_cluster_that_is_set_to_ride_out_a_pause_moves_no_slot_and_disturbs_no_session() {
+    let cluster = Cluster::builder().set("node.node_timeout_ms", 8_000).set("router.hold_ms", 10_000).start().await;
+    let chatting = Chatting::start(&cluster).await;
+    chatting.goes_on().await;
+    let disturbances = async || {
+        let mut counts = Vec::new();
+        for node in 1..=3 {
+            counts.push(cluster.metric(Member::Node(node), "tertulia_node_slots_reassigned_total").await);
+        }
+        for name in ["tertulia_router_reattached_total", "tertulia_router_resyncs_total"] {
+            counts.push(cluster.metric(Member::Router(1), name).await + cluster.metric(Member::Router(2), name).await);
+        }
+        counts
+    };
+    let before = disturbances().await;
+    // One of the nodes is the leader.
+    for member in [Member::Node(1), Member::Node(2), Member::Node(3), Member::Router(1)] {
+        cluster.pause(member);
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        cluster.resume(member);
+        chatting.all_go_on_within(Duration::from_secs(20)).await;
+        assert_eq!(disturbances().await, before, "after a pause of {member}");
+    }
+    chatting.end().await;
     cluster.assert_no_errors();
 }
 

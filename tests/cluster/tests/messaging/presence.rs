@@ -1,7 +1,8 @@
 //! Who is online is in Redis, for the app's other services; and Redis is needed for nothing else.
 
 use tertulia_shard_map::UserId;
-use tertulia_test_support::{Cluster, Member, eventually};
+use tertulia_test_support::{Client, Cluster, Member, eventually};
+use tertulia_wire::client::{Command, PresenceQuery, Reply};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -53,5 +54,32 @@ async fn messages_are_delivered_without_redis_and_presence_recovers_with_it() {
     cluster.wait_ready(Member::Redis).await;
     let carla = cluster.connect(1, "carla").await;
     eventually("presence to be published again", async || is_online(&cluster, carla.user()).await.then_some(())).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_node_that_is_full_of_watches_answers_in_part_and_takes_more_when_it_has_room() {
+    let cluster = Cluster::builder().nodes(1).routers(1).set("node.presence_watches_max", 3).patient().start().await;
+    cluster.wait_for_level().await;
+    let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(1, "bea").await);
+    let mut peers = Vec::new();
+    for name in ["carla", "dora"] {
+        let peer = cluster.connect(1, name).await;
+        ana.send(peer.user(), name, "hello").await;
+        bea.send(peer.user(), name, "hello").await;
+        peers.push(peer);
+    }
+    let subscribe = Command::SubscribePresence(PresenceQuery { user_ids: peers.iter().map(Client::user).collect() });
+    let unwatched = async |client: &mut Client| match client.call(subscribe.clone()).await {
+        Reply::Presence(list) => {
+            assert_eq!(list.users.len(), 2);
+            list.unwatched.len()
+        }
+        other => panic!("{other:?}"),
+    };
+    assert_eq!((unwatched(&mut ana).await, unwatched(&mut bea).await), (0, 1));
+    assert_eq!(cluster.metric(Member::Node(1), "tertulia_node_presence_watches_refused_total").await, 1.0);
+    ana.close().await;
+    eventually("the last watch to be taken", async || (unwatched(&mut bea).await == 0).then_some(())).await;
     cluster.assert_no_errors();
 }

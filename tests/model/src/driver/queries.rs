@@ -30,6 +30,8 @@ impl Driver<'_> {
             _ => Via::Socket,
         };
         let mut requests = self.requests(reader, query);
+        // The back end has no socket.
+        requests.retain(|it| reader != User::App || it.0 != "profile:sync");
         let request = requests.swap_remove(turn / 3 % requests.len());
         let mut answer = self.transport.call(reader, via, &request).await?;
         if let Query::Heard(no) = query {
@@ -44,6 +46,10 @@ impl Driver<'_> {
         match request.0 {
             "history:batch" => list(&answer["pages"]).first().cloned().ok_or(Refusal::new("not_found", answer)),
             "profile:get" => Ok(list(&answer["users"]).first().cloned().unwrap_or_default()),
+            "conversation:previews" if answer["has_more"] == true => {
+                self.transport.call(reader, via, &Request("sync", json!({ "rev": 0 }))).await
+            }
+            "profile:sync" => Ok(answer["changed"][0]["profile"].clone()),
             "download" | "evidence" => self.transport.in_bucket("GET", &answer["url"], None).await,
             "export" => Ok(list(&answer["parts"]).iter().flat_map(|part| unzip(&self.object(&part["url"]))).collect()),
             "all conversations" => self.with_later_pages(request, answer, "conversations").await,
@@ -92,7 +98,11 @@ impl Driver<'_> {
             ),
             Query::Inbox(user) if is_app => one("conversations", self.of_user(user, none())),
             Query::Inbox(user) if self.model.may_have_hidden(user) => one("sync", json!({ "rev": 0 })),
-            Query::Inbox(_) => vec![Request("sync", json!({ "rev": 0 })), Request("own conversations", none())],
+            Query::Inbox(_) => vec![
+                Request("sync", json!({ "rev": 0 })),
+                Request("own conversations", none()),
+                Request("conversation:previews", json!({ "limit": 50 })),
+            ],
             Query::Listed(_) => one("own conversations", none()),
             Query::OpenGroups => one("group:browse", json!({ "limit": 50 })),
             Query::TeamChats(team) => one("all conversations", json!({ "team": self.names.team(team) })),
@@ -101,6 +111,8 @@ impl Driver<'_> {
             Query::Scheduled => one("schedule:list", none()),
             Query::Previews(user) => {
                 let mut all = self.requests(reader, Query::Inbox(user));
+                // Its previews are shortened, and it has no badge.
+                all.retain(|it| it.0 != "conversation:previews");
                 all.iter_mut().for_each(|it| it.1["previews"] = true.into());
                 all
             }
@@ -117,6 +129,7 @@ impl Driver<'_> {
             Query::Profile(user) => {
                 vec![
                     Request("profile:get", json!({ "user_ids": [self.id(user)] })),
+                    Request("profile:sync", json!({ "users": [{ "user_id": self.id(user) }] })),
                     Request("user", self.of_user(user, none())),
                 ]
             }

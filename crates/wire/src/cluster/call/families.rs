@@ -163,6 +163,9 @@ pub mod list {
             /// For those of a slot's conversations that exist or were deleted.
             Labels { slot: Slot, conversations: Vec<ConversationId> } -> ListAnswer::Labels(Vec<ConversationLabel>)
                 => { from: ROUTERS | WORKERS, level: TEAMS, rate: None, users: [] }
+            /// To the owner of the user's slot: those of these conversations' rows that exist, in order.
+            Rows { user: UserId, conversations: Vec<ConversationId> } -> ListAnswer::Rows(Vec<InboxRow>)
+                => { from: ROUTERS, level: SCREENS, rate: None, users: [] }
         }
     }
 }

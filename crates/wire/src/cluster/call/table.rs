@@ -93,7 +93,8 @@ calls! {
             => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
         Blocks(read: BlocksRead) -> Answer::Blocks(BlocksPage) as "blocks"
             => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
-        /// The profiles of these users, who must all be in `slot`.
+        /// The profiles of these users. They must all be in `slot` or, from level 19 on, in slots of the same node and store.
+        /// The same holds for the other calls that name a slot and its users.
         Profiles { slot: Slot, users: Vec<UserId> } -> Answer::Profiles(Vec<ProfileRecord>) as "profiles"
             => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: None, users: [] }
         SetProfile(change: SetProfile) -> Answer::SetProfile(ProfileRecord) as "set_profile" => {

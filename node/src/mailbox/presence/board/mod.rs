@@ -9,16 +9,16 @@ mod visibility;
 mod watches;
 
 use std::{
-    collections::{HashMap, HashSet, VecDeque},
+    collections::{BTreeMap, HashMap, VecDeque},
     hash::Hash,
     time::Duration,
 };
 
 use tertulia_shard_map::{Epoch, Generations, SessionId, Slot, StoreId, UserId};
-use tertulia_wire::cluster::{Presence, Refusal, WatchPresence};
+use tertulia_wire::cluster::{Presence, Refusal};
 use tokio::time::Instant;
 
-use crate::store::WatchPair;
+use crate::store::{ServedPair, WatchPair};
 
 /// How long a user stays online after their last session ends.
 pub const LINGER: Duration = Duration::from_secs(5);
@@ -53,6 +53,10 @@ pub enum Effect<C> {
         ticket: Ticket,
         refusal: Refusal,
     },
+    /// So many of a request's users were left out, because the node has reached its limit.
+    NoRoom {
+        users: usize,
+    },
     /// Publish to Redis that the user is online.
     Online(UserId),
     Offline(UserId),
@@ -60,19 +64,29 @@ pub enum Effect<C> {
     Gone(UserId),
 }
 
-/// A visibility query for pairs of users in one slot. Pass the result to [`Board::loaded`].
+/// A session's request to watch users, each with the user's slot. No user is in it twice.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Load {
-    pub slot: Slot,
-    pub epoch: Epoch,
-    pub store: StoreId,
-    pub watch_pairs: Vec<WatchPair>,
+pub struct WatchRequest {
+    pub watcher: UserId,
+    pub session: SessionId,
+    pub users: Vec<(Slot, UserId)>,
 }
 
-struct OpenSlot {
+/// A visibility query for pairs of users in one store. Pass the result to [`Board::loaded`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Load {
+    pub store: StoreId,
+    pub pairs: Vec<ServedPair>,
+}
+
+struct OpenSlot<C> {
     epoch: Epoch,
     store: StoreId,
     grace_until: Instant,
+    /// The watches of this slot's users. One flat map, because a node holds millions.
+    watches: BTreeMap<WatchKey, Watch<C>>,
+    /// The visibility look-ups that are queued or in flight.
+    look_ups: HashMap<WatchPair, LookUp>,
 }
 
 struct OnlineUser {
@@ -91,76 +105,79 @@ enum Attachment {
 
 /// What a watcher sees of a user.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct State {
-    online: bool,
-    last_seen_ms: Option<i64>,
+enum State {
+    Online,
+    Offline { last_seen_ms: Option<i64> },
 }
 
-struct Watched<C> {
-    slot: Slot,
-    watchers: HashMap<UserId, Watch<C>>,
-}
-
-struct Watch<C> {
-    sessions: Vec<(C, SessionId)>,
-    /// Whether the watcher may see the user's presence. False until the store confirms it.
-    allowed: bool,
-    last_sent: Option<State>,
-    /// Something changed since the last look-up began.
-    stale: bool,
-    loading: bool,
-    waiting: Vec<Ticket>,
-}
-
-impl<C> Watch<C> {
-    fn new() -> Self {
-        Self {
-            sessions: Vec::new(),
-            allowed: false,
-            last_sent: None,
-            stale: false,
-            loading: false,
-            waiting: Vec::new(),
+impl State {
+    const fn of(self, user: UserId) -> Presence {
+        match self {
+            Self::Online => Presence { user, online: true, last_seen_ms: None },
+            Self::Offline { last_seen_ms } => Presence { user, online: false, last_seen_ms },
         }
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct WatchKey {
+    pair: WatchPair,
+    session: SessionId,
+}
+
+struct Watch<C> {
+    connection: C,
+    /// Whether the watcher may see the user's presence. False until the store confirms it.
+    allowed: bool,
+    last_sent: Option<State>,
+}
+
+#[derive(Default)]
+struct LookUp {
+    loading: bool,
+    /// Something changed since the load began.
+    stale: bool,
+    waiting: Vec<Ticket>,
+}
+
+/// A request that is not answered yet, with the users for whom there was room.
 struct Pending {
-    watch: WatchPresence,
+    request: WatchRequest,
     unknown: usize,
 }
 
 /// The presence state of a node. `C` identifies a router's connection.
 pub struct Board<C> {
-    slots: HashMap<Slot, OpenSlot>,
+    slots: HashMap<Slot, OpenSlot<C>>,
     /// When each slot's [`GRACE`] period ends, earliest first.
     graces: VecDeque<(Instant, Slot)>,
     here: HashMap<UserId, OnlineUser>,
     /// When each lingering user goes offline, earliest first.
     leaving: VecDeque<(Instant, UserId)>,
     last_seen: Generations<UserId, i64>,
-    watched: HashMap<UserId, Watched<C>>,
-    by_connection: HashMap<C, HashMap<SessionId, HashSet<WatchPair>>>,
+    /// All that each session watches.
+    sessions: HashMap<(C, SessionId), WatchRequest>,
     watches: usize,
-    to_load: Vec<WatchPair>,
+    watches_max: usize,
+    to_load: Vec<(Slot, WatchPair)>,
     /// Failed look-ups, to retry at the next tick.
-    to_retry: Vec<WatchPair>,
+    to_retry: Vec<(Slot, WatchPair)>,
     pending: HashMap<Ticket, Pending>,
     /// Watch requests that wait only for a grace period to end, because a watched user may still re-attach.
     in_grace: Vec<Ticket>,
 }
 
 impl<C: Copy + Eq + Hash> Board<C> {
-    pub fn new() -> Self {
+    pub fn new(watches_max: usize) -> Self {
         Self {
             slots: HashMap::new(),
             graces: VecDeque::new(),
             here: HashMap::new(),
             leaving: VecDeque::new(),
             last_seen: Generations::new(LAST_SEEN),
-            watched: HashMap::new(),
-            by_connection: HashMap::new(),
+            sessions: HashMap::new(),
             watches: 0,
+            watches_max,
             to_load: Vec::new(),
             to_retry: Vec::new(),
             pending: HashMap::new(),
@@ -168,29 +185,29 @@ impl<C: Copy + Eq + Hash> Board<C> {
         }
     }
 
+    /// The number of (session, watched user) pairs.
+    pub const fn watches(&self) -> usize {
+        self.watches
+    }
+
     pub fn open(&mut self, slot: Slot, epoch: Epoch, store: StoreId, now: Now, effects: &mut Vec<Effect<C>>) {
         self.close(slot, effects);
         let grace_until = now.at + GRACE;
-        self.slots.insert(slot, OpenSlot { epoch, store, grace_until });
+        let open = OpenSlot { epoch, store, grace_until, watches: BTreeMap::new(), look_ups: HashMap::new() };
+        self.slots.insert(slot, open);
         self.graces.push_back((grace_until, slot));
     }
 
     pub fn close(&mut self, slot: Slot, effects: &mut Vec<Effect<C>>) {
-        if self.slots.remove(&slot).is_none() {
-            return;
-        }
+        let Some(closed) = self.slots.remove(&slot) else { return };
         for (user, _) in self.here.extract_if(|_, here| here.slot == slot) {
             effects.push(Effect::Gone(user));
         }
-        for (user, watched) in self.watched.extract_if(|_, watched| watched.slot == slot) {
-            for (watcher, watch) in watched.watchers {
-                for (connection, session) in watch.sessions {
-                    watches::forget(&mut self.by_connection, connection, session, WatchPair { user, watcher });
-                    self.watches -= 1;
-                }
-            }
+        self.watches -= closed.watches.len();
+        for (key, watch) in closed.watches {
+            self.take_from_session(watch.connection, key.session, |user| user == key.pair.user);
         }
-        for (ticket, _) in self.pending.extract_if(|_, pending| pending.watch.slot == slot) {
+        for (ticket, _) in self.pending.extract_if(|_, pending| pending.request.users.iter().any(|it| it.0 == slot)) {
             effects.push(Effect::Refuse { ticket, refusal: Refusal::NotServing });
         }
     }
@@ -202,7 +219,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         let before = self.here.insert(user, OnlineUser { slot, attachment: Attachment::Attached });
         if before.is_none() {
             effects.push(Effect::Online(user));
-            self.publish(user, now, effects);
+            self.publish(slot, WatchKey::of_user(user), now, effects);
         }
     }
 
@@ -228,43 +245,34 @@ impl<C: Copy + Eq + Hash> Board<C> {
         {
             self.leaving.pop_front();
             // Ignore the deadline if the user has reconnected since it was set.
-            if let Some(OnlineUser { attachment: Attachment::Lingering { until: really, seen_ms }, .. }) =
+            if let Some(&OnlineUser { slot, attachment: Attachment::Lingering { until: really, seen_ms } }) =
                 self.here.get(&user)
-                && *really == until
+                && really == until
             {
-                self.last_seen.insert(user, *seen_ms);
+                self.last_seen.insert(user, seen_ms);
                 self.here.remove(&user);
                 effects.push(Effect::Offline(user));
-                self.publish(user, now, effects);
+                self.publish(slot, WatchKey::of_user(user), now, effects);
             }
         }
         self.end_graces(now, effects);
         for ticket in std::mem::take(&mut self.in_grace) {
             self.answer(ticket, now, effects);
         }
-        for watch_pair in std::mem::take(&mut self.to_retry) {
-            self.look_up(watch_pair);
+        for (slot, watch_pair) in std::mem::take(&mut self.to_retry) {
+            self.visibility_changed(slot, watch_pair);
         }
     }
 
     /// Ends expired grace periods, and reports users who have not re-attached as offline.
     fn end_graces(&mut self, now: Now, effects: &mut Vec<Effect<C>>) {
-        let mut over = HashSet::new();
         while let Some(&(until, slot)) = self.graces.front()
             && until <= now.at
         {
             self.graces.pop_front();
             if self.slots.get(&slot).is_some_and(|open| open.grace_until == until) {
-                over.insert(slot);
+                self.publish(slot, WatchKey::ALL, now, effects);
             }
-        }
-        if over.is_empty() {
-            return;
-        }
-        let of_them = self.watched.iter().filter(|(_, watched)| over.contains(&watched.slot));
-        let users: Vec<UserId> = of_them.map(|(user, _)| *user).collect();
-        for user in users {
-            self.publish(user, now, effects);
         }
     }
 }

@@ -20,7 +20,7 @@ struct Stage {
 impl Stage {
     fn new() -> Self {
         let now = Now { at: Instant::now(), unix_ms: 1_000_000 };
-        let mut stage = Self { board: Board::new(), started: now.at, now, allowed: true, effects: Vec::new() };
+        let mut stage = Self { board: Board::new(1000), started: now.at, now, allowed: true, effects: Vec::new() };
         stage.board.open(SLOT, Epoch::new(1), StoreId::new(1), now, &mut stage.effects);
         stage
     }
@@ -42,14 +42,19 @@ impl Stage {
     }
 
     fn watch(&mut self, ticket: Ticket, users: &[UserId]) {
-        let watch = WatchPresence { slot: SLOT, watcher: BEA, session: SESSION, users: users.to_vec() };
-        self.board.watch(ticket, watch, ROUTER, self.now, &mut self.effects);
+        self.watch_by(ROUTER, ticket, users);
+    }
+
+    fn watch_by(&mut self, connection: u8, ticket: Ticket, users: &[UserId]) {
+        let watch =
+            WatchRequest { watcher: BEA, session: SESSION, users: users.iter().map(|it| (SLOT, *it)).collect() };
+        self.board.watch(ticket, watch, connection, self.now, &mut self.effects);
     }
 
     fn look_up(&mut self) {
         for load in self.board.take_loads() {
-            let found = vec![self.allowed; load.watch_pairs.len()];
-            self.board.loaded(load, Ok(found), self.now, &mut self.effects);
+            let found = vec![Ok(self.allowed); load.pairs.len()];
+            self.board.loaded(load, found, self.now, &mut self.effects);
         }
     }
 
@@ -116,11 +121,11 @@ fn a_watcher_sees_a_user_as_offline_while_it_lacks_permission() {
     stage.look_up();
     assert_eq!(stage.take_effects(), answer(1, false, None));
     stage.allowed = true;
-    stage.board.visibility_changed(WatchPair { user: ANA, watcher: BEA });
+    stage.board.visibility_changed(SLOT, WatchPair { user: ANA, watcher: BEA });
     stage.look_up();
     assert_eq!(stage.take_effects(), push(true, None), "a first message");
     stage.allowed = false;
-    stage.board.user_changed(ANA);
+    stage.board.user_changed(SLOT, ANA);
     stage.look_up();
     assert_eq!(stage.take_effects(), push(false, None), "without a word of when she was last seen");
 }
@@ -131,8 +136,8 @@ fn a_visibility_look_up_started_before_a_block_is_discarded() {
     stage.attached(ANA);
     stage.watch(1, &[ANA]);
     let before = stage.board.take_loads().remove(0);
-    stage.board.visibility_changed(WatchPair { user: ANA, watcher: BEA });
-    stage.board.loaded(before, Ok(vec![true]), stage.now, &mut stage.effects);
+    stage.board.visibility_changed(SLOT, WatchPair { user: ANA, watcher: BEA });
+    stage.board.loaded(before, vec![Ok(true)], stage.now, &mut stage.effects);
     assert_eq!(stage.take_effects(), []);
     stage.allowed = false;
     stage.look_up();
@@ -171,7 +176,7 @@ fn a_deferred_offline_status_is_pushed_when_the_grace_period_ends() {
     stage.look_up();
     assert_eq!(stage.take_effects(), answer(1, false, None));
     stage.allowed = true;
-    stage.board.visibility_changed(WatchPair { user: ANA, watcher: BEA });
+    stage.board.visibility_changed(SLOT, WatchPair { user: ANA, watcher: BEA });
     stage.look_up();
     assert_eq!(stage.take_effects(), [], "she may be about to come");
     stage.after(GRACE);
@@ -202,7 +207,7 @@ fn a_failed_look_up_is_refused_and_done_again() {
     stage.attached(ANA);
     stage.watch(1, &[ANA]);
     let load = stage.board.take_loads().remove(0);
-    stage.board.loaded(load, Err(Refusal::StoreUnavailable), stage.now, &mut stage.effects);
+    stage.board.loaded(load, vec![Err(Refusal::StoreUnavailable)], stage.now, &mut stage.effects);
     assert_eq!(stage.take_effects(), [Effect::Refuse { ticket: 1, refusal: Refusal::StoreUnavailable }]);
     stage.watch(2, &[ANA]);
     stage.look_up();
@@ -233,4 +238,35 @@ fn watches_are_bounded_and_end() {
     stage.take_effects();
     stage.watch(4, &[ANA]);
     assert_eq!(stage.take_effects(), [Effect::Refuse { ticket: 4, refusal: Refusal::NotServing }]);
+}
+
+#[test]
+fn a_full_node_watches_the_users_that_fit_and_more_once_there_is_room() {
+    let mut stage = Stage::settled();
+    stage.board.watches_max = 1;
+    let carla = UserId::from_u128(3);
+    stage.watch(1, &[ANA, carla]);
+    stage.look_up();
+    assert_eq!(stage.take_effects(), [vec![Effect::NoRoom { users: 1 }], answer(1, false, None)].concat());
+    stage.watch(2, &[carla]);
+    assert_eq!(stage.take_effects(), [Effect::NoRoom { users: 1 }, Effect::Answer { ticket: 2, states: vec![] }]);
+    stage.board.unwatch(&UnwatchPresence { slot: SLOT, session: SESSION, users: vec![ANA] }, ROUTER);
+    stage.watch(3, &[carla]);
+    stage.look_up();
+    let states = vec![Presence { user: carla, ..state(false, None) }];
+    assert_eq!(stage.take_effects(), [Effect::Answer { ticket: 3, states }]);
+}
+
+#[test]
+fn the_end_of_a_routers_old_connection_leaves_the_watches_of_its_new_one() {
+    let mut stage = Stage::settled();
+    stage.watch_by(ROUTER + 1, 1, &[ANA]);
+    stage.watch(2, &[ANA]);
+    stage.look_up();
+    stage.take_effects();
+    stage.board.connection_closed(ROUTER + 1);
+    stage.attached(ANA);
+    assert_eq!((stage.take_effects(), stage.board.watches()), (push(true, None), 1));
+    stage.board.close(SLOT, &mut stage.effects);
+    assert_eq!((stage.board.watches(), stage.board.sessions.len()), (0, 0));
 }

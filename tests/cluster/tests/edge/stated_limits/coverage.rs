@@ -18,7 +18,7 @@ const TIME: Untried = Because("a setting of the rate limits, and no limit");
 const STREAMS: Untried = Tested("streams_are_bounded_and_expire", "node/src/log/append/tests/live.rs");
 
 /// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
-const UNTRIED: [(&str, Untried); 24] = [
+const UNTRIED: [(&str, Untried); 27] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
     ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
@@ -29,6 +29,9 @@ const UNTRIED: [(&str, Untried); 24] = [
     ("STREAMS_PER_USER_MAX", STREAMS),
     ("HISTORY_PAGE_DEFAULT", DEFAULT),
     ("SYNC_PAGE_DEFAULT", DEFAULT),
+    ("PREVIEWS_DEFAULT", DEFAULT),
+    ("PREVIEW_PAGE_BYTES", Because("ends a page of previews early: nothing is refused")),
+    ("PREVIEW_TEXT_BYTES", Because("cuts a text in a reply: nothing is refused")),
     ("MEMBERS_PAGE_DEFAULT", DEFAULT),
     ("BLOCKS_PAGE_DEFAULT", DEFAULT),
     ("DEVICE_QUEUE_PAGE_DEFAULT", DEFAULT),

@@ -46,6 +46,7 @@ fn counted(key: &str) -> &'static [&'static str] {
             "thread:list",
             "stream:list",
             "badge:get",
+            "conversation:previews",
             "reaction:list",
             "conversation:online",
             "schedule:list",

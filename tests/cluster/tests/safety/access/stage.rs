@@ -227,7 +227,7 @@ impl Process {
         let files =
             TlsConfig { ca_file: cluster.folder().join("pki/ca.pem"), dir, cluster: None, ..TlsConfig::default() };
         let identity = Arc::new(Identity::load(name, &files).unwrap());
-        let config = EndpointConfig { listen: (Ipv4Addr::LOCALHOST, 0).into(), identity };
+        let config = EndpointConfig::new((Ipv4Addr::LOCALHOST, 0).into(), identity);
         let endpoint = Endpoint::bind(config, supervisor).unwrap();
         let config: toml::Table = fs::read_to_string(cluster.config_path()).unwrap().parse().unwrap();
         let address = config["nodes"]["1"]["cluster_address"].as_str().unwrap().to_owned();
