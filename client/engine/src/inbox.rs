@@ -22,6 +22,8 @@ const ROW_FIRST_MS: u64 = 400;
 const ROW_MAX_MS: u64 = 5_000;
 /// Spreads the syncs after an owner change, which all users of a slot learn of at once.
 const OWNER_CHANGED_MS: u64 = 2_000;
+/// How often a page's size is halved at most.
+const HALVINGS_MAX: u32 = 5;
 
 #[derive(Debug, Clone)]
 pub struct Inbox {
@@ -31,6 +33,8 @@ pub struct Inbox {
     due: Option<Moment>,
     is_in_flight: bool,
     attempt: u32,
+    /// The pages of this sync that were lost with their connection. A slow link would lose one of the same size again.
+    lost_pages: u32,
     /// Conversations whose events have arrived before their row.
     rowless: BTreeSet<ConversationId>,
     row_attempt: u32,
@@ -47,6 +51,7 @@ impl Inbox {
             due: None,
             is_in_flight: false,
             attempt: 0,
+            lost_pages: 0,
             rowless: BTreeSet::new(),
             row_attempt: 0,
         }
@@ -114,6 +119,7 @@ impl Inbox {
     pub fn reset_in_flight(&mut self) {
         if std::mem::take(&mut self.is_in_flight) {
             self.due = Some(Moment::default());
+            self.lost_pages = HALVINGS_MAX.min(self.lost_pages + 1);
         }
     }
 }
@@ -128,7 +134,8 @@ impl Engine {
             (self.inbox.due, self.inbox.is_in_flight) = (None, true);
             // Previews are needed only to catch up. Afterwards, pushes bring the messages.
             let previews = self.has_app_rules && !self.inbox.is_current;
-            let query = SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX), previews };
+            let query =
+                SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX >> self.inbox.lost_pages), previews };
             self.send_command(Command::Sync(query), InFlight::Sync, step);
         }
     }
@@ -171,7 +178,7 @@ impl Engine {
         if page.has_more {
             self.inbox.sync_at(step.now);
         } else {
-            self.inbox.is_current = true;
+            (self.inbox.is_current, self.inbox.lost_pages) = (true, 0);
             self.drop_unconfirmed_windows(step);
             self.inbox.wait_for_rows(step.now, &mut self.rng);
         }

@@ -67,7 +67,7 @@ export class Session {
       encryption,
       platform: "web",
       version: VERSION,
-      previews: true,
+      previews: "onScreen",
       files: files({ store: isPersistent && !account.visits ? browserFiles() : memoryFiles() }),
       storage: webStorage(browserStorage),
       // Each tab has its own cache, so that two of them do not overwrite each other's.

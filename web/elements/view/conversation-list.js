@@ -14,8 +14,20 @@ import { tick } from "./tick.js";
 
 /** @typedef {import("../tertulia-client/views/index.js").ConversationRow} ConversationRow */
 
+/** The rows that count as on screen while the browser reports none, as in a hidden list or tab. */
+const FIRST_ROWS = 15;
+/** Rows that pass by faster than this are not reported. */
+const SCROLL_PAUSE_MS = 100;
+
 export class ConversationList {
+  #screen;
   #rows;
+  /** @type {ConversationRow[]} */
+  #conversations = [];
+  /** @type {WeakSet<Element>} */
+  #visible = new WeakSet();
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
   /** @type {HTMLElement | null} */
   #stop = null;
   /** @type {string | undefined} */
@@ -24,10 +36,35 @@ export class ConversationList {
   constructor(/** @type {App} */ app) {
     this.element = h("ul", { class: "conversations", testid: "conversation-list" });
     this.element.onkeydown = (event) => this.#makeStop(moveFocus(event, this.#buttons()));
+    this.#screen = app.client.screen;
+    const observer = new IntersectionObserver((entries) => this.#observed(entries));
+    app.signal.addEventListener("abort", () => {
+      observer.disconnect();
+      this.render([], undefined);
+    });
     this.#rows = new KeyedList(
       this.element,
       (/** @type {ConversationRow} */ it) => it.id,
-      (it) => row(app, it, () => it.id === this.#openId),
+      (it) => {
+        const view = row(app, it, () => it.id === this.#openId);
+        observer.observe(view.element);
+        return view;
+      },
+    );
+  }
+
+  #observed(/** @type {IntersectionObserverEntry[]} */ entries) {
+    for (const { target, isIntersecting } of entries) this.#visible[isIntersecting ? "add" : "delete"](target);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#report(), SCROLL_PAUSE_MS);
+  }
+
+  #report() {
+    const visible = this.#conversations.filter((it) => this.#visible.has(this.#rows.elementOf(it) ?? this.element));
+    const onScreen = visible.length > 0 ? visible : this.#conversations.slice(0, FIRST_ROWS);
+    this.#screen.show(
+      this,
+      onScreen.map((it) => it.id),
     );
   }
 
@@ -37,7 +74,9 @@ export class ConversationList {
    */
   render(conversations, openId) {
     this.#openId = openId;
-    this.#rows.show(conversations);
+    this.#conversations = conversations;
+    this.#screen.peek(() => this.#rows.show(conversations));
+    this.#report();
     const buttons = this.#buttons();
     const current = buttons.find((it) => it === focusNear(it)) ?? buttons.find((it) => it.ariaCurrent === "true");
     this.#makeStop(current ?? (this.#stop?.isConnected ? this.#stop : buttons[0]));

@@ -32,7 +32,7 @@ export class Sidebar {
    */
   constructor(app, { type, archived = false, shortcuts }) {
     this.#showsArchive = archived;
-    this.#views = [false, true].map((it) => listView(app.client, { archived: it, type }));
+    this.#views = [false, true].map((it) => listView(app.client, { archived: it, type, windowed: true }));
     for (const view of this.#views) app.signal.addEventListener("abort", view.subscribe(app.changed));
     this.#client = app.client;
     this.#list = new ConversationList(app);

@@ -1,4 +1,4 @@
-import { useMemo } from "react";
+import { useEffect, useMemo, useState } from "react";
 import {
   type ConversationInfo,
   type ConversationList,
@@ -14,10 +14,27 @@ import {
 import { useClient } from "./client.ts";
 import { useClientValue, useView } from "./values.ts";
 
-/** Pinned conversations first, then the most recent. */
-export function useConversations({ archived, type }: { archived?: boolean; type?: string } = {}): ConversationList {
+/**
+ * Pinned conversations first, then the most recent. With `windowed`, only the rows that `useRowsOnScreen` reports get
+ * their previews and presence.
+ */
+export function useConversations({
+  archived,
+  type,
+  windowed,
+}: { archived?: boolean; type?: string; windowed?: boolean } = {}): ConversationList {
   const client = useClient();
-  return useView(useMemo(() => listView(client, { archived, type }), [client, archived, type]));
+  return useView(useMemo(() => listView(client, { archived, type, windowed }), [client, archived, type, windowed]));
+}
+
+/** Reports the rows of a windowed list that are on screen, or about to be. */
+export function useRowsOnScreen(rows: readonly { id: string }[]): void {
+  const [client, [list]] = [useClient(), useState({})];
+  useEffect(() => {
+    const ids = rows.map((row) => row.id);
+    client.screen.show(list, ids);
+  });
+  useEffect(() => () => client.screen.show(list, []), [client, list]);
 }
 
 /** Title, settings and rights; `null` while it is unknown and once it is deleted. Messages do not change it. */

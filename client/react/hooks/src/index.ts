@@ -1,7 +1,15 @@
 "use client";
 
 export { ClientProvider, type ClientProviderProps, useClient, useClientEvent } from "./client.ts";
-export { useConversation, useConversations, useLookUp, useOpenGroups, useTyping, useUnread } from "./conversations.ts";
+export {
+  useConversation,
+  useConversations,
+  useLookUp,
+  useOpenGroups,
+  useRowsOnScreen,
+  useTyping,
+  useUnread,
+} from "./conversations.ts";
 export { type FileState, useFile } from "./files.ts";
 export { useMessages, useMessagesAround, usePinnedBar, usePins, useThread } from "./messages.ts";
 export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";

@@ -22,6 +22,8 @@ export class Client extends ClientBase {
     isPlaceholder: boolean;
     /** Who is online: `presence.of(userId)`. */
     presence: import("./presence.js").Presence;
+    /** @type {Pick<import("./screen.js").Screen, "show" | "peek">} for a list that reports its rows, with `previews: "onScreen"` */
+    screen: Pick<import("./screen.js").Screen, "show" | "peek">;
     /** Whom this user has blocked: `blocks.has(userId)`. */
     blocks: import("./blocks.js").Blocks;
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */

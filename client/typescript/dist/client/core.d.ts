@@ -39,6 +39,10 @@ export class Core {
     streams: Streams;
     /** @type {Background} */
     background: Background;
+    /** @type {Previews} */
+    previews: Previews;
+    /** @type {Screen} */
+    screen: Screen;
     isWiped: boolean;
     random: import("../environment.js").FillRandom;
     stores: Store[];
@@ -126,6 +130,8 @@ import { Keeper } from "./keeper.js";
 import { Cache } from "../storage/cache.js";
 import { Streams } from "./streams.js";
 import { Background } from "./background.js";
+import { Previews } from "./previews.js";
+import { Screen } from "./screen.js";
 import { Store } from "../storage/store.js";
 import { Features } from "./features.js";
 import { Connection } from "./connection.js";

@@ -50,4 +50,8 @@ export type HistoryParts = {
      * whether somebody looks at it
      */
     isShown: (conversation: Conversation) => boolean;
+    /**
+     * whether its row needs events for its preview; all do if left out
+     */
+    isListed?: ((conversation: Conversation) => boolean) | undefined;
 };

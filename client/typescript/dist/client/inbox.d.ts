@@ -35,6 +35,10 @@ export type InboxParts = {
     row: (row: Row) => boolean;
     wantsPreviews?: (() => boolean) | undefined;
     /**
+     * runs before a sync from the beginning
+     */
+    first?: (() => Promise<void>) | undefined;
+    /**
      * forget all rows
      */
     reset: () => void;

@@ -49,6 +49,10 @@ export type IntakeParts = {
      * handles it as a push
      */
     took: (event: Event) => void;
+    /**
+     * whether previews come apart from `sync`
+     */
+    fetchesPreviews?: (() => boolean) | undefined;
     shown: () => Conversation | null;
     touched: (conversation: Conversation) => void;
 };

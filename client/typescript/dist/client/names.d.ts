@@ -1,16 +1,20 @@
 export class Names {
     /**
      * @param {string} userKey
-     * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
+     * @param {{ me?: string, connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
      *   conversations: import("./conversations.js").Conversations,
      *   store: import("../storage/store.js").Store, changed: () => void,
+     *   screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">, hasVersions?: () => boolean,
      *   inRooms?: (userId: string) => Profile | undefined }} parts `inRooms` has the writers of watched rooms, who are neither fetched nor stored
      */
-    constructor(userKey: string, { connection, conversations, store, changed, inRooms }: {
+    constructor(userKey: string, { me, connection, conversations, store, changed, screen, hasVersions, inRooms }: {
+        me?: string;
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
         conversations: import("./conversations.js").Conversations;
         store: import("../storage/store.js").Store;
         changed: () => void;
+        screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">;
+        hasVersions?: () => boolean;
         inRooms?: (userId: string) => Profile | undefined;
     });
     /** Whether the last attempt to connect has failed. */
@@ -30,6 +34,8 @@ export class Names {
     /** The user's name has changed. */
     renew(userId: string): void;
     welcomed(): void;
+    /** Resolves once the profiles that are wanted now are answered, or cannot be. */
+    settled(): Promise<void>;
     /** Writes down what it learned. */
     keep(): Promise<void>;
     /** The server's answer. It takes back a name that it gave, as after an erasure, but not one that the app suggested. */

@@ -1,5 +1,9 @@
 /** Full jitter: anything from 0 to a limit that doubles with each attempt. */
 export function fullJitterMs(attempt: number): number;
+/** The pause before a retry. A delay that the server names is its least, and repeated refusals lengthen it. */
+export function retryDelayMs({ retryAfterMs }: {
+    retryAfterMs?: number;
+}, attempt: number): number;
 /**
  * Repeats a command until it works, is refused for good, or the connection goes.
  * @template T

@@ -1,10 +1,12 @@
 export class Presence {
     /**
-     * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void }} parts
+     * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void,
+     *   read?: (userId: string) => void }} parts
      */
-    constructor({ connection, changed }: {
+    constructor({ connection, changed, read }: {
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
         changed: () => void;
+        read?: (userId: string) => void;
     });
     /** `null` where nothing is known. */
     of(userId: string | number): import("../schemas.generated.js").PresenceState | null;
@@ -17,7 +19,7 @@ export class Presence {
         id: string;
     }): Promise<string[]>;
     apply(state: PresenceState): void;
-    /** Of a new session, or of one that may have missed something: what was subscribed is to be so again. */
+    /** Forgets the subscriptions, because the session has ended, is new, or may have missed something. */
     begin(): void;
     /** Watches these users, the most important first, and nobody else. */
     watch(userIds: string[]): void;

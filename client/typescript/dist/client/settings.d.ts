@@ -4,6 +4,7 @@
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./conversations.js").Conversations} conversations
  * @property {(conversation: Conversation) => void} updated
+ * @property {(conversation: Conversation) => boolean} [awaitsPreview]
  */
 export class SettingsLoader {
     /** @param {SettingsParts} parts */
@@ -19,4 +20,5 @@ export type SettingsParts = {
     connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
     conversations: import("./conversations.js").Conversations;
     updated: (conversation: Conversation) => void;
+    awaitsPreview?: ((conversation: Conversation) => boolean) | undefined;
 };

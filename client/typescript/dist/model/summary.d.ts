@@ -3,6 +3,12 @@
  * @param {import("../protocol.js").Row} row
  */
 export function applyPreview(conversation: Conversation, row: import("../protocol.js").Row): void;
+/**
+ * Whether a summary still holds up to its `lastSeq`: the user is the same member, and the settings are the same.
+ * @param {Summary} summary
+ * @param {import("../protocol.js").Row} row
+ */
+export function outlasts({ lastSeq, message }: Summary, { joined_seq, left_seq, settings_seq }: import("../protocol.js").Row): boolean;
 /** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview({ summary, log, goneSeq }: Conversation): void;
 /**

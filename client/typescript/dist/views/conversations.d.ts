@@ -13,12 +13,14 @@
 /**
  * Pinned conversations first, then the most recent. Hidden ones are left out.
  * @param {Client} client
- * @param {{ archived?: boolean, type?: string }} [options]
+ * @param {{ archived?: boolean, type?: string, windowed?: boolean }} [options] with `windowed`, a row counts as on screen only
+ *   while `client.screen.show` reports it
  * @returns {import("./view.js").View<ConversationList>}
  */
-export function listView(client: Client, { archived, type }?: {
+export function listView(client: Client, { archived, type, windowed }?: {
     archived?: boolean;
     type?: string;
+    windowed?: boolean;
 }): import("./view.js").View<ConversationList>;
 /**
  * `null` while the conversation is unknown, and once it is deleted.
@@ -65,6 +67,7 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
     draft: string;
     typing: string[];
     isOnline: boolean;
+    isPreviewLoading?: boolean;
     hasFailures?: boolean;
     avatarUrl: string | undefined;
     type: string;

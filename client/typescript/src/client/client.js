@@ -85,6 +85,8 @@ export class Client extends ClientBase {
     this.#core = core;
     /** Who is online: `presence.of(userId)`. */
     this.presence = core.presence;
+    /** @type {Pick<import("./screen.js").Screen, "show" | "peek">} for a list that reports its rows, with `previews: "onScreen"` */
+    this.screen = core.screen;
     /** Whom this user has blocked: `blocks.has(userId)`. */
     this.blocks = core.blocks;
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
@@ -210,6 +212,7 @@ export class Client extends ClientBase {
 
   /** The newest message or line, sent or not, as an item of the timeline. */
   preview(/** @type {Conversation} */ conversation) {
+    this.#core.screen.readPreview(conversation);
     const item = newestItem(conversation, this.outgoing(conversation), this.userId, this.user.former_ids);
     return this.#revealed(conversation, [item])[0];
   }
@@ -270,7 +273,7 @@ export class Client extends ClientBase {
       this.#core.intake.look(conversation);
       this.streams.load(conversation);
       this.#core.watchPresence();
-      if (conversation.peerId) this.presence.refresh(conversation.peerId);
+      if (conversation.peerId && !this.#core.screen.isActive) this.presence.refresh(conversation.peerId);
     }
     this.#core.changed();
   }

@@ -35,6 +35,8 @@ const TOKEN_TIMEOUT_MS = 30_000;
 const OPEN_TIMEOUT_MS = 8_000;
 /** Longer than the router holds a command while a shard changes hands (5 s by default). */
 const REPLY_TIMEOUT_MS = 12_000;
+/** While other frames arrive, a reply may only be queued behind them. It gets so many further timeouts. */
+const REPLY_EXTENSIONS_MAX = 4;
 const PROBE_TIMEOUT_MS = 3_000;
 const PING_INTERVAL_MS = 25_000;
 /** A `goaway` that does not say how long. */
@@ -82,6 +84,7 @@ export class Connection {
   #ban;
   /** Counts attempts, so that what belongs to an earlier one is known. */
   #generation = 0;
+  #framesReceived = 0;
 
   /** @param {ConnectionParts} parts */
   constructor(parts) {
@@ -187,9 +190,17 @@ export class Connection {
       const message = `the command has more than ${this.#frameBytesMax} bytes`;
       return request.reject(failure("too_large", message));
     }
-    const timer = setTimeout(() => this.#lost(), REPLY_TIMEOUT_MS);
-    this.#waiting.set(id, { ...request, timer });
+    this.#awaitReply(id, request, REPLY_EXTENSIONS_MAX);
     this.#send(frame);
+  }
+
+  #awaitReply(/** @type {number} */ id, /** @type {Request} */ request, /** @type {number} */ extensions) {
+    const framesBefore = this.#framesReceived;
+    const timedOut = () => {
+      if (extensions > 0 && this.#framesReceived > framesBefore) this.#awaitReply(id, request, extensions - 1);
+      else this.#lost();
+    };
+    this.#waiting.set(id, { ...request, timer: setTimeout(timedOut, REPLY_TIMEOUT_MS) });
   }
 
   #send(/** @type {string} */ frame) {
@@ -341,6 +352,8 @@ export class Connection {
     } catch {
       return this.#lost();
     }
+    this.#framesReceived++;
+    this.#timers.clear("probe");
     if (this.#state === "online") this.#armPing();
     for (const envelope of Array.isArray(frame) ? frame : [frame]) this.#envelope(envelope ?? {});
     this.#pump();

@@ -30,8 +30,10 @@ import { webSocketOf } from "./options.js";
 import { Outbox } from "./outbox.js";
 import { PlaintextGuard } from "./plaintext.js";
 import { Presence } from "./presence.js";
+import { Previews } from "./previews.js";
 import { applyPush, arrived, took } from "./pushes.js";
 import { Rest } from "./rest.js";
+import { SCREENS_LEVEL, Screen } from "./screen.js";
 import { Sender } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
 import { Streams } from "./streams.js";
@@ -79,6 +81,10 @@ export class Core {
   streams = new Streams(this);
   /** @type {Background} */
   background = new Background(this);
+  /** @type {Previews} */
+  previews = new Previews(this);
+  /** @type {Screen} */
+  screen;
   isWiped = false;
   #changeQueued = false;
   #wasReset = false;
@@ -89,6 +95,7 @@ export class Core {
     const key = userKey(me);
     const WebSocket = webSocketOf(options);
     this.user = { user_id: me };
+    this.screen = new Screen(this, options.previews === "onScreen");
     this.random = options.random ?? fillRandom;
     const failed = (/** @type {import("../errors.js").StorageError} */ error) => this.#storageFailed(error);
     const store = new Store(storageOf(options.storage ?? memoryStorage()), failed);
@@ -110,6 +117,7 @@ export class Core {
       push: (type, data) => applyPush(this, type, data),
       state: (state) => {
         if (state !== "online") this.sender.release();
+        if (state !== "online") this.presence.begin();
         if (state !== "connecting") this.names.isUnreachable = state === "offline";
         this.emitter.emit("connection", state);
         this.changed();
@@ -153,18 +161,24 @@ export class Core {
     this.inbox = new Inbox({
       connection,
       row: (row) => this.intake.row(row),
-      wantsPreviews: () => options.previews === true && this.features.hasAppRules,
+      wantsPreviews: () => Boolean(options.previews) && this.features.hasAppRules && !this.screen.isActive,
+      first: () => this.previews.loadNewest(),
       reset: () => this.#reset(),
       page: (rev) => {
         this.cache?.synced(rev);
+        this.screen.update();
         this.changed();
       },
       done: () => this.#synced(),
     });
     this.keeper = new Keeper(key, { connection, conversations, inbox: this.inbox, plaintext: this.plaintext, store, updated });
-    this.settings = new SettingsLoader({ connection, conversations, updated });
+    this.settings = new SettingsLoader({ connection, conversations, updated, awaitsPreview: (it) => this.previews.isPending(it) });
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
-    this.names = new Names(key, { connection, conversations, store, changed, inRooms: (id) => this.rooms?.profileOf(id) });
+    this.names = new Names(key, {
+      ...{ me, connection, conversations, store, changed, screen: this.screen },
+      hasVersions: () => this.level >= SCREENS_LEVEL,
+      inRooms: (id) => this.rooms?.profileOf(id),
+    });
     this.marker = new Marker({
       connection,
       told: (id, marks) => {
@@ -177,7 +191,7 @@ export class Core {
     });
     this.members = new Members({ connection, changed });
     /** Who is online: `presence.of(userId)`. */
-    this.presence = new Presence({ connection, changed });
+    this.presence = new Presence({ connection, changed, read: (id) => this.screen.readPresence(id) });
     /** Whom this user has blocked: `blocks.has(userId)`. */
     this.blocks = new Blocks({
       connection,
@@ -227,6 +241,7 @@ export class Core {
       arrived: (conversation, events) => arrived(this, conversation, events),
       changed,
       isShown: (conversation) => conversation === this.shown,
+      isListed: (conversation) => this.screen.hasPreview(conversation) && !this.previews.isPending(conversation),
     });
     this.intake = new Intake({
       me,
@@ -245,6 +260,7 @@ export class Core {
       deleted: (id, deletion) => applyDeletion(this, id, deletion),
       took: (event) => took(this, event),
       unfollowed: (conversation) => this.dropRow(conversation),
+      fetchesPreviews: () => this.screen.isActive,
       shown: () => this.shown,
       touched,
     });
@@ -443,6 +459,8 @@ export class Core {
     this.level = welcome.level ?? 0;
     this.features.welcomed(welcome);
     this.sender.flushAll();
+    this.previews.welcomed();
+    this.screen.welcomed();
     this.inbox.welcomed(welcome);
     if (this.shown) this.intake.look(this.shown);
     this.history.preview(this.list());
@@ -476,6 +494,7 @@ export class Core {
     this.settings.load();
     this.history.preview(this.list());
     this.watchPresence();
+    this.screen.update();
     this.changed();
   }
 
@@ -491,7 +510,8 @@ export class Core {
 
   watchPresence() {
     const listed = this.shown ? [this.shown, ...this.list()] : this.list();
-    const peers = listed.flatMap(({ peerId }) => (peerId && peerId !== this.userId ? [peerId] : []));
+    const onScreen = listed.filter((it) => this.screen.hasPresence(it));
+    const peers = onScreen.flatMap(({ peerId }) => (peerId && peerId !== this.userId ? [peerId] : []));
     if (this.connection.isOnline) this.presence.watch(peers);
   }
 }

@@ -3,6 +3,7 @@
 
 import { asError } from "../errors.js";
 import { isShown } from "../model/timeline.js";
+import { PageSize } from "./page-size.js";
 import { patiently, report, sleep } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -16,6 +17,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @property {() => void} changed
  * @property {import("../sqlite/archive.js").Archive} [archive]
  * @property {(conversation: Conversation) => boolean} isShown whether somebody looks at it
+ * @property {(conversation: Conversation) => boolean} [isListed] whether its row needs events for its preview; all do if left out
  */
 
 const PAGE = 50;
@@ -30,8 +32,6 @@ const PREVIEW_PAUSE_MS = 25;
 const REACH_MAX = 2_000;
 /** Enough to find a message among reactions. */
 const PREVIEW_PAGE = 10;
-/** Halvings of what a request asks for, at most. */
-const HALVINGS_MAX = 5;
 /** A hole as small as this is filled without anybody looking: what is held stays whole. Else it begins anew. */
 const IDLE_HOLE_MAX = 200;
 
@@ -51,15 +51,12 @@ export class History {
   #unpreviewed = new Set();
   /** @type {WeakMap<Conversation, Promise<void>>} */
   #older = new WeakMap();
-  /**
-   * How often what a request asks for was halved: a slow network gives up a connection whose answer does not arrive in time, and
-   * would again.
-   */
-  #halvings = 0;
+  #size;
 
   /** @param {HistoryParts} parts */
   constructor(parts) {
     this.#parts = parts;
+    this.#size = new PageSize(parts.connection);
   }
 
   /** A screenful for a conversation that is shown. */
@@ -91,7 +88,8 @@ export class History {
     if (!conversation.isMember || conversation.isOnlyWatched || log.knownSeq <= conversation.goneSeq) return;
     const isFarBehind = log.hasGap && log.knownSeq - log.lastSeq > IDLE_HOLE_MAX && !conversation.viewers;
     if (isFarBehind && this.#parts.connection.isOnline && !this.#parts.isShown(conversation)) conversation.forgetEvents();
-    if (!conversation.log.last) return !isPreviewed(conversation) && this.#fetchLatest(conversation, PREVIEW_PAGE);
+    const isWanted = () => this.#parts.isListed?.(conversation) !== false || this.#parts.archive?.continues(conversation);
+    if (!conversation.log.last) return !isPreviewed(conversation) && isWanted() && this.#fetchLatest(conversation, PREVIEW_PAGE);
     if (log.hasGap) return this.repair(conversation);
     return !log.events.some(isShown) && this.loadOlder(conversation);
   }
@@ -139,7 +137,7 @@ export class History {
    * @returns {Promise<import("../protocol.js").HistoryPage>}
    */
   request(conversation, range) {
-    return this.#page(conversation, { ...range, limit: Math.max(1, range.limit >> this.#halvings) });
+    return this.#page(conversation, { ...range, limit: this.#size.of(range.limit) });
   }
 
   #canLoad(/** @type {Conversation} */ conversation) {
@@ -217,18 +215,8 @@ export class History {
    * @param {Conversation} conversation
    * @param {{ before_seq?: number, after_seq?: number, limit: number }} range
    */
-  async #page(conversation, range) {
-    const { connection } = this.#parts;
-    const [wasOnline, halvings] = [connection.isOnline, this.#halvings];
-    try {
-      const page = await connection.request("history", { conversation_id: conversation.id, ...range });
-      this.#halvings = Math.max(0, this.#halvings - 1);
-      return page;
-    } catch (error) {
-      // Once for all that were lost with one connection.
-      if (wasOnline && asError(error).code === "lost") this.#halvings = Math.min(HALVINGS_MAX, halvings + 1);
-      throw error;
-    }
+  #page(conversation, range) {
+    return this.#size.request("history", { conversation_id: conversation.id, ...range });
   }
 
   /**

@@ -1,6 +1,7 @@
 // Keeps the rows of the mailbox: asks `sync` for what changed, page by page. `rev` is taken from its pages alone, after
 // their rows: what is not received is not skipped.
 
+import { PageSize } from "./page-size.js";
 import { patiently, report, sleep } from "./patience.js";
 
 /** @typedef {import("../protocol.js").Row} Row */
@@ -10,6 +11,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {(row: Row) => boolean} row returns whether it fits what is known: else that is of another life
  * @property {() => boolean} [wantsPreviews]
+ * @property {() => Promise<void>} [first] runs before a sync from the beginning
  * @property {() => void} reset forget all rows
  * @property {(rev: number) => void} page after the rows of each
  * @property {() => void} done after the last
@@ -23,6 +25,7 @@ const ROW_RETRIES_MS = [100, 200, 400, 800, 1_600, 3_200, 6_400];
 
 export class Inbox {
   #parts;
+  #size;
   #rev = 0;
   #syncing = false;
   #running = Promise.resolve();
@@ -37,6 +40,7 @@ export class Inbox {
   /** @param {InboxParts} parts */
   constructor(parts) {
     this.#parts = parts;
+    this.#size = new PageSize(parts.connection);
   }
 
   get isSyncing() {
@@ -114,9 +118,10 @@ export class Inbox {
   }
 
   async #allPages() {
+    if (this.#rev === 0 && !this.isComplete) await this.#parts.first?.();
     for (let more = true; more; ) {
-      const query = { rev: this.#rev, limit: PAGE, ...(this.#parts.wantsPreviews?.() && { previews: true }) };
-      const page = await patiently(() => this.#parts.connection.request("sync", query));
+      const query = { rev: this.#rev, limit: this.#size.of(PAGE), ...(this.#parts.wantsPreviews?.() && { previews: true }) };
+      const page = await patiently(() => this.#size.request("sync", query));
       const fits = !page.reset && page.conversations.every((/** @type {Row} */ row) => this.#parts.row(row));
       if (page.reset && query.rev === 0) throw new Error("the server refuses to sync from 0");
       if (!fits) {

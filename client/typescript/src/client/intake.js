@@ -6,6 +6,7 @@
 
 import { isReading, reopens } from "../model/conversation.js";
 import { directConversationId, isDirectId } from "../model/ids.js";
+import { outlasts } from "../model/summary.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Event} Event */
@@ -28,6 +29,7 @@ import { directConversationId, isDirectId } from "../model/ids.js";
  * @property {(id: string, deletion: { seq: number, isReopened: boolean }) => void} deleted
  * @property {(conversation: Conversation) => void} unfollowed
  * @property {(event: Event) => void} took handles it as a push
+ * @property {() => boolean} [fetchesPreviews] whether previews come apart from `sync`
  * @property {() => Conversation | null} shown
  * @property {(conversation: Conversation) => void} touched
  */
@@ -61,7 +63,10 @@ export class Intake {
     if (conversation.log.contradicts(row.last_seq, row.last_event_id)) return false;
     // A stranger's name may have been withheld.
     if (row.peer_id && !conversation.peerId) names.heardFrom(row.peer_id);
+    const { summary } = conversation;
     conversation.applyRow(row);
+    // It is shown until its successor has been fetched.
+    if (!row.preview && summary && this.#parts.fetchesPreviews?.() && outlasts(summary, row)) conversation.summary = summary;
     const newest = row.preview?.last_message;
     names.prefetch(row.peer_id);
     names.prefetch(newest?.sender_id);

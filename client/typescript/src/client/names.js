@@ -1,5 +1,5 @@
-// Profiles of users: stored on this device. The server does not push changes, so those in use are fetched again on each
-// connection, and every few minutes.
+// Profiles of users: stored on this device. The server does not push changes, so those in use are checked on each
+// connection, and every few minutes. From level 19 on, the server sends only those that have changed.
 
 import { APP_ID } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
@@ -20,6 +20,9 @@ export class Names {
   #changed;
   #store;
   #inRooms;
+  #me;
+  #screen;
+  #hasVersions;
   #key;
   /** @type {Map<string, Profile>} the oldest first */
   #known = new Map();
@@ -33,16 +36,24 @@ export class Names {
   isUnreachable = false;
   /** @type {Set<string>} users whose name came from the server */
   #confirmed = new Set();
+  /** @type {Map<string, number>} the server's version of a known profile */
+  #versions = new Map();
+  /** @type {Set<Promise<void>>} */
+  #requests = new Set();
   #keeping = false;
 
   /**
    * @param {string} userKey
-   * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
+   * @param {{ me?: string, connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
    *   conversations: import("./conversations.js").Conversations,
    *   store: import("../storage/store.js").Store, changed: () => void,
+   *   screen?: Pick<import("./screen.js").Screen, "isActive" | "isPeeking">, hasVersions?: () => boolean,
    *   inRooms?: (userId: string) => Profile | undefined }} parts `inRooms` has the writers of watched rooms, who are neither fetched nor stored
    */
-  constructor(userKey, { connection, conversations, store, changed, inRooms }) {
+  constructor(userKey, { me, connection, conversations, store, changed, screen, hasVersions, inRooms }) {
+    this.#me = me;
+    this.#screen = screen;
+    this.#hasVersions = hasVersions;
     this.#inRooms = inRooms;
     this.#conversations = conversations;
     this.#connection = connection;
@@ -54,19 +65,21 @@ export class Names {
   /** What cannot be read is asked for again. */
   async load() {
     try {
-      for (const [user_id, name, more, isConfirmed] of JSON.parse((await this.#store.get(this.#key)) ?? "[]")) {
+      for (const [user_id, name, more, isConfirmed, version] of JSON.parse((await this.#store.get(this.#key)) ?? "[]")) {
         this.#known.set(user_id, { user_id, ...(name && { name }), ...more });
         if (isConfirmed) this.#confirmed.add(user_id);
+        if (Number.isInteger(version)) this.#versions.set(user_id, version);
       }
     } catch {
-      this.#known = new Map();
+      this.wipe();
     }
   }
 
   /** `undefined` while it is not known: then it is asked for. */
   of(/** @type {string} */ userId) {
     const [known, writer] = [this.#known.get(userId), this.#inRooms?.(userId)];
-    if (!writer) this.#want(userId);
+    if (!writer && this.#screen?.isActive && this.#screen.isPeeking) this.prefetch(userId);
+    else if (!writer) this.#want(userId);
     return writer?.name && writer.name !== known?.name ? writer : known;
   }
 
@@ -93,6 +106,7 @@ export class Names {
 
   wipe() {
     this.#known.clear();
+    this.#versions.clear();
   }
 
   /** Something came from a user: if nobody knew a name before, now somebody may. */
@@ -106,9 +120,16 @@ export class Names {
   }
 
   welcomed() {
-    for (const id of this.#asked.keys()) this.#wanted.add(id);
+    // A screen reads again what it still shows.
+    for (const id of this.#asked.keys()) if (!this.#screen?.isActive || this.#isUnknown(id)) this.#wanted.add(id);
     this.#asked.clear();
+    queueMicrotask(() => this.#ask());
+  }
+
+  /** Resolves once the profiles that are wanted now are answered, or cannot be. */
+  async settled() {
     this.#ask();
+    await Promise.all(this.#requests);
   }
 
   /** Writes down what it learned. */
@@ -120,8 +141,11 @@ export class Names {
     const all = [...this.#known.values()];
     const kept = [...all.filter((it) => !peers.has(it.user_id)), ...all.filter((it) => peers.has(it.user_id))].slice(-KEPT_MAX);
     // Earlier versions read the first two of each entry.
-    const entries = kept.map(({ user_id, name = "", avatar_url: url, merged_into }) => {
-      return [user_id, name, { avatar_url: url && url.length <= KEPT_URL_MAX ? url : undefined, merged_into }, this.#confirmed.has(user_id)];
+    const entries = kept.map(({ user_id, name = "", avatar_url: url, merged_into, custom, app_data }) => {
+      const avatar_url = url && url.length <= KEPT_URL_MAX ? url : undefined;
+      // A profile that is stored in part must be fetched whole.
+      const version = avatar_url === url && !custom && !app_data ? this.#versions.get(user_id) : undefined;
+      return [user_id, name, { avatar_url, merged_into }, this.#confirmed.has(user_id), ...(version === undefined ? [] : [version])];
     });
     await this.#store.set(this.#key, JSON.stringify(entries));
   }
@@ -129,6 +153,7 @@ export class Names {
   /** The server's answer. It takes back a name that it gave, as after an erasure, but not one that the app suggested. */
   learn(/** @type {Profile} */ profile) {
     const { user_id: id, name } = profile;
+    this.#versions.delete(id);
     const isReplaced = this.#confirmed.delete(id) || name;
     (name ? this.#confirmed : this.#nameless).add(id);
     this.#set(isReplaced ? profile : { ...this.#known.get(id), ...profile });
@@ -145,33 +170,62 @@ export class Names {
     if (this.#known.size > KNOWN_MAX && oldest !== undefined) {
       this.#known.delete(oldest);
       this.#confirmed.delete(oldest);
+      this.#versions.delete(oldest);
     }
+    this.#keepSoon();
+  }
+
+  #keepSoon() {
     if (this.#keeping) return;
     this.#keeping = true;
     setTimeout(() => this.keep(), KEEP_DELAY_MS);
   }
 
   #want(/** @type {string} */ userId) {
-    if (userId === APP_ID || this.#wanted.has(userId) || Date.now() - (this.#asked.get(userId) ?? -Infinity) < REFRESH_MS) return;
+    // The user's own profile comes with each welcome, and its changes are pushed.
+    if (userId === APP_ID || userId === this.#me) return;
+    if (this.#wanted.has(userId) || Date.now() - (this.#asked.get(userId) ?? -Infinity) < REFRESH_MS) return;
     this.#wanted.add(userId);
     queueMicrotask(() => this.#ask());
   }
 
-  async #ask() {
+  #ask() {
     const ids = [...this.#wanted].slice(0, PROFILES_PER_QUERY);
     if (ids.length === 0 || !this.#connection.isOnline) return;
     for (const id of ids) {
       this.#wanted.delete(id);
       this.#asked.set(id, Date.now());
     }
+    const request = this.#request(ids).finally(() => this.#requests.delete(request));
+    this.#requests.add(request);
+  }
+
+  async #request(/** @type {string[]} */ ids) {
     try {
-      const { users } = await patiently(() => this.#connection.request("profile:get", { user_ids: ids }));
-      for (const id of ids) this.learn(users.find((/** @type {Profile} */ it) => it.user_id === id) ?? { user_id: id });
+      await (this.#hasVersions?.() ? this.#sync(ids) : this.#fetch(ids));
     } catch (error) {
-      report("profile:get", error);
+      report("profiles", error);
       if (this.#connection.isOnline) for (const id of ids) this.#nameless.add(id);
     }
     this.#changed();
     this.#ask();
+  }
+
+  async #fetch(/** @type {string[]} */ ids) {
+    const { users } = await patiently(() => this.#connection.request("profile:get", { user_ids: ids }));
+    for (const id of ids) this.learn(users.find((/** @type {Profile} */ it) => it.user_id === id) ?? { user_id: id });
+  }
+
+  async #sync(/** @type {string[]} */ ids) {
+    const users = ids.map((id) => ({ user_id: id, version: this.#known.has(id) ? this.#versions.get(id) : undefined }));
+    /** @type {{ changed: { profile: Profile, version: number }[], missing?: number[] }} */
+    const { changed, missing = [] } = await patiently(() => this.#connection.request("profile:sync", { users }));
+    for (const position of missing) this.learn({ user_id: ids[position] });
+    for (const { profile, version } of changed) {
+      this.learn(profile);
+      if (this.#known.has(profile.user_id)) this.#versions.set(profile.user_id, version);
+      this.#keepSoon();
+    }
+    for (const id of ids) if (!this.#confirmed.has(id)) this.#nameless.add(id);
   }
 }

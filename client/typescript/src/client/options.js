@@ -20,8 +20,9 @@ import { globalWebSocket } from "../environment.js";
  * @property {string} version the app's, as `2.10.3`
  * @property {KeyValueStorage | AsyncStorageLike} [storage] keeps the outbox, and the cache; in memory if left out
  * @property {KeyValueStorage | AsyncStorageLike | null} [cache] another place for rows and windows; `null` for none
- * @property {boolean} [previews] the list comes with its last messages and counts; events and full settings are fetched
- *   when a conversation is shown
+ * @property {boolean | "onScreen"} [previews] the list comes with its last messages and counts; events and full settings are
+ *   fetched when a conversation is shown. With `"onScreen"`, the newest rows come first, and only rows on screen get their
+ *   last message, presence and fresh profiles: see `client.screen`
  * @property {import("../environment.js").WebSocketClass} [WebSocket] where there is no global one (Node 20)
  * @property {import("../environment.js").Fetch | null} [fetch] for REST, and for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling

@@ -10,6 +10,11 @@ export function fullJitterMs(/** @type {number} */ attempt) {
   return Math.random() * Math.min(BACKOFF_MAX_MS, BACKOFF_FIRST_MS * 2 ** attempt);
 }
 
+/** The pause before a retry. A delay that the server names is its least, and repeated refusals lengthen it. */
+export function retryDelayMs(/** @type {{ retryAfterMs?: number }} */ { retryAfterMs = 0 }, /** @type {number} */ attempt) {
+  return retryAfterMs + fullJitterMs(attempt);
+}
+
 /**
  * Repeats a command until it works, is refused for good, or the connection goes.
  * @template T
@@ -23,7 +28,7 @@ export async function patiently(attempt) {
     } catch (thrown) {
       const error = asError(thrown);
       if (!error.retryable || error.code === "lost") throw error;
-      await sleep(error.retryAfterMs ? error.retryAfterMs * (1 + Math.random()) : fullJitterMs(attempts));
+      await sleep(retryDelayMs(error, attempts));
     }
   }
 }

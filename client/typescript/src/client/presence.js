@@ -3,30 +3,42 @@
 
 import { userText } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
+import { Timers } from "./timers.js";
 
 /** @typedef {import("../protocol.js").PresenceState} PresenceState */
 
 /** Below the session's limit of 200: one that is shown still finds room. */
 const WATCHED_MAX = 150;
+/** The pause before users are requested again whom a full node has left out. It doubles up to the maximum. */
+const FULL_PAUSE_MS = 10_000;
+const FULL_PAUSE_MAX_MS = 300_000;
 
 export class Presence {
   #connection;
   #changed;
+  #read;
   /** @type {Map<string, PresenceState>} */
   #states = new Map();
   /** @type {Set<string>} */
   #subscribed = new Set();
+  /** @type {Set<string>} those of them for whom the server had no room */
+  #unwatched = new Set();
+  #fullPauseMs = FULL_PAUSE_MS;
+  #timers = new Timers();
 
   /**
-   * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void }} parts
+   * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, changed: () => void,
+   *   read?: (userId: string) => void }} parts
    */
-  constructor({ connection, changed }) {
+  constructor({ connection, changed, read }) {
+    this.#read = read;
     this.#connection = connection;
     this.#changed = changed;
   }
 
   /** `null` where nothing is known. */
   of(/** @type {string | number} */ userId) {
+    this.#read?.(userText(userId));
     return this.#connection.isOnline ? (this.#states.get(userText(userId)) ?? null) : null;
   }
 
@@ -43,10 +55,13 @@ export class Presence {
     this.#states.set(state.user_id, state);
   }
 
-  /** Of a new session, or of one that may have missed something: what was subscribed is to be so again. */
+  /** Forgets the subscriptions, because the session has ended, is new, or may have missed something. */
   begin() {
     this.#subscribed.clear();
     this.#states.clear();
+    this.#unwatched.clear();
+    this.#timers.clearAll();
+    this.#fullPauseMs = FULL_PAUSE_MS;
   }
 
   /** Watches these users, the most important first, and nobody else. */
@@ -66,13 +81,27 @@ export class Presence {
   async #subscribe(/** @type {string[]} */ userIds) {
     if (!this.#connection.isOnline) return;
     for (const id of userIds) this.#subscribed.add(id);
-    const heard = (/** @type {{ users?: PresenceState[] }} */ { users }) => users?.forEach((it) => this.apply(it));
+    const heard = (/** @type {{ users?: PresenceState[], unwatched?: string[] }} */ { users = [], unwatched = [] }) => {
+      for (const state of users) if (!unwatched.includes(state.user_id)) this.apply(state);
+      if (unwatched.length > 0) this.#retryLater(unwatched);
+    };
     try {
       await patiently(() => this.#connection.request("presence:subscribe", { user_ids: userIds }, heard));
       this.#changed();
     } catch (error) {
       report("presence:subscribe", error);
     }
+  }
+
+  #retryLater(/** @type {string[]} */ userIds) {
+    for (const id of userIds) this.#unwatched.add(id);
+    if (this.#timers.has("retry")) return;
+    this.#timers.set("retry", this.#fullPauseMs * (1 + Math.random() / 2), () => {
+      const wanted = [...this.#unwatched].filter((id) => this.#subscribed.has(id));
+      this.#unwatched.clear();
+      if (wanted.length > 0) this.#subscribe(wanted);
+    });
+    this.#fullPauseMs = Math.min(2 * this.#fullPauseMs, FULL_PAUSE_MAX_MS);
   }
 
   async #unsubscribe(/** @type {string[]} */ userIds) {

@@ -10,6 +10,7 @@ import { patiently, report } from "./patience.js";
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./conversations.js").Conversations} conversations
  * @property {(conversation: Conversation) => void} updated
+ * @property {(conversation: Conversation) => boolean} [awaitsPreview]
  */
 
 export class SettingsLoader {
@@ -36,8 +37,9 @@ export class SettingsLoader {
 
   async load() {
     if (this.#isLoading) return;
-    const { connection, conversations } = this.#parts;
-    const isStale = (/** @type {Conversation} */ it) => it.hasStaleSettings && (!it.summary || this.#wanted.has(it));
+    const { awaitsPreview, connection, conversations } = this.#parts;
+    const isStale = (/** @type {Conversation} */ it) =>
+      it.hasStaleSettings && (this.#wanted.has(it) || !(it.summary || awaitsPreview?.(it)));
     this.#isLoading = true;
     for (let next; connection.isOnline && (next = conversations.all.find(isStale)); ) await this.#fetch(next);
     this.#isLoading = false;

@@ -34,6 +34,15 @@ export function applyPreview(conversation, row) {
   conversation.settings = { ...conversation.settings, ...shown, encryption, encryption_on };
 }
 
+/**
+ * Whether a summary still holds up to its `lastSeq`: the user is the same member, and the settings are the same.
+ * @param {Summary} summary
+ * @param {import("../protocol.js").Row} row
+ */
+export function outlasts({ lastSeq, message }, { joined_seq, left_seq, settings_seq = 0 }) {
+  return !left_seq && settings_seq <= lastSeq && joined_seq <= (message?.seq ?? lastSeq);
+}
+
 /** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview(/** @type {Conversation} */ { summary, log, goneSeq }) {
   if (!summary?.message) return;

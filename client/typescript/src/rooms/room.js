@@ -1,6 +1,6 @@
 // What an app sees of a watched room, and what it can do there.
 
-import { sleep } from "../client/patience.js";
+import { fullJitterMs, sleep } from "../client/patience.js";
 import { monotonicMs } from "../environment.js";
 import { asError } from "../errors.js";
 import { checkedUser, newUlid } from "../model/ids.js";
@@ -154,12 +154,12 @@ export class Room {
   }
 
   async #retry(/** @type {string} */ type, /** @type {object} */ data, /** @type {number} */ deadlineMs) {
-    for (;;) {
+    for (let attempt = 0; ; attempt++) {
       try {
         return (await this.#session.connection.request(type, data)).message;
       } catch (thrown) {
         const error = asError(thrown);
-        const waitMs = error.retryAfterMs || RETRY_MS;
+        const waitMs = Math.max(error.retryAfterMs || RETRY_MS, fullJitterMs(attempt));
         if (!error.retryable || this.#session.connection.isStopped || monotonicMs() + waitMs > deadlineMs) throw error;
         await sleep(waitMs);
       }

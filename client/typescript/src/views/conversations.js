@@ -22,10 +22,11 @@ import { select } from "./view.js";
 /**
  * Pinned conversations first, then the most recent. Hidden ones are left out.
  * @param {Client} client
- * @param {{ archived?: boolean, type?: string }} [options]
+ * @param {{ archived?: boolean, type?: string, windowed?: boolean }} [options] with `windowed`, a row counts as on screen only
+ *   while `client.screen.show` reports it
  * @returns {import("./view.js").View<ConversationList>}
  */
-export function listView(client, { archived = false, type } = {}) {
+export function listView(client, { archived = false, type, windowed = false } = {}) {
   const isListed = (/** @type {Conversation} */ it) => {
     const outgoing = client.outgoing(it);
     if (!it.isHidden) return it.exists || it.notified.length > 0 || it.kept.draft || outgoing.length > 0;
@@ -37,7 +38,8 @@ export function listView(client, { archived = false, type } = {}) {
   return select(client, (expireAt) => {
     const all = client.list().filter((it) => isListed(it) && hasType(it, type));
     const inArchive = all.filter((it) => it.kept.archived);
-    const rows = all.filter((it) => it.kept.archived === archived).map((it) => rowOf(client, it, expireAt));
+    const read = () => all.filter((it) => it.kept.archived === archived).map((it) => rowOf(client, it, expireAt));
+    const rows = windowed ? client.screen.peek(read) : read();
     return {
       items: [...rows.filter((it) => it.isPinned), ...rows.filter((it) => !it.isPinned)],
       archivedCount: inArchive.length,
@@ -138,13 +140,18 @@ function headOf(client, conversation, expireAt) {
  * @param {ExpireAt} expireAt
  */
 function rowOf(client, conversation, expireAt) {
-  const { id, kept, peerId } = conversation;
+  const { id, goneSeq, isMember, kept, log, newestNo, peerId, summary } = conversation;
   const preview = client.preview(conversation);
   /** @type {{ hasFailures?: boolean }} whether something in it was refused, and waits for `retry` or `discard` */
   const failures = { hasFailures: client.outgoing(conversation).some((it) => it.state === "failed") };
+  /** @type {{ isPreviewLoading?: boolean }} whether it has messages, of which none is known yet */
+  const loading = {
+    isPreviewLoading: !preview && isMember && !summary && !log.last && newestNo > 0 && log.knownSeq > goneSeq,
+  };
   return {
     ...headOf(client, conversation, expireAt),
     ...failures,
+    ...loading,
     preview: preview?.type === "message" ? withBlock(withUsualTypes(preview), client, conversation) : preview,
     atMs: preview?.atMs ?? conversation.lastAtMs,
     unread: conversation.unreadVisible,

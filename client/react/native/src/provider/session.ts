@@ -52,7 +52,7 @@ async function openClient(props: Props, modules: NativeModules, encryption?: Ope
     Client.open({
       platform: Platform.OS,
       version: versionOf(modules),
-      previews: true,
+      previews: "onScreen",
       random: modules.random,
       files: modules.fileStore && files({ store: modules.fileStore, maxBytes: storageOptions.maxFileBytes }),
       push: push(),

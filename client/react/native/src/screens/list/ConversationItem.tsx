@@ -27,7 +27,7 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
   const { unread, mentions, isMuted, isPinned, isMarkedUnread, isOnline } = chat;
   const { typing, lead } = useClientValue((client) => ({
     typing: typingText(client, t, chat, chat.typing),
-    lead: chat.preview ? previewLeadOf(client, t, chat) : t.noMessages,
+    lead: chat.preview || chat.isPreviewLoading ? previewLeadOf(client, t, chat) : t.noMessages,
   }));
   const draft = typing || unread > 0 ? "" : truncate(chat.draft, 200).replace(/\s+/g, " ").trim();
   const message = !typing && !draft && chat.preview?.type === "message" ? chat.preview : null;

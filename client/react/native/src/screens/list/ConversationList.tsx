@@ -19,6 +19,7 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useToday } from "../words/formats";
 import { ConversationItem } from "./ConversationItem";
+import { useVisibleRows } from "./visible";
 
 /** A button is shown only if its callback is given. */
 export interface ConversationListProps {
@@ -49,7 +50,8 @@ export function ConversationList({
 }: ConversationListProps) {
   const [t, client, styles, { field }, today] = [useTexts(), useClient(), useStyles(), useFieldStyles(), useToday()];
   const [keeping, { choose, entry, offered }] = [useKeeping(), useDialogs()];
-  const { items, archivedCount, archivedUnread = 0, isLoading } = useConversations({ archived, type });
+  const { items, archivedCount, archivedUnread = 0, isLoading } = useConversations({ archived, type, windowed: true });
+  const onViewableItemsChanged = useVisibleRows(items);
   const start = useClientValue(({ features }) => features.opensDirect || features.createsGroups) ? onNew : undefined;
   const browses = useClientValue(({ features }) => features.browsesGroups);
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
@@ -139,6 +141,7 @@ export function ConversationList({
             data={items}
             keyExtractor={(it) => it.id}
             renderItem={renderItem}
+            onViewableItemsChanged={onViewableItemsChanged}
             ListHeaderComponent={above}
             contentContainerStyle={styles.content}
             maintainVisibleContentPosition={{ disabled: true }}

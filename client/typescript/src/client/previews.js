@@ -1,0 +1,96 @@
+// Fetches the previews that rows from `sync` lack, with `previews: "onScreen"`. A row that is not on screen gets one only
+// if the badge or its settings depend on it, or to replace an outdated one.
+
+import { patiently, report } from "./patience.js";
+
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+/** @typedef {import("../protocol.js").Row} Row */
+
+/** About a screenful, and about what fits in one reply. */
+const PAGE = 20;
+
+const positionOf = (/** @type {Conversation} */ { log, readSeq }) => `${readSeq}-${log.knownSeq}`;
+
+export class Previews {
+  #core;
+  /** @type {WeakMap<Conversation, string>} the position at which this connection last got an answer */
+  #answered = new WeakMap();
+  #isLoading = false;
+
+  /** @param {import("./core.js").Core} core */
+  constructor(core) {
+    this.#core = core;
+  }
+
+  welcomed() {
+    this.#answered = new WeakMap();
+  }
+
+  /** Whether its preview is still to be fetched. If the answer had none, the conversation's own commands take over. */
+  isPending(/** @type {Conversation} */ conversation) {
+    const { exists, goneSeq, isMember, log } = conversation;
+    if (!this.#core.screen.isActive || !exists || !isMember || log.knownSeq <= goneSeq) return false;
+    return this.#isLacking(conversation) && this.#answered.get(conversation) !== positionOf(conversation);
+  }
+
+  #isLacking(/** @type {Conversation} */ conversation) {
+    const { hasStaleSettings, log, readSeq, summary, unread } = conversation;
+    if (hasStaleSettings && !summary) return true;
+    // The unread messages up to here are counted.
+    const countedSeq = summary?.readSeq === readSeq ? Math.max(readSeq, summary.lastSeq) : readSeq;
+    const isCounted = countedSeq >= log.knownSeq || (log.last !== null && log.firstSeq <= countedSeq + 1);
+    if (unread > 0 && !isCounted) return true;
+    // `History` keeps a window current.
+    if (log.last || this.#core.archive?.continues(conversation)) return false;
+    return summary ? summary.lastSeq < log.knownSeq : this.#core.screen.hasPreview(conversation);
+  }
+
+  /** Fetches the top of the list, and then its names, before the first `sync` occupies a slow link. */
+  async loadNewest() {
+    const { conversations, names, screen } = this.#core;
+    if (!screen.isActive || conversations.all.some((it) => it.summary)) return;
+    await this.#fetch({ limit: PAGE });
+    await names.settled();
+  }
+
+  /** Fetches all that are pending, those on screen first. */
+  async load() {
+    if (this.#isLoading) return;
+    const { connection, history, settings } = this.#core;
+    this.#isLoading = true;
+    for (let next; connection.isOnline && (next = this.#next()).length > 0;) {
+      const positions = next.map(positionOf);
+      const page = await this.#fetch({ conversation_ids: next.map((it) => it.id) });
+      if (!connection.isOnline) break;
+      const last = page?.has_more ? next.findIndex(({ id }) => id === page.conversations.at(-1)?.conversation_id) : -1;
+      const answered = last < 0 ? next : next.slice(0, last + 1);
+      answered.forEach((it, index) => this.#answered.set(it, positions[index]));
+      history.preview(answered);
+      settings.load();
+    }
+    this.#isLoading = false;
+  }
+
+  #next() {
+    const { conversations, inbox, screen } = this.#core;
+    const pending = conversations.all.filter((it) => this.isPending(it)).sort((a, b) => b.lastAtMs - a.lastAtMs);
+    const onScreen = pending.filter((it) => screen.hasPreview(it));
+    // The rest of the list is more urgent than the previews that nobody sees.
+    return (onScreen.length > 0 || inbox.isSyncing ? onScreen : pending).slice(0, PAGE);
+  }
+
+  /** @returns {Promise<{ conversations: Row[], has_more: boolean } | undefined>} */
+  async #fetch(/** @type {object} */ query) {
+    const { connection, inbox, intake, screen } = this.#core;
+    try {
+      const page = await patiently(() => connection.request("conversation:previews", query));
+      // A row that contradicts what is held is from a restored server, which `sync` handles.
+      if (!page.conversations.every((/** @type {Row} */ row) => intake.row(row))) void inbox.sync();
+      screen.update();
+      this.#core.changed();
+      return page;
+    } catch (error) {
+      report("conversation:previews", error);
+    }
+  }
+}
