@@ -97,6 +97,12 @@ use_cluster() {
 
 ctl() { "$BIN/tertuliactl" --config "$CONFIG" "$@"; }
 
+# quietly SCRIPT ARGUMENT…: prints the script's output only if it fails.
+quietly() {
+    local output
+    output=$("$ROOT/scripts/$1" "${@:2}" 2>&1) || { say "$output" >&2 && die "failed: scripts/$*"; }
+}
+
 # --- background jobs -------------------------------------------------------------------------------------------------
 
 declare -A BESIDE=()

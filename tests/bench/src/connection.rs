@@ -117,12 +117,21 @@ impl Session {
 
     /// For a token whose user is not known, or a visitor's.
     pub async fn open_as(router: SocketAddr, format: Format, token: &str, receive: Receive) -> anyhow::Result<Self> {
-        tokio::time::timeout(OPEN_LIMIT, Self::open_unbounded(router, format, token, receive))
+        Self::greet(router, format, hello(token, None), receive).await
+    }
+
+    pub async fn greet(router: SocketAddr, format: Format, hello: Hello, receive: Receive) -> anyhow::Result<Self> {
+        tokio::time::timeout(OPEN_LIMIT, Self::open_unbounded(router, format, hello, receive))
             .await
             .with_context(|| format!("a session did not open within {OPEN_LIMIT:?}"))?
     }
 
-    async fn open_unbounded(router: SocketAddr, format: Format, token: &str, receive: Receive) -> anyhow::Result<Self> {
+    async fn open_unbounded(
+        router: SocketAddr,
+        format: Format,
+        hello: Hello,
+        receive: Receive,
+    ) -> anyhow::Result<Self> {
         let socket = if router.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
         if receive == Receive::Little {
             socket.set_recv_buffer_size(LITTLE_BYTES)?;
@@ -135,8 +144,7 @@ impl Session {
         let config = WebSocketConfig::default().read_buffer_size(SOCKET_BUFFER_BYTES).write_buffer_size(0);
         let (socket, _) = tokio_tungstenite::client_async_with_config(request, stream, Some(config)).await?;
         let mut this = Self { socket, format, last_id: 0, user: UserId::from_u128(0), rev: Rev::ZERO };
-        let client = ClientInfo { platform: "bench".into(), version: env!("CARGO_PKG_VERSION").into() };
-        this.send(&Command::Hello(Hello { token: Some(token.to_owned()), client, rev: None })).await?;
+        this.send(&Command::Hello(hello)).await?;
         loop {
             match this.receive().await?.into_iter().next() {
                 None => {}
@@ -190,6 +198,11 @@ impl Session {
             Message::Ping(_) | Message::Pong(_) | Message::Frame(_) => Ok(Bytes::new()),
         }
     }
+}
+
+pub fn hello(token: &str, rev: Option<Rev>) -> Hello {
+    let client = ClientInfo { platform: "bench".into(), version: env!("CARGO_PKG_VERSION").into() };
+    Hello { token: Some(token.to_owned()), client, rev }
 }
 
 /// How long to wait, if the router has refused the connection for now.

@@ -5,3 +5,4 @@ pub mod connection;
 pub mod ctl;
 pub mod processes;
 pub mod profile;
+pub mod xmpp;

@@ -21,7 +21,8 @@ pub const OWN_NAME: &str = "load";
 pub enum Kind {
     Router,
     Node,
-    /// Both in one, of `scripts/up --together`.
+    Worker,
+    /// All three in one, of `scripts/up --together`.
     Server,
     Postgres,
     /// A second Postgres, of `scripts/up --replicas`.
@@ -54,6 +55,7 @@ impl Processes {
             let kind = match name.split('-').next() {
                 Some("router") => Kind::Router,
                 Some("node") => Kind::Node,
+                Some("worker") => Kind::Worker,
                 Some("server") => Kind::Server,
                 Some("postgres") => Kind::Postgres,
                 Some("standby") => Kind::Standby,
@@ -88,6 +90,10 @@ impl Processes {
         let status = Command::new("sh").arg("-c").arg(format!("kill -KILL {}", process.pid)).status()?;
         ensure!(status.success(), "failed to kill {name}");
         Ok(())
+    }
+
+    pub fn kill_all(&self, kind: Kind) -> anyhow::Result<()> {
+        self.all.iter().filter(|it| it.kind == kind).try_for_each(|it| self.kill(&it.name))
     }
 
     /// Resident memory of all processes of a kind, in KiB.

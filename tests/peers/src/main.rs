@@ -8,7 +8,6 @@ mod peers;
 mod results;
 mod socket;
 mod traffic;
-mod xml_stream;
 
 use std::{io::Write as _, net::SocketAddr, path::PathBuf, time::Duration};
 

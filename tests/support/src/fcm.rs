@@ -155,6 +155,11 @@ impl FakeFcm {
         self.shared.book.lock().sent.clone()
     }
 
+    /// The same, and forgets them.
+    pub fn take_sent(&self) -> Vec<Sent> {
+        std::mem::take(&mut self.shared.book.lock().sent)
+    }
+
     /// How often somebody tried to send to this token, whatever came of it.
     pub fn attempts(&self, token: &str) -> usize {
         self.shared.book.lock().attempts.get(token).copied().unwrap_or_default()

@@ -86,6 +86,12 @@ impl PostgresFolder {
         fs::write(&file, format!("host all {role} all scram-sha-256\n{rules}")).expect("the rules can be written");
     }
 
+    /// Before the server starts: loads `pg_stat_statements`, which also counts the statements inside functions.
+    pub fn count_statements(&self) {
+        let settings = "shared_preload_libraries = 'pg_stat_statements'\npg_stat_statements.track = all\n";
+        fs::write(self.data.join("postgresql.auto.conf"), settings).expect("settings can be written");
+    }
+
     /// By `initdb` the first time, which takes a second of processor time; all others get a copy of that, kept beside the binaries.
     fn fill(&self) {
         let name = self.programs.to_string_lossy().replace('/', "-");

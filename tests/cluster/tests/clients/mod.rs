@@ -4,6 +4,7 @@ mod agents;
 pub mod backend;
 pub mod bindings;
 pub mod client_guide;
+mod cost;
 pub mod five_clients;
 pub mod hermes;
 pub mod offline;

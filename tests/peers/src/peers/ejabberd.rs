@@ -3,24 +3,13 @@
 
 use std::{collections::VecDeque, net::SocketAddr};
 
-use anyhow::{Context as _, ensure};
-use base64::{Engine as _, prelude::BASE64_STANDARD};
+use anyhow::Context as _;
+use tertulia_bench::xmpp::{COMPOSING, ENABLE_ACKS, HOST, REQUEST_ACK, XmlStream, between};
 
 use super::{Heard, Pair, Session};
-use crate::{
-    traffic::{MARK, Member, Post},
-    xml_stream::XmlStream,
-};
+use crate::traffic::{MARK, Member, Post};
 
-/// Of `scripts/bench peers`, which makes the users.
-const HOST: &str = "localhost";
-const PASSWORD: &str = "secret";
-const OPEN: &str = "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='localhost' \
-     version='1.0'>";
-const BIND: &str = "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";
-const REQUEST_ACK: &str = "<r xmlns='urn:xmpp:sm:3'/>";
 const MARKER: &str = "<displayed xmlns='urn:xmpp:chat-markers:0' id='1'/><store xmlns='urn:xmpp:hints'/>";
-const COMPOSING: &str = "<composing xmlns='http://jabber.org/protocol/chatstates'/>";
 
 pub struct OfEjabberd {
     stream: XmlStream,
@@ -33,22 +22,10 @@ pub struct OfEjabberd {
 
 impl Member for OfEjabberd {
     async fn join(address: SocketAddr, name: &str, _groups: &[String]) -> anyhow::Result<Self> {
-        let mut stream = XmlStream::open(address).await?;
-        stream.send(OPEN).await?;
-        stream.until("<stream:features").await?;
-        let secret = BASE64_STANDARD.encode(format!("\0{name}\0{PASSWORD}"));
-        stream
-            .send(&format!("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>{secret}</auth>"))
-            .await?;
-        let answer = stream.next().await?;
-        ensure!(answer.starts_with("<success"), "not signed in: {answer}");
-        stream.send(OPEN).await?;
-        stream.until("<stream:features").await?;
-        stream.send(BIND).await?;
-        stream.until("<iq").await?;
+        let mut stream = XmlStream::sign_in(address, name).await?;
         stream.send("<presence/>").await?;
         stream.until("<presence").await?;
-        stream.send("<enable xmlns='urn:xmpp:sm:3'/>").await?;
+        stream.send(ENABLE_ACKS).await?;
         stream.until("<enabled").await?;
         Ok(Self { stream, other: String::new(), sent: 0, open: VecDeque::new(), received: 0 })
     }
@@ -99,9 +76,4 @@ impl Session for OfEjabberd {
         let text = between(&element, "<body>", "</body>").or_else(|| element.contains("<displayed").then_some(MARK));
         Ok(text.map(|text| Heard::Arrived(text.to_owned())).into_iter().collect())
     }
-}
-
-fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
-    let (_, rest) = text.split_once(start)?;
-    Some(rest.split_once(end)?.0)
 }

@@ -45,6 +45,7 @@ pub struct Builder {
     on_disks: bool,
     has_bucket: bool,
     has_clock: bool,
+    counts_statements: bool,
     routers_join: bool,
     elsewhere: BTreeMap<u32, String>,
     release: Option<Release>,
@@ -59,6 +60,7 @@ impl Default for Builder {
             on_disks: false,
             has_bucket: false,
             has_clock: false,
+            counts_statements: false,
             routers_join: false,
             elsewhere: BTreeMap::new(),
             release: None,
@@ -160,6 +162,12 @@ impl Builder {
         self
     }
 
+    /// Postgres loads `pg_stat_statements`.
+    pub fn counting_statements(mut self) -> Self {
+        self.counts_statements = true;
+        self
+    }
+
     /// A store that is not in the cluster's own Postgres. Its database is there, and empty.
     pub fn store_at(mut self, store: u32, dsn: String) -> Self {
         self.elsewhere.insert(store, dsn);
@@ -238,6 +246,9 @@ impl Builder {
         let bucket = self.has_bucket.then(|| Bucket::start(&folder, ports.take(), clock.as_ref()));
         let network = hosts.as_ref().map(Hosts::network);
         let mut postgres = PostgresFolder::create(&folder, addresses.of(Member::Postgres), network.as_deref());
+        if self.counts_statements {
+            postgres.count_statements();
+        }
         if self.on_disks {
             postgres.add_disks(self.shape.stores);
         }

@@ -3,12 +3,24 @@
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, ensure};
+use base64::{Engine as _, prelude::BASE64_STANDARD};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
 };
 
-const ELEMENT_BYTES_MAX: usize = 64 * 1024;
+/// A roster of 2,000 is one element.
+const ELEMENT_BYTES_MAX: usize = 1024 * 1024;
+/// Of `scripts/lib/peers.sh`.
+pub const HOST: &str = "localhost";
+const PASSWORD: &str = "secret";
+const OPEN: &str = "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='localhost' \
+     version='1.0'>";
+const BIND: &str =
+    "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>app</resource></bind></iq>";
+pub const ENABLE_ACKS: &str = "<enable xmlns='urn:xmpp:sm:3'/>";
+pub const REQUEST_ACK: &str = "<r xmlns='urn:xmpp:sm:3'/>";
+pub const COMPOSING: &str = "<composing xmlns='http://jabber.org/protocol/chatstates'/>";
 
 pub struct XmlStream {
     stream: TcpStream,
@@ -16,10 +28,24 @@ pub struct XmlStream {
 }
 
 impl XmlStream {
-    pub async fn open(address: SocketAddr) -> anyhow::Result<Self> {
+    /// Connects, authenticates, and binds the resource `app`.
+    pub async fn sign_in(address: SocketAddr, name: &str) -> anyhow::Result<Self> {
         let stream = TcpStream::connect(address).await.with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
-        Ok(Self { stream, read: Vec::new() })
+        let mut stream = Self { stream, read: Vec::new() };
+        stream.send(OPEN).await?;
+        stream.until("<stream:features").await?;
+        let secret = BASE64_STANDARD.encode(format!("\0{name}\0{PASSWORD}"));
+        stream
+            .send(&format!("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>{secret}</auth>"))
+            .await?;
+        let answer = stream.next().await?;
+        ensure!(answer.starts_with("<success"), "not signed in: {answer}");
+        stream.send(OPEN).await?;
+        stream.until("<stream:features").await?;
+        stream.send(BIND).await?;
+        stream.until("<iq").await?;
+        Ok(stream)
     }
 
     pub async fn send(&mut self, text: &str) -> anyhow::Result<()> {
@@ -46,6 +72,11 @@ impl XmlStream {
             }
         }
     }
+}
+
+pub fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
+    let (_, rest) = text.split_once(start)?;
+    Some(rest.split_once(end)?.0)
 }
 
 /// Where the first whole element ends. The stream's own tag, which stays open, belongs to what follows it.

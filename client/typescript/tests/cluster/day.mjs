@@ -1,0 +1,139 @@
+// An app under the kits' list, for `clients::cost`: day.mjs URL USER TOKEN. TERTULIA_CLIENT names the `src` folder of a release.
+//
+// It performs one action for each line that it reads, waits until the client is quiet, and prints a line of JSON: the
+// commands that were sent, the bytes that came, and after a first start the bytes until 20 rows had names and previews.
+
+import { once } from "node:events";
+import { connect, createServer } from "node:net";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+
+import { WebSocket } from "ws";
+
+const ROWS_ON_SCREEN = 15;
+const FIRST_ROWS = 20;
+const QUIET_MS = 1_000;
+/** A throttled data plan: 64 kbit/s. */
+const SLOW_BYTES_PER_MS = 8;
+
+const [url, userId, token] = process.argv.slice(2);
+const source = process.env.TERTULIA_CLIENT
+  ? pathToFileURL(`${process.env.TERTULIA_CLIENT}/`)
+  : new URL("../../src/", import.meta.url);
+const { Client } = await import(new URL("index.js", source));
+const { listView } = await import(new URL("views/index.js", source));
+
+let [sent, bytes, firstBytes, lastAtMs, connections] = [[], 0, undefined, 0, 0];
+let [client, list] = [null, null];
+const unanswered = new Set();
+
+class Recorded extends WebSocket {
+  constructor(address, protocols) {
+    super(address, protocols, { perMessageDeflate: false });
+    connections++;
+    unanswered.clear();
+    this.on("message", (frame) => {
+      [bytes, lastAtMs] = [bytes + frame.length, Date.now()];
+      for (const { id } of [JSON.parse(frame)].flat()) unanswered.delete(id);
+    });
+  }
+
+  send(frame) {
+    const command = JSON.parse(frame);
+    sent.push(command);
+    lastAtMs = Date.now();
+    if (command.id !== undefined) unanswered.add(command.id);
+    super.send(frame);
+  }
+}
+
+/** A proxy that passes the server's bytes on slowly. */
+async function slowUrl() {
+  const { hostname, port } = new URL(url);
+  const proxy = createServer(async (near) => {
+    const far = connect(Number(port), hostname);
+    near.on("error", () => far.destroy()).pipe(far);
+    try {
+      for await (const chunk of far) {
+        for (let at = 0; at < chunk.length && near.writable; at += 800) {
+          const piece = chunk.subarray(at, at + 800);
+          await sleep(piece.length / SLOW_BYTES_PER_MS);
+          near.write(piece);
+        }
+      }
+    } catch {
+      // The client has left.
+    }
+    near.destroy();
+  });
+  await once(proxy.listen(0, "127.0.0.1").unref(), "listening");
+  return `http://127.0.0.1:${proxy.address().port}`;
+}
+
+async function firstStart(address) {
+  await client?.stop();
+  const previews = process.env.TERTULIA_CLIENT ? true : "onScreen";
+  client = await Client.open({
+    url: address,
+    userId,
+    token: () => token,
+    platform: "ios",
+    version: "1.0",
+    previews,
+    WebSocket: Recorded,
+  });
+  list = listView(client, { windowed: true });
+  list.subscribe(() => {
+    const { items } = list.getSnapshot();
+    client.screen?.show(
+      list,
+      items.slice(0, ROWS_ON_SCREEN).map((row) => row.id),
+    );
+    if (items.slice(0, FIRST_ROWS).filter((row) => row.title && row.preview).length === FIRST_ROWS)
+      firstBytes ??= bytes;
+  });
+  client.start();
+}
+
+async function quiet() {
+  lastAtMs = Date.now();
+  const isBusy = () => unanswered.size > 0 || (!client.isInBackground && !client.isCaughtUp);
+  while (isBusy() || Date.now() - lastAtMs < QUIET_MS) await sleep(20);
+}
+
+const ACTIONS = {
+  "first-start": (speed) => (speed === "slowly" ? slowUrl().then(firstStart) : firstStart(url)),
+  foreground: () => client.foreground(),
+  background: () => client.background(),
+  async open(peer) {
+    const conversation = client.direct(peer);
+    client.show(conversation);
+    while (unanswered.size > 0 || !conversation.log.last) await sleep(5);
+    client.markRead();
+    client.show(null);
+  },
+  async send(peer) {
+    client.typing.tell(client.direct(peer), true);
+    await client.send(client.direct(peer), { content: "hello" });
+  },
+  async react() {
+    const [conversation] = client.list();
+    await client.react(
+      conversation,
+      conversation.log.events.findLast((it) => it.kind === "message"),
+      "👍",
+    );
+  },
+  wait() {},
+};
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const [action, argument] = line.split(" ");
+  await ACTIONS[action](argument);
+  await quiet();
+  const { items } = list.getSnapshot();
+  console.log(JSON.stringify({ sent, bytes, firstBytes, connections, rows: items.length, badge: client.badge }));
+  [sent, bytes, firstBytes, connections] = [[], 0, undefined, 0];
+}
+await client?.stop();

@@ -1,0 +1,223 @@
+//! Decides who does what and when. Actions are due at fixed times, however slow the servers are.
+
+use std::{cell::RefCell, net::SocketAddr, rc::Rc, time::Duration};
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use serde_json::json;
+use tertulia_bench::{
+    body::Bodies,
+    connection::{Session, SignedIn},
+    xmpp::XmlStream,
+};
+use tertulia_shard_map::UserId;
+use tertulia_wire::client::Format;
+use tokio::{
+    sync::mpsc,
+    task::{spawn_blocking, spawn_local},
+    time::{Instant, sleep_until},
+};
+
+use crate::{
+    Mix, Run,
+    app::{App, ClientKind},
+    fill,
+    groups::Order,
+    phone::{Action, Phone},
+    population::{NEIGHBOURS, Population},
+    tally::Tally,
+    xmpp::{XmppPhone, receive_notifications},
+};
+
+const RESTORES_AT_ONCE: usize = 32;
+/// An app stays in the foreground for at least this long after it has come there, has acted, or was written to.
+const STAY: Duration = Duration::from_secs(2);
+/// An app acts only after this time in the foreground.
+const LOOK: Duration = Duration::from_millis(500);
+/// A phone stays offline for this long after it was written to, which is the most that a notification should take.
+pub const NOTIFIED_WITHIN: Duration = Duration::from_secs(5);
+/// The apps of a group that come to the foreground each second, before a run.
+const ARRIVALS_PER_S: f64 = 100.0;
+const PICKS_MAX: usize = 1000;
+
+#[derive(Clone, Copy)]
+enum Step {
+    Delivered,
+    Notified,
+    Foreground,
+    Background,
+    Chat,
+    Reaction,
+    FirstStart,
+}
+
+struct User {
+    id: UserId,
+    actions: mpsc::UnboundedSender<(Action, Instant)>,
+    /// Since when the app is in the foreground.
+    connected: Option<Instant>,
+    /// Until when it stays in the foreground, or out of it.
+    stays_until: Instant,
+    has_opened_a_chat: bool,
+}
+
+impl User {
+    fn start<F: Future + 'static>(
+        id: UserId,
+        app: impl FnOnce(mpsc::UnboundedReceiver<(Action, Instant)>) -> F,
+    ) -> Self {
+        let (actions, queue) = mpsc::unbounded_channel();
+        spawn_local(app(queue));
+        Self { id, actions, connected: None, stays_until: Instant::now(), has_opened_a_chat: false }
+    }
+}
+
+struct Director {
+    population: Population,
+    users: Vec<User>,
+    bodies: Bodies,
+    random: StdRng,
+    tally: Rc<RefCell<Tally>>,
+}
+
+/// Carries out the orders for one group, until standard input ends.
+pub async fn serve(
+    population: Population,
+    client: ClientKind,
+    routers: &[SocketAddr],
+    run: &Run,
+) -> anyhow::Result<()> {
+    let tally = Rc::new(RefCell::new(Tally::new()));
+    let users = match client {
+        ClientKind::Xmpp => start_xmpp_apps(population, routers[0], &tally).await?,
+        _ => start_apps(population, client, routers, &tally).await?,
+    };
+    let (bodies, random) = (Bodies::new(None), StdRng::seed_from_u64(population.group as u64));
+    let mut director = Director { population, users, bodies, random, tally: tally.clone() };
+
+    while let Some(line) = spawn_blocking(|| std::io::stdin().lines().next()).await? {
+        let answer = match serde_json::from_str(&line?)? {
+            Order::Arrive => {
+                let count = (population.users * run.connected as usize / 100) as f64;
+                director
+                    .play(&[(Step::Foreground, ARRIVALS_PER_S)], Duration::from_secs_f64(count / ARRIVALS_PER_S))
+                    .await;
+                json!(director.users.iter().filter(|user| user.connected.is_some()).count())
+            }
+            Order::Play { rate, seconds } => {
+                director.play(&steps(run.mix, rate), Duration::from_secs(seconds)).await;
+                json!(null)
+            }
+            Order::TakeCounts => json!(tally.borrow_mut().take_counts()),
+            Order::CountCurrent => json!(tally.borrow().current),
+        };
+        println!("{answer}");
+    }
+    Ok(())
+}
+
+async fn start_apps(
+    population: Population,
+    client: ClientKind,
+    routers: &[SocketAddr],
+    tally: &Rc<RefCell<Tally>>,
+) -> anyhow::Result<Vec<User>> {
+    let signed_in = fill::sign_in(population, routers[population.group % routers.len()], population.users).await?;
+    let start = async |(number, signed_in): (usize, &SignedIn)| {
+        let (id, router) = (signed_in.user.user_id, routers[number % routers.len()]);
+        let mut phone = Phone::new(App::new(client, id), router, signed_in.token.clone(), tally.clone());
+        phone.restore(Session::open(router, Format::Json, signed_in).await?).await?;
+        Ok(User::start(id, |actions| phone.run(actions)))
+    };
+    stream::iter(signed_in.iter().enumerate()).map(start).buffered(RESTORES_AT_ONCE).try_collect().await
+}
+
+async fn start_xmpp_apps(
+    population: Population,
+    server: SocketAddr,
+    tally: &Rc<RefCell<Tally>>,
+) -> anyhow::Result<Vec<User>> {
+    spawn_local(receive_notifications(XmlStream::sign_in(server, "push").await?, tally.clone()));
+    let start = async |person: usize| {
+        let phone = XmppPhone::restore(server, person, tally.clone()).await?;
+        Ok(User::start(UserId::from_u128(person as u128), |actions| phone.run(actions)))
+    };
+    stream::iter(0..population.users).map(start).buffered(RESTORES_AT_ONCE).try_collect().await
+}
+
+/// How often each step is taken in a second.
+fn steps(mix: Mix, messages_per_s: f64) -> [(Step, f64); 7] {
+    let Mix { delivered, notified, foregrounds, chats, reactions, first_starts } = mix;
+    let steps = [
+        (Step::Delivered, delivered),
+        (Step::Notified, notified),
+        (Step::Foreground, foregrounds),
+        (Step::Background, foregrounds + first_starts),
+        (Step::Chat, chats),
+        (Step::Reaction, reactions),
+        (Step::FirstStart, first_starts),
+    ];
+    steps.map(|(step, count)| (step, count * messages_per_s / 10.0))
+}
+
+impl Director {
+    /// Takes each step so many times a second, at even intervals.
+    async fn play(&mut self, steps: &[(Step, f64)], time: Duration) {
+        let (start, mut all) = (Instant::now(), Vec::new());
+        for &(step, per_s) in steps {
+            let (count, offset) = ((per_s * time.as_secs_f64()).round(), self.random.random::<f64>());
+            all.extend((0..count as u64).map(|nth| (start + time.mul_f64((nth as f64 + offset) / count), step)));
+        }
+        all.sort_by_key(|(due, _)| *due);
+        for (due, step) in all {
+            sleep_until(due).await;
+            if self.take(step, due).is_none() {
+                self.tally.borrow_mut().counts.skipped += 1;
+            }
+        }
+        sleep_until(start + time).await;
+    }
+
+    /// `None` if no user is in a state to take the step.
+    fn take(&mut self, step: Step, due: Instant) -> Option<()> {
+        let is_active = |user: &User| user.connected.is_some_and(|since| since + LOOK <= due);
+        let (user, action) = match step {
+            Step::Delivered | Step::Notified => {
+                let is_online = matches!(step, Step::Delivered);
+                let is_recipient = |user: &User| if is_online { is_active(user) } else { user.connected.is_none() };
+                let (from, to) = (0..PICKS_MAX).find_map(|_| {
+                    let from = self.pick(is_active)?;
+                    let to = self.population.neighbour(from, self.random.random_range(0..NEIGHBOURS));
+                    is_recipient(&self.users[to]).then_some((from, to))
+                })?;
+                self.users[to].stays_until = due + if is_online { STAY } else { NOTIFIED_WITHIN };
+                let text = self.bodies.text(from as u32, self.random.random());
+                self.tally.borrow_mut().expect(is_online);
+                (from, Action::Send { to: self.users[to].id, text })
+            }
+            Step::Foreground | Step::FirstStart => {
+                let user = self.pick(|it| it.connected.is_none() && it.stays_until <= due)?;
+                self.users[user].connected = Some(due);
+                self.users[user].has_opened_a_chat &= matches!(step, Step::Foreground);
+                (user, if matches!(step, Step::Foreground) { Action::Foreground } else { Action::FirstStart })
+            }
+            Step::Background => {
+                let user = self.pick(|it| it.connected.is_some() && it.stays_until <= due)?;
+                self.users[user].connected = None;
+                (user, Action::Background)
+            }
+            Step::Chat => {
+                let user = self.pick(is_active)?;
+                self.users[user].has_opened_a_chat = true;
+                (user, Action::Open(None))
+            }
+            Step::Reaction => (self.pick(|it| is_active(it) && it.has_opened_a_chat)?, Action::React),
+        };
+        self.users[user].stays_until = due + STAY;
+        self.users[user].actions.send((action, due)).ok()
+    }
+
+    fn pick(&mut self, fits: impl Fn(&User) -> bool) -> Option<usize> {
+        (0..PICKS_MAX).map(|_| self.random.random_range(0..self.users.len())).find(|&user| fits(&self.users[user]))
+    }
+}

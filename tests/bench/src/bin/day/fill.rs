@@ -1,0 +1,96 @@
+//! Creates a population through the client protocol. Each conversation gets one message, and a tenth of each user's stay unread.
+
+use std::net::SocketAddr;
+
+use anyhow::{Context as _, bail};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use serde_json::json;
+use tertulia_bench::{
+    body::Bodies,
+    connection::{Session, SignIn, SignedIn},
+};
+use tertulia_shard_map::{DirectPair, Seq};
+use tertulia_wire::client::{Command, Format, Mark, Outbound, Reply, SendMessage};
+
+use crate::population::{NEIGHBOURS, Population};
+
+const SESSIONS_AT_ONCE: usize = 64;
+const COMMANDS_AT_ONCE: usize = 16;
+
+/// Signs in the first `count` people.
+pub async fn sign_in(population: Population, router: SocketAddr, count: usize) -> anyhow::Result<Vec<SignedIn>> {
+    let (mut sign_in, mut people) = (SignIn::connect(router).await?, Vec::with_capacity(count));
+    for person in 0..count {
+        people.push(sign_in.sign_in(&population.name(person)).await?);
+    }
+    Ok(people)
+}
+
+pub async fn fill(population: Population, routers: &[SocketAddr]) -> anyhow::Result<()> {
+    let (people, bodies) = (sign_in(population, routers[0], population.people()).await?, Bodies::new(None));
+    let id = |person: usize| people[person].user.user_id;
+    let message = |from: usize, to: usize| {
+        let content = Some(bodies.text(from as u32, to as u32));
+        Command::Send(SendMessage { to: Some(id(to)), temp_id: "first".to_owned(), content, ..SendMessage::default() })
+    };
+
+    // The older conversations first, so that the neighbours are at the top of each list.
+    let mut older: Vec<Vec<Command>> = vec![Vec::new(); people.len()];
+    for (number, (user, contact)) in population.older().enumerate() {
+        let (from, to) = if (number + number / people.len()) % 10 == 0 { (contact, user) } else { (user, contact) };
+        older[from].push(message(from, to));
+    }
+    perform(&people, routers, older).await?;
+
+    let (users, later, earlier) = (0..population.users, 0..NEIGHBOURS / 2, NEIGHBOURS / 2..NEIGHBOURS);
+    let messages = |user| later.clone().map(|nth| message(user, population.neighbour(user, nth))).collect();
+    perform(&people, routers, users.clone().map(messages).collect()).await?;
+
+    let read = |user, nth| {
+        let conversation_id = DirectPair::new(id(user), id(population.neighbour(user, nth))).conversation_id();
+        Command::Read(Mark { conversation_id, seq: Seq::new(1) })
+    };
+    let reads = |user| earlier.clone().skip(NEIGHBOURS / 10).map(|nth| read(user, nth)).collect();
+    perform(&people, routers, users.map(reads).collect()).await?;
+
+    register_devices(&people[..population.users], routers[0]).await
+}
+
+/// Opens a session for each person, and sends that person's commands.
+async fn perform(people: &[SignedIn], routers: &[SocketAddr], commands: Vec<Vec<Command>>) -> anyhow::Result<()> {
+    let of_person = async |(person, commands): (usize, Vec<Command>)| {
+        let mut session = Session::open(routers[person % routers.len()], Format::Json, &people[person]).await?;
+        for commands in commands.chunks(COMMANDS_AT_ONCE) {
+            for command in commands {
+                session.send(command).await?;
+            }
+            let mut replies = 0;
+            while replies < commands.len() {
+                for outbound in session.receive().await? {
+                    match outbound {
+                        Outbound::Reply { reply: Reply::Error(error), .. } => bail!("a command was refused: {error:?}"),
+                        Outbound::Reply { .. } => replies += 1,
+                        _ => {}
+                    }
+                }
+            }
+        }
+        session.close().await
+    };
+    stream::iter(commands.into_iter().enumerate()).map(of_person).buffer_unordered(SESSIONS_AT_ONCE).try_collect().await
+}
+
+/// Half are Android phones. The options are those of the React Native kit.
+async fn register_devices(users: &[SignedIn], router: SocketAddr) -> anyhow::Result<()> {
+    let http = reqwest::Client::builder().no_proxy().build()?;
+    let register = async |(user, signed_in): (usize, &SignedIn)| {
+        let device = json!({
+            "token": format!("phone-{user}"), "platform": if user % 2 == 0 { "android" } else { "ios" },
+            "app_version": "1.0", "provider": "fcm", "events": true, "withdraw": true,
+        });
+        let request = http.post(format!("http://{router}/v1/devices/register")).bearer_auth(&signed_in.token);
+        let response = request.header("Content-Type", "application/json").body(device.to_string()).send().await?;
+        response.error_for_status().map(drop).context("failed to register a device")
+    };
+    stream::iter(users.iter().enumerate()).map(register).buffer_unordered(SESSIONS_AT_ONCE).try_collect().await
+}

@@ -1,0 +1,156 @@
+//! `tertulia-bench-day`: the traffic of phones over a day, as the TypeScript client sends it under the kits' screens.
+//!
+//! `scripts/bench day` runs it. A run fails (exit code 1) if a command is refused, or a message reaches nobody.
+
+mod app;
+mod chat;
+mod delay;
+mod director;
+mod fill;
+mod groups;
+mod phone;
+mod population;
+mod replay;
+mod report;
+mod run;
+mod tally;
+mod xmpp;
+
+use std::{net::SocketAddr, path::PathBuf, process::ExitCode, time::Duration};
+
+use anyhow::Context as _;
+use clap::{Args, Parser, Subcommand, value_parser};
+use futures_util::future::try_join_all;
+
+use crate::{app::ClientKind, population::Population};
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+#[derive(Parser)]
+#[command(name = "tertulia-bench-day")]
+struct Options {
+    /// Client address of a router; repeat it.
+    #[arg(long = "router", value_name = "HOST:PORT", required = true)]
+    routers: Vec<SocketAddr>,
+    /// The users who use the app. Their further contacts never connect.
+    #[arg(long, default_value_t = 4000, value_parser = value_parser!(u32).range(100..=1_000_000))]
+    users: u32,
+    /// Divides the users into so many groups, which have a process each and no conversations with each other.
+    #[arg(long, default_value_t = 1, value_parser = value_parser!(u32).range(1..=64))]
+    groups: u32,
+    /// Only so many of the users can have more than 20 conversations, which shortens the fill. The default is all.
+    #[arg(long, value_name = "USERS")]
+    large_among: Option<u32>,
+    /// This process is that group's.
+    #[arg(long, hide = true)]
+    group: Option<usize>,
+    /// Whose commands the apps send.
+    #[arg(long, value_enum, default_value = "current", global = true)]
+    client: ClientKind,
+    #[command(subcommand)]
+    task: Task,
+}
+
+#[derive(Subcommand)]
+enum Task {
+    /// Creates the users, their conversations and their devices. Rate limits must be off.
+    Fill,
+    /// Prints who has a conversation with whom, as a pair of numbers on each line, the oldest first.
+    Pairs,
+    /// Runs the mix on a cluster that was filled.
+    Run(Run),
+    /// Performs the actions that it reads, one on each line, and prints the commands of each.
+    Replay { token: String },
+    /// Forwards connections to Postgres, and delays its answers.
+    Delay { listen: SocketAddr, postgres: SocketAddr, delay_ms: u64 },
+}
+
+#[derive(Args)]
+struct Run {
+    /// The running cluster's data folder: its pid files say whose processor time to count.
+    #[arg(long, value_name = "DIR")]
+    data: PathBuf,
+    /// What `tertulia-test-fcm` prints.
+    #[arg(long, value_name = "FILE")]
+    notifications: PathBuf,
+    /// Messages a second. The mix runs once for every ten. Several rates, as in 100,200, are measured one after the other.
+    #[arg(long = "rate", default_value = "100", value_delimiter = ',', value_parser = value_parser!(u32).range(1..))]
+    rates: Vec<u32>,
+    #[arg(long, default_value_t = 30, value_parser = value_parser!(u64).range(1..=86_400))]
+    seconds: u64,
+    /// The seconds before the measurement, in which caches fill and statements are planned.
+    #[arg(long, default_value_t = 20)]
+    warm_up: u64,
+    /// The users in the foreground, in percent.
+    #[arg(long, default_value_t = 25, value_parser = value_parser!(u32).range(5..=95))]
+    connected: u32,
+    /// Before the mix, kills all routers, starts them with this program, and measures until all apps are current again.
+    #[arg(long, value_name = "PROGRAM")]
+    restart_with: Option<PathBuf>,
+    #[command(flatten)]
+    mix: Mix,
+    /// Also write the result as JSON here.
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+}
+
+/// How often each action happens in one run of the mix.
+#[derive(Args, Clone, Copy, serde::Serialize)]
+struct Mix {
+    /// Messages to an app in the foreground.
+    #[arg(long, default_value_t = 5.0)]
+    delivered: f64,
+    /// Messages to a phone that is offline, and gets a push notification.
+    #[arg(long, default_value_t = 5.0)]
+    notified: f64,
+    /// Apps that come to the foreground. As many leave it.
+    #[arg(long, default_value_t = 4.0)]
+    foregrounds: f64,
+    /// Chats that are opened.
+    #[arg(long, default_value_t = 4.0)]
+    chats: f64,
+    #[arg(long, default_value_t = 1.0)]
+    reactions: f64,
+    /// Apps that start on a new device.
+    #[arg(long, default_value_t = 0.01)]
+    first_starts: f64,
+}
+
+fn main() -> ExitCode {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime starts");
+    match runtime.block_on(tokio::task::LocalSet::new().run_until(run(Options::parse()))) {
+        Ok(code) => code,
+        Err(error) => {
+            eprintln!("tertulia-bench-day: {error:#}");
+            ExitCode::from(2)
+        }
+    }
+}
+
+async fn run(
+    Options { routers, users, groups, large_among, group, client, task }: Options,
+) -> anyhow::Result<ExitCode> {
+    let part = |count: u32| (count / groups) as usize;
+    let population = |group| Population { group, users: part(users), large_among: part(large_among.unwrap_or(users)) };
+    match (task, group) {
+        (Task::Fill, _) => {
+            drop(try_join_all((0..groups as usize).map(|it| fill::fill(population(it), &routers))).await?)
+        }
+        (Task::Pairs, _) => population(0).pairs().for_each(|(one, other)| println!("{one}\t{other}")),
+        (Task::Replay { token }, _) => replay::replay(client, routers[0], token).await?,
+        (Task::Delay { listen, postgres, delay_ms }, _) => {
+            delay::serve(listen, postgres, Duration::from_millis(delay_ms))?
+        }
+        (Task::Run(run), Some(group)) => director::serve(population(group), client, &routers, &run).await?,
+        (Task::Run(run), None) => {
+            let report = run::run(client, users, groups, &run)?;
+            if let Some(path) = &run.json {
+                let json = serde_json::to_string_pretty(&report)? + "\n";
+                std::fs::write(path, json).with_context(|| format!("cannot write {}", path.display()))?;
+            }
+            return Ok(ExitCode::from(u8::from(report.has_faults())));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}

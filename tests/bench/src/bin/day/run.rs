@@ -1,0 +1,86 @@
+//! The steps of a run, and what is measured around each.
+
+use std::{
+    process::{Command, Stdio},
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use anyhow::ensure;
+use tertulia_bench::processes::{Kind, Processes, kernel_kib};
+
+use crate::{
+    Run,
+    app::ClientKind,
+    director::NOTIFIED_WITHIN,
+    groups::{Groups, Order},
+    report::{Memory, Rate, Report, Restart},
+    tally::{Counts, now_ms},
+};
+
+const CURRENT_WITHIN: Duration = Duration::from_secs(600);
+
+pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Result<Report> {
+    let (processes, count) = (Processes::find(&run.data)?, groups);
+    let before = resident_kib(&processes)?;
+    let mut groups = Groups::start(count)?;
+    let connected = groups.ask::<usize>(&Order::Arrive)?.iter().sum();
+    wait_until(&mut groups, |current| current == connected)?;
+    let memory = Memory::each(before, resident_kib(&processes)?, connected);
+    let faults = take_counts(&mut groups)?.faults;
+    let mut report =
+        Report { client, users, connected, mix: run.mix, memory, faults, restart: None, rates: Vec::new() };
+    print!("{report}");
+
+    if let Some(program) = &run.restart_with {
+        let began = Instant::now();
+        processes.kill_all(Kind::Router)?;
+        wait_until(&mut groups, |current| current == 0)?;
+        ensure!(Command::new(program).stdout(Stdio::null()).status()?.success(), "the routers did not start");
+        wait_until(&mut groups, |current| current == connected)?;
+        let restart = Restart { seconds: began.elapsed().as_secs(), retries: take_counts(&mut groups)?.faults };
+        print!("{}", report.restart.insert(restart));
+    }
+
+    let processes = Processes::find(&run.data)?;
+    for &rate in &run.rates {
+        let play = |seconds| Order::Play { rate: f64::from(rate) / f64::from(count), seconds };
+        groups.ask::<()>(&play(run.warm_up))?;
+        let mut counts = Counts { faults: take_counts(&mut groups)?.faults, ..Counts::default() };
+        let (began_ms, before) = (now_ms(), processes.cpu()?);
+        groups.ask::<()>(&play(run.seconds))?;
+        let after = processes.cpu()?;
+        sleep(NOTIFIED_WITHIN);
+        counts.add(take_counts(&mut groups)?);
+        let notifications = std::fs::read_to_string(&run.notifications)?;
+        let measured = Rate::new(rate, run.seconds, counts, (&before, &after), (&notifications, began_ms));
+        print!("{measured}");
+        report.rates.push(measured);
+    }
+    Ok(report)
+}
+
+/// The memory of the routers, of the nodes or the one process, and of the kernel.
+fn resident_kib(processes: &Processes) -> anyhow::Result<[u64; 3]> {
+    let nodes = processes.resident_kib(Kind::Node)? + processes.resident_kib(Kind::Server)?;
+    Ok([processes.resident_kib(Kind::Router)?, nodes, kernel_kib()?])
+}
+
+fn take_counts(groups: &mut Groups) -> anyhow::Result<Counts> {
+    let mut all = Counts::default();
+    groups.ask(&Order::TakeCounts)?.into_iter().for_each(|counts| all.add(counts));
+    Ok(all)
+}
+
+/// Waits for a number of current apps.
+fn wait_until(groups: &mut Groups, is_reached: impl Fn(usize) -> bool) -> anyhow::Result<()> {
+    let began = Instant::now();
+    loop {
+        let current = groups.ask::<usize>(&Order::CountCurrent)?.iter().sum();
+        if is_reached(current) {
+            return Ok(());
+        }
+        ensure!(began.elapsed() < CURRENT_WITHIN, "{current} apps are current: {:?}", take_counts(groups)?.faults);
+        sleep(Duration::from_millis(250));
+    }
+}

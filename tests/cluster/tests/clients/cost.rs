@@ -1,0 +1,238 @@
+//! What an app costs the servers, in statements, buffers and bytes. Unlike times, these hold on a busy machine.
+//!
+//! Statements inside functions count. A periodic statement can fall into any one attempt, so the cheapest of a few counts.
+
+mod stage;
+
+use std::{collections::BTreeSet, time::Duration};
+
+use serde_json::{Value, json};
+use tertulia_test_support::{Cluster, FakeFcm, Login, Member, eventually};
+use tertulia_wire::client::{Badge, Reply};
+use tokio::time::sleep;
+use uuid::Uuid;
+
+use self::stage::{Account, App, Client, Stage, Work};
+use crate::fixtures::commands::command;
+
+const ATTEMPTS: usize = 3;
+const KB: u64 = 1000;
+
+fn cheapest<T>(attempts: Vec<(Work, T)>) -> (Work, T) {
+    attempts.into_iter().min_by_key(|(work, _)| (work.statements, work.buffers)).unwrap()
+}
+
+/// The cheapest of a few repetitions of an action, each after `before`.
+async fn cost(stage: &Stage, periodic: &BTreeSet<i64>, app: &mut App, [before, action]: [&str; 2]) -> (Work, Value) {
+    let mut attempts = Vec::new();
+    for _ in 0..ATTEMPTS {
+        app.act(before);
+        stage.reset().await;
+        let answer = app.act(action);
+        attempts.push((stage.work(periodic).await, answer));
+    }
+    cheapest(attempts)
+}
+
+/// A foreground and a first start with 200 conversations. Further nodes may each add a statement for profiles and one for presence.
+async fn check_openings(stage: &Stage, account: &Account, nodes: i64) -> BTreeSet<i64> {
+    let mut app = App::typescript(&stage.cluster, Client::Current, &account.login);
+    app.act("first-start");
+    let periodic = stage.periodic_statements().await;
+    let (work, answer) = cost(stage, &periodic, &mut app, ["background", "first-start"]).await;
+    println!("a first start on {nodes} nodes: {} statements, {} bytes", work.statements, answer["bytes"]);
+    assert!(work.statements <= 70 + 4 * (nodes - 1), "{work:#?}");
+    assert_eq!((&answer["rows"], &answer["badge"]), (&200.into(), &20.into()));
+    let (work, _) = cost(stage, &periodic, &mut app, ["background", "foreground"]).await;
+    println!("a foreground on {nodes} nodes: {} statements", work.statements);
+    assert!(work.statements <= 4 + 2 * nodes, "{work:#?}");
+
+    let mut released = App::typescript(&stage.cluster, Client::Released, &account.login);
+    released.act("first-start");
+    stage.wait_for_background_work().await;
+    let (work, _) = cost(stage, &periodic, &mut released, ["background", "foreground"]).await;
+    println!("0.5.0's foreground on {nodes} nodes: {} statements", work.statements);
+    assert!(work.statements <= 8 + 4 * nodes, "{work:#?}");
+    periodic
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn opening_an_app_costs_what_is_on_its_screen() {
+    let stage = Stage::start(Cluster::builder().nodes(1)).await;
+    let accounts =
+        [stage.account("few", 20).await, stage.account("some", 200).await, stage.account("many", 2000).await];
+    let periodic = check_openings(&stage, &accounts[1], 1).await;
+    for account in &accounts {
+        let mut app = App::typescript(&stage.cluster, Client::Current, &account.login);
+        let first_bytes = app.act("first-start")["firstBytes"].as_u64().unwrap();
+        stage.wait_for_background_work().await;
+        let (work, answer) = cost(&stage, &periodic, &mut app, ["background", "foreground"]).await;
+        let bytes = answer["bytes"].as_u64().unwrap();
+        println!(
+            "{}: the first rows in {first_bytes} bytes; a foreground {} statements, {bytes} bytes",
+            account.login.name, work.statements
+        );
+        assert!(first_bytes <= 25 * KB && bytes <= 4 * KB && work.statements <= 6, "{work:#?}");
+    }
+    let slow = App::typescript(&stage.cluster, Client::Current, &accounts[1].login).act("first-start slowly");
+    assert!(slow["firstBytes"].as_u64().is_some_and(|bytes| bytes <= 25 * KB), "{}", slow["firstBytes"]);
+    assert_eq!([&slow["rows"], &slow["badge"], &slow["connections"]], [200, 20, 1], "at 64 kbit/s");
+    stage.cluster.assert_no_errors();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn opening_an_app_grows_at_most_with_the_nodes() {
+    for nodes in [3, 8] {
+        let stage = Stage::start(Cluster::builder().nodes(nodes)).await;
+        check_openings(&stage, &stage.account("some", 200).await, nodes.into()).await;
+    }
+}
+
+/// Adds rows by SQL, before the user's node has read the mailbox. Every tenth is unread.
+async fn add_rows(stage: &Stage, login: &Login, rows: i32) {
+    let (user, slots) =
+        (Uuid::from_bytes(login.user.to_bytes()), tertulia_shard_map::SlotCount::try_from(256).unwrap());
+    let insert = "INSERT INTO inbox (slot, user_id, conversation_id, peer_id, large, joined_seq, last_event_id, last_seq, last_message_no, \
+                      last_at_ms, read_seq, read_message_no, others_delivered_seq, others_read_seq, rev) \
+                  SELECT $1, $2, gen_random_uuid(), $2, false, 1, gen_random_uuid(), 1, 1, n, sign(n % 10), sign(n % 10), 0, 0, n \
+                  FROM generate_series(1, $3) n";
+    stage.sql.execute(insert, &[&i32::from(slots.of_user(login.user).get()), &user, &rows]).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_notification_and_a_page_of_the_list_cost_the_same_for_any_account() {
+    for nodes in [1, 3, 8] {
+        let fcm = FakeFcm::start().await;
+        let builder = Cluster::builder().nodes(nodes).workers(1).notifying_by(&fcm).set("push.push_after_ms", 200);
+        let stage = Stage::start(builder).await;
+        let (mut sender, mut users) = (stage.cluster.connect(1, "sender").await, Vec::new());
+        for rows in [20, 200, 2000, 20_000] {
+            let name = format!("phone-{rows}");
+            add_rows(&stage, &stage.cluster.login(&name).await, rows).await;
+            users.push((rows, stage.cluster.login_with_phone(&name).await));
+        }
+        let periodic = stage.periodic_statements().await;
+        let mut smallest = None;
+        for (rows, login) in &users {
+            let (mut notifications, mut pages) = (Vec::new(), Vec::new());
+            for attempt in 0..=ATTEMPTS {
+                stage.reset().await;
+                let sent = fcm.sent().len();
+                sender.send(login.user, &format!("t{attempt}"), "hello").await;
+                let notification = fcm.wait_for(sent + 1, Duration::from_secs(20)).await.pop().unwrap();
+                notifications.push((stage.work(&periodic).await, notification));
+                sleep(Duration::from_millis(500)).await;
+                stage.reset().await;
+                let page = stage
+                    .cluster
+                    .ask_as(&login.token, Member::Router(1), "GET", "/v1/conversations?limit=20", None)
+                    .await;
+                let page = page.unwrap().json();
+                assert_eq!(page["unread_total"], rows / 10 + attempt as i32 + 1);
+                assert_eq!(page["conversations"][1]["last_at_ms"], *rows);
+                pages.push((stage.work(&periodic).await, ()));
+            }
+            let ((notification, _), (page, ())) = (cheapest(notifications.split_off(1)), cheapest(pages.split_off(1)));
+            let buffers = [notification.buffers, page.buffers];
+            println!("{rows} conversations on {nodes} nodes: {buffers:?} buffers for a notification and a page");
+            let [of_notification, of_page] = *smallest.get_or_insert(buffers);
+            assert!(notification.buffers <= 2 * of_notification, "{notification:#?}");
+            assert!(page.buffers <= 2 * of_page, "{page:#?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_remembered_badge_follows_deletions_timers_reads_and_mutes() {
+    let cluster = Cluster::builder().nodes(2).routers(1).patient().start().await;
+    cluster.wait_for_level().await;
+    let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(1, "bea").await);
+    let mut sent = Vec::new();
+    for temp_id in ["1", "2", "3"] {
+        sent.push(ana.send(bea.user(), temp_id, "hello").await);
+    }
+    let id = sent[0].conversation_id;
+    let steps = [
+        (None, 3),
+        (Some((true, "dm:delete", json!({ "message_id": sent[2].id, "temp_id": "4" }))), 2),
+        (Some((false, "dm:read", json!({ "seq": 1 }))), 1),
+        (Some((false, "conversation:keep", json!({ "change": { "muted_until_ms": 4_000_000_000_000_i64 } }))), 0),
+        (Some((false, "conversation:keep", json!({ "change": { "muted_until_ms": 0 } }))), 1),
+        (
+            Some((
+                true,
+                "conversation:update",
+                json!({ "temp_id": "5", "change": { "settings": { "disappear_after_s": 3, "disappear_from": "sending" } } }),
+            )),
+            1,
+        ),
+        (Some((true, "dm:send", json!({ "temp_id": "6", "content": "soon gone" }))), 2),
+        (None, 1),
+    ];
+    for (step, count) in steps {
+        if let Some((is_anas, kind, mut data)) = step {
+            data["conversation_id"] = json!(id);
+            let reply = if is_anas { &mut ana } else { &mut bea }.call(command(kind, &data)).await;
+            assert!(!matches!(reply, Reply::Error(_)), "{reply:?}");
+        }
+        let has_count =
+            async || (bea.call(command("badge:get", &json!({}))).await == Reply::Badge(Badge { count })).then_some(());
+        eventually(&format!("a badge of {count}"), has_count).await;
+    }
+}
+
+/// A command without its ids and texts: its type, its fields, the lengths of its lists, and its limit.
+fn shape(command: &Value) -> String {
+    let field = |(name, value): (&String, &Value)| match value {
+        Value::Array(items) => Some(format!("{name}[{}]", items.len())),
+        _ if name == "limit" || value.is_boolean() => Some(format!("{name}={value}")),
+        // The default, which one of the two spells out.
+        _ if value == "add" => None,
+        _ => Some(name.clone()),
+    };
+    let fields: BTreeSet<String> = command["data"].as_object().into_iter().flatten().filter_map(field).collect();
+    format!("{} {fields:?}", command["type"])
+}
+
+/// The commands of each action of a day.
+async fn record(stage: &Stage, account: &Account, mut app: App) -> Vec<(&'static str, Vec<String>)> {
+    let (peers, mut recorded, mut texts) = (&account.peers, Vec::new(), 0);
+    let mut note = |action, answer: Value| {
+        let mut commands: Vec<String> = answer["sent"].as_array().unwrap().iter().map(shape).collect();
+        commands.sort();
+        recorded.push((action, commands));
+    };
+    let mut write = async |peer: &Login| {
+        texts += 1;
+        stage.cluster.connect(1, &peer.name).await.send(account.login.user, &format!("t{texts}"), "news").await;
+    };
+    note("a first start", app.act("first-start"));
+    note("the background", app.act("background"));
+    note("the foreground", app.act("foreground"));
+    note("opening a chat", app.act_with("open", peers[18].user));
+    note("opening an unread chat", app.act_with("open", peers[10].user));
+    note("a message", app.act_with("send", peers[18].user));
+    note("a reaction", app.act("react"));
+    write(&peers[17]).await;
+    note("a message from a chat that was never opened", app.act("wait"));
+    note("opening that chat", app.act_with("open", peers[17].user));
+    note("an answer", app.act_with("send", peers[17].user));
+    app.act("background");
+    write(&peers[18]).await;
+    write(&peers[16]).await;
+    note("the foreground with news", app.act("foreground"));
+    recorded
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_benchmarks_apps_send_what_the_typescript_clients_send() {
+    let stage = Stage::start(Cluster::builder().nodes(1)).await;
+    for client in [Client::Current, Client::Released] {
+        let real = stage.account(&format!("real-{client:?}"), 200).await;
+        let simulated = stage.account(&format!("simulated-{client:?}"), 200).await;
+        let real = record(&stage, &real, App::typescript(&stage.cluster, client, &real.login)).await;
+        let simulated = record(&stage, &simulated, App::of_benchmark(&stage.cluster, client, &simulated.login)).await;
+        let differing: Vec<_> = real.iter().zip(&simulated).filter(|(real, simulated)| real != simulated).collect();
+        assert!(differing.is_empty(), "{client:?}, the real client first: {differing:#?}");
+    }
+}

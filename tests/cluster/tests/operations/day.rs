@@ -1,0 +1,37 @@
+//! `tertulia-bench-day`, in small.
+
+use std::{fs, process::Command};
+
+use serde_json::Value;
+use tertulia_test_support::{Cluster, FakeFcm, Member, binary};
+use tokio::task::block_in_place;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_day_benchmark_plays_its_mix_and_fails_if_a_notification_is_missing() {
+    let fcm = FakeFcm::start().await;
+    let cluster = Cluster::builder().nodes(1).routers(1).workers(1).notifying_by(&fcm).patient().start().await;
+    cluster.wait_for_level().await;
+    cluster.write_pid_files();
+    let [report, notifications] = ["day.json", "notifications"].map(|name| cluster.folder().join(name));
+    fs::write(&notifications, "").unwrap();
+    let day = |task: &str| {
+        let mut command = Command::new(binary("tertulia-bench-day"));
+        command.args(["--router", &cluster.address(Member::Router(1)).to_string()]);
+        command.args(["--users", "200", "--groups", "2", "--large-among", "0", task]);
+        command
+    };
+    assert!(block_in_place(|| day("fill").status()).unwrap().success());
+    // Nothing writes the file of notifications, so each one is missing.
+    for (client, notified, missing) in [("current", "0", 0), ("0.5.0", "0", 0), ("current", "5", 20)] {
+        let mut run = day("run");
+        run.args(["--client", client, "--notified", notified, "--rate", "20", "--warm-up", "0", "--seconds", "2"]);
+        run.arg("--data").arg(cluster.folder()).arg("--json").arg(&report).arg("--notifications").arg(&notifications);
+        let status = block_in_place(|| run.status()).unwrap();
+        let report: Value = serde_json::from_slice(&fs::read(&report).unwrap()).unwrap();
+        let rate = &report["rates"][0];
+        assert_eq!([&report["connected"], &rate["undelivered"], &rate["unnotified"]], [50, 0, missing], "{report}");
+        assert_eq!(rate["commands"]["dm:send"], 20 + missing);
+        assert_eq!(status.success(), missing == 0, "{report}");
+    }
+    cluster.assert_no_errors();
+}
