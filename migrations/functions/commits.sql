@@ -201,8 +201,6 @@ CREATE OR REPLACE FUNCTION commit_notifications(
     d_sign_in bytea[], d_options bytea[], n_shown bigint[], n_time_zone text[], n_previews boolean[],
     a_slot integer[], a_user uuid[], a_attempt bytea[], p_attempts_kept integer
 ) RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-    s integer;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     IF cardinality(d_slot) > 0 THEN
@@ -231,16 +229,15 @@ BEGIN
                 previews = coalesce(excluded.previews, n.previews);
     END IF;
     -- Only for users with a row in device: an attempt that ends after an erasure leaves nothing.
-    FOR s IN SELECT DISTINCT unnest(a_slot) LOOP
-        EXECUTE format($q$
-            INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, attempts)
-                SELECT %1$s, a.user_id, '00000000-0000-0000-0000-000000000000'::uuid, 0, (array_agg(a.attempt ORDER BY a.nth DESC))[1:$4]
-                FROM unnest($1, $2, $3) WITH ORDINALITY AS a (slot, user_id, attempt, nth)
-                WHERE a.slot = %1$s AND EXISTS (SELECT 1 FROM device d WHERE d.slot = %1$s AND d.user_id = a.user_id)
-                GROUP BY a.user_id
-            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET attempts = (excluded.attempts || n.attempts)[1:$4]
-        $q$, s) USING a_slot, a_user, a_attempt, p_attempts_kept;
-    END LOOP;
+    IF cardinality(a_slot) > 0 THEN
+        INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, attempts)
+            SELECT a.slot, a.user_id, '00000000-0000-0000-0000-000000000000'::uuid, 0,
+                   (array_agg(a.attempt ORDER BY a.nth DESC))[1:p_attempts_kept]
+            FROM unnest(a_slot, a_user, a_attempt) WITH ORDINALITY AS a (slot, user_id, attempt, nth)
+            WHERE EXISTS (SELECT 1 FROM device d WHERE d.slot = a.slot AND d.user_id = a.user_id OFFSET 0)
+            GROUP BY a.slot, a.user_id
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET attempts = (excluded.attempts || n.attempts)[1:p_attempts_kept];
+    END IF;
 END $$;
 
 -- For nodes of the release before.

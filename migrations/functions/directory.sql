@@ -74,12 +74,18 @@ DECLARE
     deadline  constant timestamptz := clock_timestamp() + interval '500 ms';
     ids       uuid[];
 BEGIN
+    -- Without partitions, one plan serves all slots. The function's own SET undoes this when it returns.
+    IF (SELECT relkind <> 'p' FROM pg_class WHERE oid = 'profile'::regclass) THEN
+        SET LOCAL plan_cache_mode = force_generic_plan;
+    END IF;
     FOR place IN 1 .. cardinality(p_slots) LOOP
         in_slot := p_slots[place];
         IF place > slots_max OR place > 1 AND clock_timestamp() > deadline THEN
             RETURN NEXT;
             RETURN;
-        ELSIF (CASE WHEN p_type IS NOT NULL THEN index_involvements(in_slot, 1000) END) THEN
+        ELSIF (CASE WHEN p_type IS NULL THEN false
+                    WHEN EXISTS (SELECT 1 FROM involvement_cursor k WHERE k.slot = in_slot AND k.next_id IS NULL) THEN true
+                    ELSE index_involvements(in_slot, 1000) END) THEN
             IF p_table = 'profile' THEN
                 ids := ARRAY(SELECT t.user_id FROM team_user t
                              WHERE t.slot = in_slot AND t.team_key = type_key(p_type) AND t.user_id >= p_first ORDER BY 1 LIMIT p_limit);

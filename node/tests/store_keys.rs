@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use tertulia_node::store::{
-    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, LaneConnection, LaneId, Layout, Stamp, Store, StoreError,
-    StoredBlock, Writer,
+    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, LaneConnection, LaneId, Layout, ServedUser, Stamp, Store,
+    StoreError, StoredBlock, Writer,
 };
 use tertulia_shard_map::{
     ClusterId, DeviceMessageId, Epoch, Incarnation, KeyDeviceId, NodeId, QueuePosition, Slot, SlotCount, StoreId,
@@ -94,6 +94,10 @@ impl Owner {
     }
 }
 
+const fn served(user: UserId) -> ServedUser {
+    ServedUser { slot: SLOT, epoch: EPOCH, user }
+}
+
 fn claim(devices: &[DeviceAddress]) -> KeysWrite {
     KeysWrite::Claim { slot: SLOT, devices: devices.to_vec() }
 }
@@ -157,7 +161,7 @@ async fn a_one_time_key_is_given_out_once_and_then_the_fallback() {
         assert_eq!(ids(&claimed), [("f", ClaimedKind::Fallback)]);
         assert_eq!((claimed[0].key.clone(), claimed[0].address), (key("f"), PHONE));
     }
-    let devices = owner.store.key_devices(SLOT, EPOCH, &[ANA, BEA]).await.expect("ours");
+    let devices = owner.store.key_devices(&[ANA, BEA].map(served)).await.expect("ours");
     assert_eq!((devices.len(), devices[0].name.as_deref(), devices[0].one_time_keys), (1, Some("phone"), 0));
 }
 
@@ -197,7 +201,7 @@ async fn claims_at_the_same_time_and_of_a_new_owner_never_give_a_key_twice() {
         .collect();
     assert_eq!((given.len(), given.iter().collect::<BTreeSet<_>>().len()), (ONE_TIME_KEYS_MAX, ONE_TIME_KEYS_MAX));
 
-    let late = owner.store.key_devices(SLOT, EPOCH, &[ANA]).await;
+    let late = owner.store.key_devices(&[ANA].map(served)).await;
     assert!(matches!(late, Err(StoreError::NotOwner)), "{late:?}");
     assert!(matches!(owner.store.key_messages(SLOT, EPOCH, PHONE, START, 5).await, Err(StoreError::NotOwner)));
     assert!(matches!(owner.store.key_backup_header(SLOT, EPOCH, ANA).await, Err(StoreError::NotOwner)));
@@ -259,7 +263,7 @@ async fn devices_have_fixed_identity_keys_count_limits_and_permanent_removal() {
     assert!(owner.claim(&[PHONE]).await.is_empty());
     assert_eq!(owner.send(vec![message(2)]).await, (vec![SentToDevice::NotFound], vec![]));
     assert_eq!(owner.store.key_messages(SLOT, EPOCH, PHONE, START, 5).await.expect("ours"), None);
-    let devices = owner.store.key_devices(SLOT, EPOCH, &[ANA]).await.expect("ours");
+    let devices = owner.store.key_devices(&[ANA].map(served)).await.expect("ours");
     assert_eq!((devices.len(), devices.iter().any(|it| it.address == PHONE)), (KEY_DEVICES_MAX, false));
     let sql = cluster.sql(1).await;
     let left = "SELECT (SELECT count(*) FROM key_message WHERE body <> '') + (SELECT count(*) FROM key_device \

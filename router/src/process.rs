@@ -118,7 +118,7 @@ pub async fn start(
     let dev = DevSigner::configured(&config.auth, configured)?;
     let desk = StaffAuth::start(config, supervisor)?;
     let client_tls = ClientTls::start(config, supervisor)?;
-    let endpoint = setup.bind(&config, supervisor)?.beside(neighbours);
+    let endpoint = setup.bind(config, supervisor)?.beside(neighbours);
 
     let tuning = &config.router;
     let policy = policy(tuning, setup.slots);

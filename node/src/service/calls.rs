@@ -11,10 +11,10 @@ use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, EXTERNAL_IDS_MAX, HistoryRead, LIST_ITEMS_MAX, Refusal, WhoAddsRead,
+        Answer, Call, EXTERNAL_IDS_MAX, HistoryRead, KeysFound, KeysRead, LIST_ITEMS_MAX, Refusal, WhoAddsRead,
         call::{self, Callers, Request as _},
     },
-    limits::{PRESENCE_USERS_MAX, PROFILES_MAX},
+    limits::{KEYS_QUERY_USERS_MAX, PRESENCE_USERS_MAX, PROFILES_MAX},
 };
 use tokio::time::Instant;
 
@@ -227,6 +227,11 @@ impl NodeService {
             Call::CheckUnread(check) => self.read_at(self.of_user(check.user), check, trace, reply, unread::check),
 
             // Calls that group several operations of one feature.
+            Call::ReadKeys(KeysRead::Devices { slot, users }) => {
+                let read = |_, store: Arc<Store>, users: Vec<_>| async move { store.key_devices(&users).await };
+                let answer = |devices| Answer::ReadKeys(KeysFound::Devices(devices));
+                self.read_users(self.of_users(slot, &users, KEYS_QUERY_USERS_MAX), (trace, reply), answer, read);
+            }
             Call::ReadKeys(read) => {
                 let served = checked(self.keys_slot(|map| read.slot(map)), read.validate().map_err(keys::invalid));
                 pass(served, reply, |slot, at, reply| self.read(at, trace, reply, |it| keys::find(it, slot, at, read)));

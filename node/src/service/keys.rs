@@ -31,7 +31,8 @@ pub(super) async fn find(shared: Arc<Shared>, slot: Slot, serving: Serving, read
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     let epoch = serving.epoch;
     let found = match read {
-        KeysRead::Devices { users, .. } => store.key_devices(slot, epoch, &users).await.map(KeysFound::Devices),
+        // `read_users` answers it.
+        KeysRead::Devices { .. } => return Err(Refusal::Internal),
         KeysRead::Messages { to, after, limit } => {
             let page = store.key_messages(slot, epoch, to, after, limit.min(DEVICE_QUEUE_PAGE_MAX)).await;
             let page = page.map_err(|error| shared.refusal(&error))?;

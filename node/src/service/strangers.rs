@@ -28,6 +28,18 @@ pub(super) async fn find(
     }
     // Flush first: a client can learn of a conversation from a push before its inbox row is written.
     flush(&shared, slot, serving.store, read.user).await?;
+    if read.approach == Approach::LookUp {
+        // Most look-ups are of the peers in a list. Their rows are found by key, however large the mailbox is.
+        let direct =
+            Vec::from_iter(read.others.iter().map(|other| DirectPair::new(read.user, *other).conversation_id()));
+        let rows = shared.store(serving)?.inbox_rows(slot, serving.epoch, read.user, &direct).await;
+        let rows = rows.map_err(|error| shared.refusal(&error))?.into_values().map(|stored| stored.row);
+        let peers: HashSet<UserId> = rows.filter(|row| row.left_seq.is_none()).filter_map(|row| row.peer).collect();
+        read.others.retain(|other| !peers.contains(other));
+        if read.others.is_empty() {
+            return Ok(read.others);
+        }
+    }
     let candidates = shared.store(serving)?.candidates((slot, serving.epoch), read.user, &read.others).await;
     let mut candidates = candidates.map_err(|error| shared.refusal(&error))?;
     if read.approach == Approach::LookUp {

@@ -5,14 +5,18 @@ use tertulia_wire::cluster::{BackupEntry, DeviceAddress, DeviceMessageRecord, Ke
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
-use super::{Store, StoreError, column, counter, meter::Query, user_column, user_from};
+use super::{
+    Store, StoreError, column, counter,
+    meter::Query,
+    of_users::{ServedUser, USER_COLUMNS, of_users},
+    user_column, user_from,
+};
 
-/// Checks the fence, and reads users' active devices by the primary key's (slot, user_id).
-const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                              AND f.incarnation = $4) AS owner, \
-            d.user_id, d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids) \
-     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = ANY ($5) AND d.state = 1 \
-     ORDER BY d.user_id, d.device_id";
+/// Reads a user's active devices by the primary key's (slot, user_id).
+pub(super) const DEVICES: &str = of_users!(
+    "d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids) \
+     FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = want.user_id AND d.state = 1"
+);
 /// Checks the fence, and reads whether a device exists and a page of its queue. By primary keys; a device's queue has
 /// at most a thousand rows.
 const MESSAGES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
@@ -36,24 +40,14 @@ const BACKUP_ENTRIES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.
           AND x.body <> '' ORDER BY x.entry_id LIMIT $7) b ON true ORDER BY b.entry_id";
 
 /// Frequent statements, by name. A test checks their query plans.
-pub const HOT_KEY_STATEMENTS: [(&str, &str); 4] = [
-    ("key devices", DEVICES),
-    ("key messages", MESSAGES),
-    ("backup header", BACKUP_HEADER),
-    ("backup entries", BACKUP_ENTRIES),
-];
+pub const HOT_KEY_STATEMENTS: [(&str, &str); 3] =
+    [("key messages", MESSAGES), ("backup header", BACKUP_HEADER), ("backup entries", BACKUP_ENTRIES)];
 
 impl Store {
     /// The active devices of these users.
-    pub async fn key_devices(
-        &self,
-        slot: Slot,
-        epoch: Epoch,
-        users: &[UserId],
-    ) -> Result<Vec<KeyDeviceRecord>, StoreError> {
-        let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
-        let rows = self.read_keys(DEVICES, slot, epoch, &[&users]).await?;
-        rows.iter().filter_map(|row| device(row).transpose()).collect()
+    pub async fn key_devices(&self, users: &[ServedUser]) -> Result<Vec<KeyDeviceRecord>, StoreError> {
+        let rows = self.rows_of_users((Query::Keys, DEVICES), users, None).await?;
+        rows.iter().filter_map(|(user, row)| device(*user, row).transpose()).collect()
     }
 
     /// The messages queued for the device after a position, in order, and whether there is more than `limit`. `None` if
@@ -141,11 +135,10 @@ pub(super) fn position_column(position: QueuePosition) -> i64 {
 }
 
 /// `None` for the all-NULL row that the outer join returns when there is no device.
-fn device(row: &Row) -> Result<Option<KeyDeviceRecord>, StoreError> {
-    let Some(user) = row.try_get::<_, Option<Uuid>>(1)? else { return Ok(None) };
-    let device = KeyDeviceId::from_bytes(row.try_get::<_, Uuid>(2)?.into_bytes());
+fn device(user: UserId, row: &Row) -> Result<Option<KeyDeviceRecord>, StoreError> {
+    let Some(id) = row.try_get::<_, Option<Uuid>>(USER_COLUMNS)? else { return Ok(None) };
     Ok(Some(KeyDeviceRecord {
-        address: DeviceAddress { user: user_from(user), device },
+        address: DeviceAddress { user, device: KeyDeviceId::from_bytes(id.into_bytes()) },
         name: row.try_get(3)?,
         identity_key: row.try_get(4)?,
         signing_key: row.try_get(5)?,

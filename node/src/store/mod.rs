@@ -70,7 +70,7 @@ use std::{
 };
 
 use deadpool_postgres::{
-    Connect, Manager, ManagerConfig, Object, Pool, PoolError, RecyclingMethod, Runtime, TimeoutType,
+    Connect, Manager, ManagerConfig, Object, Pool, PoolError, QueueMode, RecyclingMethod, Runtime, TimeoutType,
 };
 use futures_util::{FutureExt, future::BoxFuture};
 use tertulia_connect::{Dsn, InvalidDsn, LoginRefused, PrimaryRefused, StoreUse, check_store, has_password};
@@ -399,6 +399,8 @@ fn make_pool(dsn: &Dsn, size: usize) -> Pool {
     let manager = Manager::from_connect(config.clone(), ToStore(dsn.clone()), recycling);
     Pool::builder(manager)
         .max_size(size)
+        // The connection that was used last has the most plans cached.
+        .queue_mode(QueueMode::Lifo)
         .runtime(Runtime::Tokio1)
         .wait_timeout(Some(POOL_TIMEOUT))
         .create_timeout(Some(CONNECT_TIMEOUT))

@@ -35,7 +35,8 @@ macro_rules! of_users {
 pub(super) use of_users;
 
 /// Frequent statements, by name. A test checks their query plans.
-pub const HOT_USER_STATEMENTS: [(&str, &str); 4] = [
+pub const HOT_USER_STATEMENTS: [(&str, &str); 5] = [
+    ("key devices", super::keys::DEVICES),
     ("profiles", super::profiles::PROFILES),
     ("show presence", super::lists::SHOW_PRESENCE),
     ("presence", super::blocks::SEEN),
@@ -46,7 +47,7 @@ pub const HOT_USER_STATEMENTS: [(&str, &str); 4] = [
 pub(super) const USER_COLUMNS: usize = 2;
 
 impl Store {
-    /// One row for each user, in any order. `other` is the user who asks, and becomes `$6`.
+    /// Each user's rows, once, in any order. `other` is the user who asks, and becomes `$6`.
     pub(super) async fn rows_of_users(
         &self,
         (query, sql): (Query, &str),

@@ -11,8 +11,9 @@ use tokio_postgres::{Error, Statement, types::Type};
 
 use super::Layout;
 
-/// The most plans per connection, at about 60 KB each in Postgres.
-const KEPT_MAX: usize = 1024;
+/// The most plans per connection, at about 60 KB each in Postgres. Apps cause five or six statements on the log, so this
+/// is enough for a node that serves 256 slots.
+const KEPT_MAX: usize = 2048;
 /// A full cache keeps its plans and takes no others. It is cleared after about this many misses, so that it follows the
 /// load.
 const MISSES_UNTIL_CLEARED: u32 = 8 * KEPT_MAX as u32;

@@ -38,6 +38,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V28__followers"
     "V29__answers"
     "V30__backup_time"
+    "V31__fewer_plans"
 );
 
 macro_rules! functions {
@@ -231,6 +232,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (30, "90488322d7f83894"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (31, "3b5eb3d1e96d6b5d"), "the hash may change only with the number");
     }
 }

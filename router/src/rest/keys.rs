@@ -7,7 +7,11 @@ use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{Level, Slot, UserId};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{Approach, InvalidKeys, KeysRead, KeysWrite, StrangersRead, call::Request},
+    cluster::{
+        Approach, InvalidKeys, KeyDeviceRecord, KeysRead, KeysWrite, StrangersRead,
+        call::{self, Request},
+    },
+    limits::KEYS_QUERY_USERS_MAX,
 };
 
 use super::{Problem, cluster::ClusterAccess};
@@ -62,13 +66,12 @@ impl ClusterAccess<'_> {
         self.call(Key::User(user), write).await
     }
 
-    /// Reads key data of several users, each from its owner.
-    pub async fn read_keys_of<R: Request<Enum = KeysRead>>(
-        &self,
-        users: &[UserId],
-        read: impl Fn(Slot, &[usize]) -> R,
-    ) -> Result<Vec<Part<R::Answer>>, Problem> {
-        Ok(self.ask_each(self.by_slot(users).await?, read).await)
+    /// The active devices of these users, in any order. Fails if any owner does, because a client would send unencrypted to
+    /// a user who seems to have no device.
+    pub async fn key_devices(&self, users: &[UserId]) -> Result<Vec<KeyDeviceRecord>, Problem> {
+        let read = |slot, users| call::keys::Devices { slot, users };
+        let found = self.routes.ask_owners(users, KEYS_QUERY_USERS_MAX, read, self.deadline, self.trace).await;
+        Ok(found.map_err(Failure::from)?)
     }
 
     /// Writes key data of several users. The write is validated as a whole. Strangers to the writer are in no part.

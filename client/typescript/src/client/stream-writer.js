@@ -3,7 +3,7 @@
 import { cutToBytes, monotonicMs, utf8Bytes } from "../environment.js";
 import { asError, failure } from "../errors.js";
 import { newUlid } from "../model/ids.js";
-import { sleep } from "./patience.js";
+import { retryDelayMs, sleep } from "./patience.js";
 
 /** @typedef {import("./core.js").Core} Core */
 /** @typedef {{ thread?: string, tempId?: string, ifLastMessageNo?: number }} StreamOptions */
@@ -115,7 +115,7 @@ function openPart(core, conversation, { thread, ifLastMessageNo, tempId = newUli
  * @param {() => boolean} mayShow
  */
 async function sendDeltas({ connection, plaintext }, conversation, fields, writing, mayShow) {
-  let [sent, sentAtMs, grewAtMs, retryAtMs] = ["", 0, 0, 0];
+  let [sent, sentAtMs, grewAtMs, retryAtMs, refusals] = ["", 0, 0, 0, 0];
   for (; !writing.isOver && !writing.refusal && !connection.isStopped; await sleep(INTERVAL_MS)) {
     const nowMs = monotonicMs();
     // A chunk may end in the middle of a character.
@@ -127,12 +127,13 @@ async function sendDeltas({ connection, plaintext }, conversation, fields, writi
       await connection.request("stream:append", { ...fields, offset: [...sent].length, text });
       sent += text;
       sentAtMs = nowMs;
+      refusals = 0;
       if (text) grewAtMs = nowMs;
     } catch (thrown) {
       const error = asError(thrown);
       if (error.code === "conflict" && sent) sent = "";
       else if (error.retryable || error.code === "limit_reached")
-        retryAtMs = monotonicMs() + (error.retryAfterMs ?? RETRY_MS);
+        retryAtMs = monotonicMs() + retryDelayMs({ retryAfterMs: error.retryAfterMs ?? RETRY_MS }, refusals++);
       else writing.refusal = error;
     }
   }

@@ -177,12 +177,9 @@ pub async fn put_key_device(
 #[utoipa::path(get, path = "/v1/keys/devices", tag = "Keys",
     responses((status = 200, description = "The devices", body = OwnKeyDevices)))]
 pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Problem> {
-    let (ask, own) = (user.ask(), [user.id()]);
-    let mut devices = Vec::new();
-    for part in ask.read_keys_of(&own, |slot, _| call::keys::Devices { slot, users: own.to_vec() }).await? {
-        devices.extend(part.outcome?.into_iter().map(OwnKeyDevice::from));
-    }
+    let mut devices = Vec::from_iter(user.ask().key_devices(&[user.id()]).await?.into_iter().map(OwnKeyDevice::from));
     devices.retain(|it| !it.device_id.is_recovery());
+    devices.sort_unstable_by_key(|it| it.device_id);
     Ok(Json(OwnKeyDevices { devices }))
 }
 
@@ -217,13 +214,7 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
     ask.count_keys(user.id()).await?;
     let strangers = ask.strangers(user.id(), &users, Approach::LookUp).await?;
     users.retain(|user| !strangers.contains(user));
-    let of = |places: &[usize]| places.iter().map(|&place| users[place]).collect();
-    let parts = ask.read_keys_of(&users, |slot, places| call::keys::Devices { slot, users: of(places) });
-    let mut devices = Vec::new();
-    // Fail if any owner does: a client would send unencrypted to a user who seems to have no device.
-    for part in parts.await? {
-        devices.extend(part.outcome?.into_iter().map(KeyDevice::from));
-    }
+    let mut devices = Vec::from_iter(ask.key_devices(&users).await?.into_iter().map(KeyDevice::from));
     devices.retain(|it| body.recovery == Some(true) || !it.device_id.is_recovery());
     devices.sort_unstable_by_key(|it| (it.user_id, it.device_id));
     Ok(Json(KeyDevices { devices }))

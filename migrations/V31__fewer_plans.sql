@@ -1,0 +1,1 @@
+-- Changes only functions: recording a notification and listing a directory no longer plan a statement for each slot.
