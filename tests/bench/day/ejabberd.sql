@@ -14,7 +14,5 @@ INSERT INTO archive (username, timestamp, peer, bare_peer, xml, txt, kind, nick)
             other, one),
         'hello', 'chat', ''
     FROM side ORDER BY at;
-INSERT INTO push_session (username, timestamp, service, node, xml)
-    SELECT username, 1700000000000000, 'push@localhost/app', username, '' FROM users WHERE username <> 'push';
 VACUUM ANALYZE;
 CHECKPOINT;

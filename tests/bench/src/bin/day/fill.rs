@@ -14,7 +14,7 @@ use tertulia_wire::client::{Command, Format, Mark, Outbound, Reply, SendMessage}
 
 use crate::population::{NEIGHBOURS, Population};
 
-const SESSIONS_AT_ONCE: usize = 64;
+const SESSIONS_AT_ONCE: usize = 32;
 const COMMANDS_AT_ONCE: usize = 16;
 
 /// Signs in the first `count` people.
@@ -35,32 +35,36 @@ pub async fn fill(population: Population, routers: &[SocketAddr]) -> anyhow::Res
     };
 
     // The older conversations first, so that the neighbours are at the top of each list.
-    let mut older: Vec<Vec<Command>> = vec![Vec::new(); people.len()];
+    let mut older: Vec<Vec<usize>> = vec![Vec::new(); people.len()];
     for (number, (user, contact)) in population.older().enumerate() {
         let (from, to) = if (number + number / people.len()) % 10 == 0 { (contact, user) } else { (user, contact) };
-        older[from].push(message(from, to));
+        older[from].push(to);
     }
-    perform(&people, routers, older).await?;
+    perform(&people, routers, |from| older[from].iter().map(|&to| message(from, to)).collect()).await?;
 
-    let (users, later, earlier) = (0..population.users, 0..NEIGHBOURS / 2, NEIGHBOURS / 2..NEIGHBOURS);
+    let (users, later, earlier) = (&people[..population.users], 0..NEIGHBOURS / 2, NEIGHBOURS / 2..NEIGHBOURS);
     let messages = |user| later.clone().map(|nth| message(user, population.neighbour(user, nth))).collect();
-    perform(&people, routers, users.clone().map(messages).collect()).await?;
+    perform(users, routers, messages).await?;
 
     let read = |user, nth| {
         let conversation_id = DirectPair::new(id(user), id(population.neighbour(user, nth))).conversation_id();
         Command::Read(Mark { conversation_id, seq: Seq::new(1) })
     };
     let reads = |user| earlier.clone().skip(NEIGHBOURS / 10).map(|nth| read(user, nth)).collect();
-    perform(&people, routers, users.map(reads).collect()).await?;
+    perform(users, routers, reads).await?;
 
-    register_devices(&people[..population.users], routers[0]).await
+    register_devices(users, routers[0]).await
 }
 
 /// Opens a session for each person, and sends that person's commands.
-async fn perform(people: &[SignedIn], routers: &[SocketAddr], commands: Vec<Vec<Command>>) -> anyhow::Result<()> {
-    let of_person = async |(person, commands): (usize, Vec<Command>)| {
+async fn perform(
+    people: &[SignedIn],
+    routers: &[SocketAddr],
+    commands: impl Fn(usize) -> Vec<Command>,
+) -> anyhow::Result<()> {
+    let of_person = async |person: usize| {
         let mut session = Session::open(routers[person % routers.len()], Format::Json, &people[person]).await?;
-        for commands in commands.chunks(COMMANDS_AT_ONCE) {
+        for commands in commands(person).chunks(COMMANDS_AT_ONCE) {
             for command in commands {
                 session.send(command).await?;
             }
@@ -77,7 +81,7 @@ async fn perform(people: &[SignedIn], routers: &[SocketAddr], commands: Vec<Vec<
         }
         session.close().await
     };
-    stream::iter(commands.into_iter().enumerate()).map(of_person).buffer_unordered(SESSIONS_AT_ONCE).try_collect().await
+    stream::iter(0..people.len()).map(of_person).buffer_unordered(SESSIONS_AT_ONCE).try_collect().await
 }
 
 /// Half are Android phones. The options are those of the React Native kit.

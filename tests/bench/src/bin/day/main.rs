@@ -20,7 +20,7 @@ use std::{net::SocketAddr, path::PathBuf, process::ExitCode, time::Duration};
 
 use anyhow::Context as _;
 use clap::{Args, Parser, Subcommand, value_parser};
-use futures_util::future::try_join_all;
+use tokio::task::JoinSet;
 
 use crate::{app::ClientKind, population::Population};
 
@@ -135,7 +135,15 @@ async fn run(
     let population = |group| Population { group, users: part(users), large_among: part(large_among.unwrap_or(users)) };
     match (task, group) {
         (Task::Fill, _) => {
-            drop(try_join_all((0..groups as usize).map(|it| fill::fill(population(it), &routers))).await?)
+            // As parts of one task, the first groups would starve the others.
+            let mut fills = JoinSet::new();
+            for population in (0..groups as usize).map(population) {
+                let routers = routers.clone();
+                fills.spawn_local(async move { fill::fill(population, &routers).await });
+            }
+            while let Some(filled) = fills.join_next().await {
+                filled??;
+            }
         }
         (Task::Pairs, _) => population(0).pairs().for_each(|(one, other)| println!("{one}\t{other}")),
         (Task::Replay { token }, _) => replay::replay(client, routers[0], token).await?,

@@ -2,6 +2,7 @@
 //!
 //! An app has a versioned roster with presence, and catches up from the archive (XEP-0313), so opening a chat fetches nothing.
 //! Receipts, read markers and reactions are archived messages. Notifications (XEP-0357) go to a session of this process.
+//! Each session enables them anew, because ejabberd otherwise sends them to a connected app too.
 
 use std::{cell::RefCell, net::SocketAddr, rc::Rc};
 
@@ -46,9 +47,10 @@ impl XmppPhone {
     async fn connect(&mut self, presence: &str) -> anyhow::Result<XmlStream> {
         let mut stream = XmlStream::sign_in(self.server, &self.name).await?;
         let from = self.archive_id.as_ref().map_or("<before/>".to_owned(), |id| format!("<after>{id}</after>"));
-        let version = &self.roster_version;
+        let (version, name) = (&self.roster_version, &self.name);
         let requests = format!(
             "{ENABLE_ACKS}<iq type='get' id='roster'><query xmlns='jabber:iq:roster' ver='{version}'/></iq>{presence}\
+             <iq type='set' id='push'><enable xmlns='urn:xmpp:push:0' jid='push@{HOST}/app' node='{name}'/></iq>\
              <iq type='set' id='archive'><query xmlns='urn:xmpp:mam:2'>\
              <set xmlns='http://jabber.org/protocol/rsm'><max>50</max>{from}</set></query></iq>"
         );
