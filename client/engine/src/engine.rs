@@ -47,6 +47,8 @@ pub(crate) enum InFlight {
     /// A renewal of the session, with the new token.
     Renewal(String),
     Sync,
+    /// The newest rows, before a sync from the beginning.
+    TopRows,
     History(ConversationId, Query),
     /// The new events of each of these conversations.
     HistoryBatch(Vec<ConversationId>),
@@ -289,6 +291,7 @@ impl Engine {
             InFlight::Hello => self.on_hello_reply(reply, step),
             InFlight::Renewal(token) => self.renewed(token, &reply, step),
             InFlight::Sync => self.synced(reply, step),
+            InFlight::TopRows => self.on_top_rows(reply, step),
             InFlight::History(conversation, query) => self.fetched(conversation, query, reply, step),
             InFlight::HistoryBatch(conversations) => self.fetched_batch(conversations, reply, step),
             InFlight::Outbox(order) => self.on_outbox_reply(order, reply, step),

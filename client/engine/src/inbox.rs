@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use tertulia_shard_map::{ConversationId, Rev};
 use tertulia_wire::{
-    client::{Command, ConversationRow, ErrorReply, Event, Reply, ResyncReason, SyncQuery},
-    limits::SYNC_PAGE_MAX,
+    client::{Command, ConversationRow, ErrorReply, Event, PreviewQuery, Reply, ResyncReason, SyncQuery},
+    cluster::SCREENS,
+    limits::{PREVIEWS_DEFAULT, SYNC_PAGE_MAX},
 };
 
 use crate::{
@@ -25,6 +26,15 @@ const OWNER_CHANGED_MS: u64 = 2_000;
 /// How often a page's size is halved at most.
 const HALVINGS_MAX: u32 = 5;
 
+/// A sync from the beginning brings the newest conversations last. So it waits until the top of the list is there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TopOfList {
+    Wanted,
+    AwaitingRows,
+    AwaitingNamesAndMessages,
+    Done,
+}
+
 #[derive(Debug, Clone)]
 pub struct Inbox {
     rev: Rev,
@@ -32,6 +42,7 @@ pub struct Inbox {
     is_current: bool,
     due: Option<Moment>,
     is_in_flight: bool,
+    top: TopOfList,
     attempt: u32,
     /// The pages of this sync that were lost with their connection. A slow link would lose one of the same size again.
     lost_pages: u32,
@@ -50,6 +61,7 @@ impl Inbox {
             is_current: false,
             due: None,
             is_in_flight: false,
+            top: TopOfList::Done,
             attempt: 0,
             lost_pages: 0,
             rowless: BTreeSet::new(),
@@ -71,7 +83,7 @@ impl Inbox {
     }
 
     pub const fn due_at(&self) -> Option<Moment> {
-        if self.is_in_flight { None } else { self.due }
+        if self.is_in_flight || !matches!(self.top, TopOfList::Done) { None } else { self.due }
     }
 
     pub fn rev_for_hello(&self) -> Option<Rev> {
@@ -84,6 +96,7 @@ impl Inbox {
         if !self.is_current {
             self.due = Some(now);
         }
+        self.top = if self.rev == Rev::ZERO && !self.is_current { TopOfList::Wanted } else { TopOfList::Done };
     }
 
     pub fn sync_soon(&mut self, now: Moment) {
@@ -126,6 +139,7 @@ impl Inbox {
 
 impl Engine {
     pub(crate) fn sync_if_due(&mut self, step: &mut Step<'_>) {
+        self.load_top_of_list(step);
         // Refetch all rows only after a sync from the stored `rev`, because that sync detects a restored server.
         if self.inbox.rereads && self.has_app_rules && self.inbox.is_settled() {
             (self.inbox.rev, self.inbox.due) = (Rev::ZERO, Some(step.now));
@@ -140,9 +154,34 @@ impl Engine {
         }
     }
 
+    fn load_top_of_list(&mut self, step: &mut Step<'_>) {
+        self.inbox.top = match self.inbox.top {
+            TopOfList::Wanted if self.level >= SCREENS => {
+                self.send_command(Command::Previews(PreviewQuery::newest(PREVIEWS_DEFAULT)), InFlight::TopRows, step);
+                TopOfList::AwaitingRows
+            }
+            TopOfList::Wanted => TopOfList::Done,
+            TopOfList::AwaitingNamesAndMessages if self.people.is_settled() && !self.repair.is_fetching() => {
+                TopOfList::Done
+            }
+            unchanged => unchanged,
+        };
+    }
+
+    /// A refusal is not retried, because the sync brings these rows too.
+    pub(crate) fn on_top_rows(&mut self, reply: Reply, step: &mut Step<'_>) {
+        self.inbox.top = TopOfList::AwaitingNamesAndMessages;
+        if let Reply::PreviewPage(mut page) = reply {
+            // Its messages are shortened, so they must not become history.
+            let previews = page.conversations.iter_mut().filter_map(|row| row.preview.as_mut());
+            previews.for_each(|preview| preview.last_message = None);
+            self.take_rows(page.conversations, self.inbox.rev, step);
+        }
+    }
+
     pub(crate) fn synced(&mut self, reply: Reply, step: &mut Step<'_>) {
         self.inbox.is_in_flight = false;
-        let mut page = match reply {
+        let page = match reply {
             Reply::SyncPage(page) => page,
             Reply::Error(error) => return self.sync_failed(&error, step),
             _ => return self.inbox.sync_at(step.now + OWNER_CHANGED_MS),
@@ -158,9 +197,20 @@ impl Engine {
             self.refresh.forget();
             step.changes.push(Change::Rereading);
         }
-        page.conversations.retain(|row| self.outlives_deletion(row, step));
+        self.take_rows(page.conversations, page.rev, step);
+        if page.has_more {
+            self.inbox.sync_at(step.now);
+        } else {
+            (self.inbox.is_current, self.inbox.lost_pages) = (true, 0);
+            self.drop_unconfirmed_windows(step);
+            self.inbox.wait_for_rows(step.now, &mut self.rng);
+        }
+    }
+
+    fn take_rows(&mut self, mut rows: Vec<ConversationRow>, rev: Rev, step: &mut Step<'_>) {
+        rows.retain(|row| self.outlives_deletion(row, step));
         let mut previewed = Vec::new();
-        for row in &page.conversations {
+        for row in &rows {
             let id = row.conversation_id;
             let window = self.windows.entry(id).or_insert_with(|| Window::new(id));
             window.take_row(row, &mut step.changes);
@@ -172,16 +222,9 @@ impl Engine {
             self.clear(id, row.kept.as_ref().map(|it| it.cleared_seq).unwrap_or_default(), step);
             previewed.extend(self.only_missing(row).cloned());
         }
-        self.inbox.rev = page.rev;
-        step.changes.push(Change::Rows { rows: page.conversations, rev: page.rev });
+        self.inbox.rev = rev;
+        step.changes.push(Change::Rows { rows, rev });
         previewed.iter().for_each(|message| self.take(message, step));
-        if page.has_more {
-            self.inbox.sync_at(step.now);
-        } else {
-            (self.inbox.is_current, self.inbox.lost_pages) = (true, 0);
-            self.drop_unconfirmed_windows(step);
-            self.inbox.wait_for_rows(step.now, &mut self.rng);
-        }
     }
 
     /// The preview's message, if it is the only event that the window lacks. A message with edits, reactions or replies

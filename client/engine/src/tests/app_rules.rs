@@ -1,6 +1,9 @@
 //! Clearing, deletion, a newcomer's past, previews and streams.
 
-use tertulia_wire::client::{ConversationPreview, Kept, KeptConversation, StreamDelta, StreamList};
+use tertulia_wire::{
+    client::{ConversationPreview, Kept, KeptConversation, PreviewPage, StreamDelta, StreamList},
+    cluster::SCREENS,
+};
 
 use super::{
     restored_server::{answer, row, sync},
@@ -8,12 +11,16 @@ use super::{
 };
 
 fn online(loaded: Loaded, rev: u64) -> Rig {
+    online_at(tertulia_wire::cluster::APP_RULES, loaded, rev)
+}
+
+fn online_at(level: tertulia_shard_map::Level, loaded: Loaded, rev: u64) -> Rig {
     let mut rig = Rig::with(loaded);
     for input in [Input::Stage(Stage::Foreground), Input::Token(Some("token".into())), Input::Opened] {
         rig.take(input);
     }
     let Reply::Welcome(welcome) = welcome(ANA, rev) else { panic!("no welcome") };
-    let welcome = Welcome { level: Some(tertulia_wire::cluster::APP_RULES), ..welcome };
+    let welcome = Welcome { level: Some(level), ..welcome };
     answer(&mut rig, |it| matches!(it, Command::Hello(_)), Reply::Welcome(welcome));
     rig
 }
@@ -112,6 +119,41 @@ fn a_preview_of_the_only_missing_message_saves_a_request() {
         assert_eq!(taken(&mut rig), expected);
         assert_eq!(asks(&rig, is_history), expected.is_empty());
     }
+}
+
+fn is_previews(command: &Command) -> bool {
+    matches!(command, Command::Previews(_))
+}
+
+fn is_sync_from_the_beginning(command: &Command) -> bool {
+    matches!(command, Command::Sync(query) if query.rev == Rev::ZERO)
+}
+
+#[test]
+fn a_new_device_gets_the_top_of_its_list_before_it_syncs() {
+    let (mut rig, conversation_id) =
+        (online_at(SCREENS, Loaded { profiles: vec![ANA], ..loaded() }, 5), conversation());
+    let shortened = Some(event(1, BEA, "b"));
+    let preview = Some(Box::new(ConversationPreview { last_message: shortened, ..ConversationPreview::default() }));
+    let rows = vec![ConversationRow { preview, ..row(conversation_id, 1, 1) }];
+    answer(&mut rig, is_previews, Reply::PreviewPage(PreviewPage::new(rows, false)));
+    assert!(rig.changes.iter().any(|it| matches!(it, Change::Rows { rows, rev: Rev::ZERO } if rows.len() == 1)));
+    assert_eq!(taken(&mut rig), [0; 0], "a shortened message is not stored");
+    let users = vec![Profile::bare(BEA)];
+    answer(&mut rig, |it| matches!(it, Command::Profiles(_)), Reply::Profiles(ProfileList { users }));
+    assert!(!asks(&rig, is_sync_from_the_beginning) && rig.engine.wakes_at() > Some(rig.now));
+    let page =
+        HistoryPage { conversation_id, events: vec![event(1, BEA, "b")], has_more: false, last_seq: Seq::new(1) };
+    answer(&mut rig, is_history, Reply::HistoryPage(page));
+    assert!(asks(&rig, is_sync_from_the_beginning));
+}
+
+#[test]
+fn a_sync_does_not_wait_for_a_refused_or_needless_top_of_the_list() {
+    let mut rig = online_at(SCREENS, loaded(), 5);
+    answer(&mut rig, is_previews, Reply::Error(ErrorReply::new(ErrorCode::Unavailable, "")));
+    assert!(asks(&rig, is_sync_from_the_beginning));
+    assert!(!asks(&online_at(SCREENS, Loaded { rev: Rev::new(3), ..loaded() }, 5), is_previews));
 }
 
 #[test]
