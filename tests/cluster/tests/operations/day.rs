@@ -2,7 +2,7 @@
 
 use std::{fs, process::Command};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tertulia_test_support::{Cluster, FakeFcm, Member, binary};
 use tokio::task::block_in_place;
 
@@ -25,6 +25,7 @@ async fn the_day_benchmark_plays_its_mix_and_fails_if_a_notification_is_missing(
     for (client, notified, missing) in [("current", "0", 0), ("0.5.0", "0", 0), ("current", "5", 20)] {
         let mut run = day("run");
         run.args(["--client", client, "--notified", notified, "--rate", "20", "--warm-up", "0", "--seconds", "2"]);
+        run.args((missing > 0).then_some("--each-action"));
         run.arg("--data").arg(cluster.folder()).arg("--json").arg(&report).arg("--notifications").arg(&notifications);
         let status = block_in_place(|| run.status()).unwrap();
         let report: Value = serde_json::from_slice(&fs::read(&report).unwrap()).unwrap();
@@ -32,6 +33,11 @@ async fn the_day_benchmark_plays_its_mix_and_fails_if_a_notification_is_missing(
         assert_eq!([&report["connected"], &rate["undelivered"], &rate["unnotified"]], [50, 0, missing], "{report}");
         assert_eq!(rate["commands"]["dm:send"], 20 + missing);
         assert_eq!(status.success(), missing == 0, "{report}");
+        if missing > 0 {
+            let alone = |what: &str| report["rates"].as_array().unwrap().iter().find(|it| it["what"] == what).unwrap();
+            assert_eq!(alone("idle seconds")["commands"], json!({}));
+            assert_eq!(alone("delivered messages")["commands"]["dm:send"], 40);
+        }
     }
     cluster.assert_no_errors();
 }

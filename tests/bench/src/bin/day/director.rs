@@ -19,10 +19,11 @@ use tokio::{
 };
 
 use crate::{
-    Mix, Run,
+    Run,
     app::{App, ClientKind},
     fill,
     groups::Order,
+    mix::{MESSAGES, Mix},
     phone::{Action, Phone},
     population::{NEIGHBOURS, Population},
     tally::Tally,
@@ -104,8 +105,8 @@ pub async fn serve(
                     .await;
                 json!(director.users.iter().filter(|user| user.connected.is_some()).count())
             }
-            Order::Play { rate, seconds } => {
-                director.play(&steps(run.mix, rate), Duration::from_secs(seconds)).await;
+            Order::Play { mix, rate, seconds } => {
+                director.play(&steps(mix, rate), Duration::from_secs(seconds)).await;
                 json!(null)
             }
             Order::TakeCounts => json!(tally.borrow_mut().take_counts()),
@@ -157,7 +158,7 @@ fn steps(mix: Mix, messages_per_s: f64) -> [(Step, f64); 7] {
         (Step::Reaction, reactions),
         (Step::FirstStart, first_starts),
     ];
-    steps.map(|(step, count)| (step, count * messages_per_s / 10.0))
+    steps.map(|(step, count)| (step, count * messages_per_s / MESSAGES))
 }
 
 impl Director {

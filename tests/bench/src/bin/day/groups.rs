@@ -11,12 +11,14 @@ use std::{
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
+use crate::mix::Mix;
+
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Order {
     /// Brings apps to the foreground, until the share that the options name is there. Answers with their number.
     Arrive,
-    /// Plays the mix, at so many messages a second.
-    Play { rate: f64, seconds: u64 },
+    /// Plays a mix, at so many messages a second.
+    Play { mix: Mix, rate: f64, seconds: u64 },
     /// Answers with the [`Counts`](crate::tally::Counts) since the last such order.
     TakeCounts,
     /// Answers with the number of apps that are connected and wait for nothing.

@@ -8,6 +8,7 @@ mod delay;
 mod director;
 mod fill;
 mod groups;
+mod mix;
 mod phone;
 mod population;
 mod replay;
@@ -22,7 +23,7 @@ use anyhow::Context as _;
 use clap::{Args, Parser, Subcommand, value_parser};
 use tokio::task::JoinSet;
 
-use crate::{app::ClientKind, population::Population};
+use crate::{app::ClientKind, mix::Mix, population::Population};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -90,31 +91,12 @@ struct Run {
     restart_with: Option<PathBuf>,
     #[command(flatten)]
     mix: Mix,
+    /// After the mix, measures an idle cluster, and what each action alone adds to that.
+    #[arg(long)]
+    each_action: bool,
     /// Also write the result as JSON here.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-}
-
-/// How often each action happens in one run of the mix.
-#[derive(Args, Clone, Copy, serde::Serialize)]
-struct Mix {
-    /// Messages to an app in the foreground.
-    #[arg(long, default_value_t = 5.0)]
-    delivered: f64,
-    /// Messages to a phone that is offline, and gets a push notification.
-    #[arg(long, default_value_t = 5.0)]
-    notified: f64,
-    /// Apps that come to the foreground. As many leave it.
-    #[arg(long, default_value_t = 4.0)]
-    foregrounds: f64,
-    /// Chats that are opened.
-    #[arg(long, default_value_t = 4.0)]
-    chats: f64,
-    #[arg(long, default_value_t = 1.0)]
-    reactions: f64,
-    /// Apps that start on a new device.
-    #[arg(long, default_value_t = 0.01)]
-    first_starts: f64,
 }
 
 fn main() -> ExitCode {

@@ -7,12 +7,12 @@ use tertulia_bench::processes::Kind;
 use tertulia_shard_map::EventId;
 
 use crate::{
-    Mix,
     app::ClientKind,
+    mix::{Load, Mix},
     tally::{Counts, Kinds},
 };
 
-type Cpu = BTreeMap<Kind, Duration>;
+pub type Cpu = BTreeMap<Kind, Duration>;
 
 #[derive(Serialize)]
 pub struct Report {
@@ -57,11 +57,11 @@ pub struct Restart {
     pub retries: Kinds,
 }
 
-/// CPU time and bytes are for one message, with its share of the other actions.
+/// CPU time and bytes are for one of what the load counts. In the mix, that is a message with its share of the other actions.
 #[derive(Serialize)]
 pub struct Rate {
-    messages_per_s: u32,
-    seconds: u64,
+    #[serde(flatten)]
+    load: Load,
     /// Of all but the load generator.
     servers_cpu_us: f64,
     cpu_us: BTreeMap<String, f64>,
@@ -79,13 +79,7 @@ pub struct Rate {
 impl Rate {
     /// `notifications` has a line for each that has reached the push service: its event's id, and the time. Those of events
     /// before `began_ms` do not count.
-    pub fn new(
-        rate: u32,
-        seconds: u64,
-        counts: Counts,
-        cpu: (&Cpu, &Cpu),
-        (notifications, began_ms): (&str, u64),
-    ) -> Self {
+    pub fn new(load: Load, counts: Counts, used: &Cpu, (notifications, began_ms): (&str, u64)) -> Self {
         let delay_ms = |line: &str| {
             let (event, at_ms) = line.split_once(' ')?;
             let created_ms = (event.parse::<EventId>().ok()?.to_u128() >> 80) as u64;
@@ -93,18 +87,16 @@ impl Rate {
         };
         let notification_ms: Vec<u64> =
             notifications.lines().filter_map(delay_ms).chain(counts.notification_ms).collect();
-        let messages = f64::from(rate) * seconds as f64;
-        let each = |(kind, after): (&Kind, &Duration)| {
-            let used = after.saturating_sub(cpu.0.get(kind).copied().unwrap_or_default());
-            (format!("{kind:?}").to_lowercase(), (used.as_micros() as f64 / messages).round())
+        let count = f64::from(load.per_s) * load.seconds as f64;
+        let each = |(kind, used): (&Kind, &Duration)| {
+            (format!("{kind:?}").to_lowercase(), (used.as_micros() as f64 / count).round())
         };
-        let cpu_us: BTreeMap<String, f64> = cpu.1.iter().map(each).collect();
+        let cpu_us: BTreeMap<String, f64> = used.iter().map(each).collect();
         Self {
-            messages_per_s: rate,
-            seconds,
+            load,
             servers_cpu_us: cpu_us.iter().filter(|(kind, _)| *kind != "bench").map(|(_, us)| us).sum(),
             cpu_us,
-            bytes: (counts.bytes as f64 / messages).round(),
+            bytes: (counts.bytes as f64 / count).round(),
             undelivered: counts.expected_deliveries.saturating_sub(counts.delivery_ms.len() as u64),
             unnotified: counts.expected_notifications.saturating_sub(notification_ms.len() as u64),
             delivery_p95_ms: p95(counts.delivery_ms),
@@ -145,10 +137,18 @@ impl fmt::Display for Restart {
 
 impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { messages_per_s, seconds, servers_cpu_us, cpu_us, bytes, undelivered, unnotified, skipped, .. } =
-            self;
+        let Self {
+            load: Load { what, per_s, seconds, .. },
+            servers_cpu_us,
+            cpu_us,
+            bytes,
+            undelivered,
+            unnotified,
+            skipped,
+            ..
+        } = self;
         let Self { delivery_p95_ms, request_p95_ms, notification_p95_ms, commands, .. } = self;
-        writeln!(f, "{messages_per_s} messages a second for {seconds} s")?;
+        writeln!(f, "{what}: {per_s} a second for {seconds} s")?;
         writeln!(f, "  for each: {servers_cpu_us} µs of the servers' CPU {cpu_us:?}, and {bytes} bytes to the apps")?;
         writeln!(
             f,

@@ -14,11 +14,14 @@ use crate::{
     app::ClientKind,
     director::NOTIFIED_WITHIN,
     groups::{Groups, Order},
-    report::{Memory, Rate, Report, Restart},
+    mix::Load,
+    report::{Cpu, Memory, Rate, Report, Restart},
     tally::{Counts, now_ms},
 };
 
 const CURRENT_WITHIN: Duration = Duration::from_secs(600);
+/// Writes and notifications lag by up to so many seconds, so each load runs for that long before it is measured.
+const LEAD_IN_S: u64 = 5;
 
 pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Result<Report> {
     let (processes, count) = (Processes::find(&run.data)?, groups);
@@ -43,21 +46,36 @@ pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Re
     }
 
     let processes = Processes::find(&run.data)?;
-    for &rate in &run.rates {
-        let play = |seconds| Order::Play { rate: f64::from(rate) / f64::from(count), seconds };
-        groups.ask::<()>(&play(run.warm_up))?;
+    let mut measure = |load: Load, warm_up, idle: &Cpu| -> anyhow::Result<Cpu> {
+        let play = |seconds| Order::Play { mix: load.mix, rate: f64::from(load.per_s) / f64::from(count), seconds };
+        groups.ask::<()>(&play(warm_up))?;
         let mut counts = Counts { faults: take_counts(&mut groups)?.faults, ..Counts::default() };
         let (began_ms, before) = (now_ms(), processes.cpu()?);
-        groups.ask::<()>(&play(run.seconds))?;
-        let after = processes.cpu()?;
+        groups.ask::<()>(&play(load.seconds))?;
+        let used = less(&less(&processes.cpu()?, &before), idle);
         sleep(NOTIFIED_WITHIN);
         counts.add(take_counts(&mut groups)?);
         let notifications = std::fs::read_to_string(&run.notifications)?;
-        let measured = Rate::new(rate, run.seconds, counts, (&before, &after), (&notifications, began_ms));
+        let measured = Rate::new(load, counts, &used, (&notifications, began_ms));
         print!("{measured}");
         report.rates.push(measured);
+        Ok(used)
+    };
+    let load = |per_s| Load { what: "messages", per_s, seconds: run.seconds, mix: run.mix };
+    for (nth, &per_s) in run.rates.iter().enumerate() {
+        measure(load(per_s), if nth == 0 { run.warm_up } else { LEAD_IN_S }, &Cpu::new())?;
+    }
+    if run.each_action {
+        let idle = measure(load(run.rates[0]).idle(), LEAD_IN_S, &Cpu::new())?;
+        for action in load(run.rates[0]).each_action() {
+            measure(action, LEAD_IN_S, &idle)?;
+        }
     }
     Ok(report)
+}
+
+fn less(all: &Cpu, part: &Cpu) -> Cpu {
+    all.iter().map(|(kind, time)| (*kind, time.saturating_sub(part.get(kind).copied().unwrap_or_default()))).collect()
 }
 
 /// The memory of the routers, of the nodes or the one process, and of the kernel.
