@@ -326,6 +326,16 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await palette.waitFor({ state: "hidden" });
   });
 
+  test("a chat with exactly the typed name comes before newer ones that contain it", async (context) => {
+    const { page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
+      await bruno.write(ana, "Hello");
+      for (let number = 1; number <= 6; number++) await (await User.named(`Bruno ${number}`)).write(ana, "Hello");
+    });
+    await page.keyboard.press("Control+k");
+    await page.keyboard.type("bruno");
+    await page.getByRole("dialog").getByRole("option").first().getByText("Bruno", { exact: true }).waitFor();
+  });
+
   test("an old search hit is shown with its context, and an old thread whole", async (context) => {
     const { page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
       const { message } = await bruno.write(ana, "The needle");

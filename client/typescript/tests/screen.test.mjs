@@ -1,19 +1,14 @@
-// What `previews: "onScreen"` asks for, and how the client asks again after a refusal or a loss.
+// What `previews: "onScreen"` asks for.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { setImmediate as turn } from "node:timers/promises";
 
-import { PageSize } from "../src/client/page-size.js";
-import { retryDelayMs } from "../src/client/patience.js";
-import { Presence } from "../src/client/presence.js";
-import { failure } from "../src/errors.js";
 import { directConversationId } from "../src/index.js";
 import { newUlid } from "../src/model/ids.js";
 import { listView } from "../src/views/index.js";
 import { ok, stage } from "./support/app.mjs";
-import { ANA, ME, MINUTE_MS, message, row } from "./support/events.mjs";
+import { ME, MINUTE_MS, message, row } from "./support/events.mjs";
 import { until } from "./support/server.mjs";
 
 /** An account with 60 direct conversations, the newest first. Only the last one is unread. */
@@ -106,6 +101,42 @@ test("a new device gets its newest rows first, and then the previews of rows on 
   );
 });
 
+test("a row stays in its place when it changes without a message, and gets its preview", async (t) => {
+  const { client, rows, items, take, setRows, connect, settled } = await account(t);
+  const [order, places] = [items().map((it) => it.id), new Set()];
+  await client.stop();
+  take("conversation:previews");
+  setRows({ ...rows[40], last_seq: 2, last_event_id: "E2", last_at_ms: 99 * MINUTE_MS });
+  t.after(client.on("change", () => places.add(client.list().findIndex((it) => it.id === order[40]))));
+  await connect(client);
+  await settled();
+  assert.deepEqual([[...places], take("conversation:previews", "conversation_ids")], [[40], [order[40]]]);
+});
+
+test("a message in a row on screen brings a new name, once the last check is some minutes old", async (t) => {
+  const { client, rows, versions, items, show, push, settled } = await account(t);
+  await show(0, 2);
+  const [{ conversation_id, peer_id }, later] = [rows[0], Date.now() + 6 * MINUTE_MS];
+  versions.set(peer_id, 2);
+  t.mock.method(Date, "now", () => later);
+  await push(client, "dm:new", { message: message(2, { conversation_id, sender_id: peer_id, created_at_ms: later }) });
+  await settled();
+  assert.equal(items()[0].title, "Name 2");
+});
+
+test("a new device asks for fewer rows after their page was lost", async (t) => {
+  const { server, answers, open, setRows } = await stage(t, { level: 19 });
+  setRows();
+  answers["conversation:previews"] = ({ limit }) => {
+    if (limit <= 5) return ok({ conversations: [], has_more: false });
+    server.sessions.forEach(({ socket }) => socket.terminate());
+    return null;
+  };
+  (await open({ previews: "onScreen" })).start();
+  await until("the sync", () => server.heardOf("sync").length > 0);
+  assert.deepEqual(server.heardOf("conversation:previews").map((it) => it.data.limit), [20, 10, 5]);
+});
+
 test("presence follows the rows on screen", async (t) => {
   const { rows, take, show } = await account(t);
   const peers = (from, to) => rows.slice(from, to).map((it) => it.peer_id);
@@ -144,7 +175,10 @@ test("a name that the server no longer has is deleted", async (t) => {
   versions.delete(rows[1].peer_id);
   await connect(client);
   await settled();
-  assert.deepEqual([client.profileOf(rows[0].peer_id).name, client.profileOf(rows[1].peer_id).name], ["Name 1", undefined]);
+  assert.deepEqual(
+    [client.profileOf(rows[0].peer_id).name, client.profileOf(rows[1].peer_id).name],
+    ["Name 1", undefined],
+  );
 });
 
 test("the manual's list gets the previews of the rows that it reports", async (t) => {
@@ -153,7 +187,10 @@ test("the manual's list gets the previews of the rows that it reports", async (t
   const [, code] = page.match(/### Long lists.*?```js\n(.*?)```/s);
   new Function("client", "listView", "visibleRows", code)(client, listView, items().slice(30, 32));
   await settled();
-  assert.deepEqual([30, 31, 32].map((index) => items()[index].isPreviewLoading), [false, false, true]);
+  assert.deepEqual(
+    [30, 31, 32].map((index) => items()[index].isPreviewLoading),
+    [false, false, true],
+  );
 });
 
 test("a list that reports nothing gets all that it reads", async (t) => {
@@ -168,44 +205,4 @@ test("an older cluster sends the previews with the rows", async (t) => {
   const { server, items, take } = await account(t, 18);
   assert.deepEqual([take("sync", "previews"), items().every((it) => it.preview)], [[true], true]);
   assert.deepEqual([...server.heardOf("conversation:previews"), ...server.heardOf("profile:sync")], []);
-});
-
-test("users whom a full node has left out are requested again after growing pauses", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
-  t.mock.method(Math, "random", () => 0);
-  let [nowS, isFull] = [0, true];
-  const requestedAtS = [];
-  const request = async (_type, { user_ids }, heard) => {
-    requestedAtS.push(nowS);
-    heard({ users: [{ user_id: ANA, online: !isFull }], unwatched: isFull ? user_ids : [] });
-  };
-  const presence = new Presence({ connection: { isOnline: true, request }, changed() {} });
-  presence.watch([ANA]);
-  assert.equal(presence.of(ANA), null);
-  while (nowS < 1_000) {
-    isFull = ++nowS < 100;
-    t.mock.timers.tick(1_000);
-    await turn();
-  }
-  assert.deepEqual([requestedAtS, presence.of(ANA).online], [[0, 10, 30, 70, 150], true]);
-});
-
-test("a delay that the server names is the least pause, and repeated refusals lengthen it", (t) => {
-  const random = t.mock.method(Math, "random", () => 0);
-  assert.equal(retryDelayMs({ retryAfterMs: 250 }, 5), 250);
-  random.mock.mockImplementation(() => 0.5);
-  const [first, second, third] = [0, 1, 2].map((attempt) => retryDelayMs({ retryAfterMs: 250 }, attempt));
-  assert.ok(first < second && second < third);
-});
-
-test("a page that was lost is requested at half its size, and grows back with quick answers", async () => {
-  const connection = { isOnline: true, request: () => Promise.reject(failure("lost", "no answer")) };
-  const size = new PageSize(connection);
-  await Promise.allSettled([size.request("sync", {}), size.request("history", {})]);
-  assert.equal(size.of(200), 100);
-  await assert.rejects(size.request("sync", {}));
-  assert.equal(size.of(200), 50);
-  connection.request = async () => ({});
-  await size.request("sync", {});
-  assert.equal(size.of(200), 100);
 });

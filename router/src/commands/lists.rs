@@ -34,7 +34,7 @@ use super::{
 };
 
 const OWNERS_AT_ONCE: usize = 16;
-/// How long a reply waits for the further owners.
+/// How long a reply waits for the further owners. `badge:get` has nothing else to return, so it waits until its deadline.
 const OWNERS_TIMEOUT: Duration = Duration::from_millis(2500);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -160,7 +160,7 @@ impl Steps<'_> {
 
     async fn previewed_as(&self, user: UserId, rows: Vec<InboxRow>, change: fn(&mut Event)) -> Vec<ConversationRow> {
         let spans: Vec<_> = rows.iter().filter(|row| row.left_seq.is_none()).map(UnreadSpan::of).collect();
-        let mut found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
+        let mut found = self.briefly().previews(&spans, |spans| call::list::Previews { user, spans }).await;
         let mut rows: Vec<ConversationRow> = rows.into_iter().map(conversation_row).collect();
         let (mut room, mut missing) = (HISTORY_PAGE_BYTES, Vec::new());
         for row in &mut rows {
@@ -192,7 +192,7 @@ impl Steps<'_> {
         if spans.is_empty() || self.routes.level() < APP_DATA {
             return Vec::new();
         }
-        let found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
+        let found = self.briefly().previews(&spans, |spans| call::list::Previews { user, spans }).await;
         let is_hidden = |row: &&InboxRow| {
             found.get(&row.conversation).is_some_and(|it| {
                 it.fields.get().is_some_and(|fields| fields.hidden_until_message)
@@ -207,7 +207,7 @@ impl Steps<'_> {
         if self.routes.level() < APP_RULES {
             return None;
         }
-        Steps { deadline: self.owners_deadline(), ..*self }.badge(user).await.ok()
+        self.briefly().badge(user).await.ok()
     }
 
     async fn badge(&self, user: UserId) -> Result<u64, Failure> {
@@ -246,7 +246,7 @@ impl Steps<'_> {
             }
         }
         let mut user_ids =
-            self.ask_owners(&members, Key::User, |users| call::list::Online { reader, users }).await.concat();
+            self.briefly().ask_owners(&members, Key::User, |users| call::list::Online { reader, users }).await.concat();
         user_ids.sort_unstable();
         Ok(Reply::Online(OnlineMembers { conversation_id: conversation, user_ids }))
     }
@@ -264,16 +264,17 @@ impl Steps<'_> {
                 by_node.entry(target.attachment.node).or_default().push(*item);
             }
         }
-        let (deadline, mut calls) = (self.owners_deadline(), Vec::new());
+        let mut calls = Vec::new();
         for items in by_node.into_values() {
-            calls.push(self.routes.ask_once(key(items[0]), request(items), deadline, self.trace));
+            calls.push(self.routes.ask_once(key(items[0]), request(items), self.deadline, self.trace));
         }
         let answers: Vec<_> = stream::iter(calls).buffer_unordered(OWNERS_AT_ONCE).collect().await;
         answers.into_iter().flatten().collect()
     }
 
-    fn owners_deadline(&self) -> Instant {
-        self.deadline.min(Instant::now() + OWNERS_TIMEOUT)
+    /// These steps, with the deadline for further owners.
+    fn briefly(&self) -> Self {
+        Self { deadline: self.deadline.min(Instant::now() + OWNERS_TIMEOUT), ..*self }
     }
 }
 

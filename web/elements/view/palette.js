@@ -2,7 +2,7 @@
 
 import { isNamed } from "../model/people.js";
 import { infoOf } from "../model/rights.js";
-import { matches } from "../tertulia-client/text/index.js";
+import { fold, matches } from "../tertulia-client/text/index.js";
 import { hasType, isolated, searchInType } from "../tertulia-client/views/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { openModal } from "../ui/dialog.js";
@@ -211,7 +211,11 @@ class Palette {
       !it.awaitsFirstMessage &&
       (this.#mode.choose?.allows(it) ?? hasType(it, this.#app.type)) &&
       matches(fullTitleOf(client, it), this.#input.value);
-    return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
+    const offered = this.#mode.within ? [] : client.list().filter(isOffered);
+    const typed = fold(this.#input.value.trim());
+    const isExact = (/** @type {Conversation} */ it) =>
+      [titleOf(client, it), it.peerId && nameOf(client, it.peerId)].some((name) => name && fold(name) === typed);
+    return [...offered.filter(isExact), ...offered.filter((it) => !isExact(it))].slice(0, CONVERSATIONS_MAX);
   }
 
   #show() {

@@ -54,4 +54,8 @@ export type HistoryParts = {
      * whether its row needs events for its preview; all do if left out
      */
     isListed?: ((conversation: Conversation) => boolean) | undefined;
+    /**
+     * whether its unread count should be exact by now
+     */
+    isCounted?: ((conversation: Conversation) => boolean) | undefined;
 };

@@ -25,6 +25,8 @@ export class Screen {
     peek<T>(read: () => T): T;
     readPreview({ id }: Conversation): void;
     readPresence(userId: string): void;
+    /** A row that has news is checked for a new name. */
+    changed(conversation: Conversation): void;
     hasPreview(conversation: Conversation): boolean;
     hasPresence(conversation: Conversation): boolean;
     /** Views read again after a welcome, so what they no longer show is forgotten. */

@@ -86,6 +86,8 @@ export class Conversation {
     isOnlyWatched: boolean;
     /** @type {import("../rooms/open-room.js").OpenRoom | null} while a view watches it */
     room: import("../rooms/open-room.js").OpenRoom | null;
+    /** Its time in the list until its newest events are known. Only a message is sure to move it. */
+    get placeAtMs(): number;
     get isGroup(): boolean;
     /** Whether it is a group with an audience. */
     get isRoom(): boolean;

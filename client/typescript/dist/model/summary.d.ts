@@ -12,6 +12,11 @@ export function outlasts({ lastSeq, message }: Summary, { joined_seq, left_seq, 
 /** Drops the preview's copy of the newest message once it is cleared, or the window has newer information. */
 export function dropOutdatedPreview({ summary, log, goneSeq }: Conversation): void;
 /**
+ * Whether only the unread events themselves can make the count exact. A preview may be missing, may already include a
+ * deletion that came after its row, or may count messages that will disappear.
+ */
+export function isCountUncertain(conversation: Conversation): boolean;
+/**
  * How many unread messages are still there, and how many of those mention the user.
  * @param {Conversation} conversation
  * @param {string} me

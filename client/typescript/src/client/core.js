@@ -82,7 +82,7 @@ export class Core {
   /** @type {Background} */
   background = new Background(this);
   /** @type {Previews} */
-  previews = new Previews(this);
+  previews;
   /** @type {Screen} */
   screen;
   isWiped = false;
@@ -158,6 +158,7 @@ export class Core {
         changed();
       },
     });
+    this.previews = new Previews(this);
     this.inbox = new Inbox({
       connection,
       row: (row) => this.intake.row(row),
@@ -242,6 +243,7 @@ export class Core {
       changed,
       isShown: (conversation) => conversation === this.shown,
       isListed: (conversation) => this.screen.hasPreview(conversation) && !this.previews.isPending(conversation),
+      isCounted: (conversation) => Boolean(options.previews) && this.features.hasAppRules && !this.previews.isPending(conversation),
     });
     this.intake = new Intake({
       me,
@@ -381,9 +383,10 @@ export class Core {
     const { isGroup, summary } = conversation;
     // A newcomer's preview may be much older than the joining.
     const mayHaveJoined = isGroup && summary?.message && summary.message.seq < summary.readSeq;
+    if (mayHaveJoined) return Math.max(newest?.atMs ?? 0, conversation.lastAtMs);
     // The newest that is held is not the newest there is.
-    if (conversation.log.hasGap || mayHaveJoined) return Math.max(newest?.atMs ?? 0, conversation.lastAtMs);
-    return newest?.atMs ?? conversation.lastAtMs;
+    if (conversation.log.hasGap) return Math.max(newest?.atMs ?? 0, conversation.placeAtMs);
+    return newest?.atMs ?? (summary ? conversation.lastAtMs : conversation.placeAtMs);
   }
 
   /**

@@ -2,6 +2,7 @@
 // between what is held and what is known to be there.
 
 import { asError } from "../errors.js";
+import { isCountUncertain } from "../model/summary.js";
 import { isShown } from "../model/timeline.js";
 import { PageSize } from "./page-size.js";
 import { patiently, report, sleep } from "./patience.js";
@@ -18,6 +19,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @property {import("../sqlite/archive.js").Archive} [archive]
  * @property {(conversation: Conversation) => boolean} isShown whether somebody looks at it
  * @property {(conversation: Conversation) => boolean} [isListed] whether its row needs events for its preview; all do if left out
+ * @property {(conversation: Conversation) => boolean} [isCounted] whether its unread count should be exact by now
  */
 
 const PAGE = 50;
@@ -89,9 +91,14 @@ export class History {
     const isFarBehind = log.hasGap && log.knownSeq - log.lastSeq > IDLE_HOLE_MAX && !conversation.viewers;
     if (isFarBehind && this.#parts.connection.isOnline && !this.#parts.isShown(conversation)) conversation.forgetEvents();
     const isWanted = () => this.#parts.isListed?.(conversation) !== false || this.#parts.archive?.continues(conversation);
-    if (!conversation.log.last) return !isPreviewed(conversation) && isWanted() && this.#fetchLatest(conversation, PREVIEW_PAGE);
+    const unreadEvents = log.knownSeq - conversation.readSeq;
+    const needsUnread = unreadEvents <= PAGE && isCountUncertain(conversation) && this.#parts.isCounted?.(conversation);
+    if (!conversation.log.last) {
+      if (needsUnread) return this.#fetchLatest(conversation, Math.max(PREVIEW_PAGE, unreadEvents));
+      return !isPreviewed(conversation) && isWanted() && this.#fetchLatest(conversation, PREVIEW_PAGE);
+    }
     if (log.hasGap) return this.repair(conversation);
-    return !log.events.some(isShown) && this.loadOlder(conversation);
+    return (needsUnread || !log.events.some(isShown)) && this.loadOlder(conversation);
   }
 
   /** The page before the oldest event held. While one is under way, it waits for that. */

@@ -1,6 +1,7 @@
 // Fetches the previews that rows from `sync` lack, with `previews: "onScreen"`. A row that is not on screen gets one only
-// if the badge or its settings depend on it, or to replace an outdated one.
+// if the badge, its settings or its place depend on it, or to replace an outdated one.
 
+import { PageSize } from "./page-size.js";
 import { patiently, report } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -16,10 +17,12 @@ export class Previews {
   /** @type {WeakMap<Conversation, string>} the position at which this connection last got an answer */
   #answered = new WeakMap();
   #isLoading = false;
+  #size;
 
   /** @param {import("./core.js").Core} core */
   constructor(core) {
     this.#core = core;
+    this.#size = new PageSize(core.connection);
   }
 
   welcomed() {
@@ -42,14 +45,15 @@ export class Previews {
     if (unread > 0 && !isCounted) return true;
     // `History` keeps a window current.
     if (log.last || this.#core.archive?.continues(conversation)) return false;
-    return summary ? summary.lastSeq < log.knownSeq : this.#core.screen.hasPreview(conversation);
+    if (summary) return summary.lastSeq < log.knownSeq;
+    return conversation.placeAtMs < conversation.lastAtMs || this.#core.screen.hasPreview(conversation);
   }
 
   /** Fetches the top of the list, and then its names, before the first `sync` occupies a slow link. */
   async loadNewest() {
     const { conversations, names, screen } = this.#core;
     if (!screen.isActive || conversations.all.some((it) => it.summary)) return;
-    await this.#fetch({ limit: PAGE });
+    await this.#fetch({ limit: this.#size.of(PAGE) });
     await names.settled();
   }
 
@@ -76,14 +80,14 @@ export class Previews {
     const pending = conversations.all.filter((it) => this.isPending(it)).sort((a, b) => b.lastAtMs - a.lastAtMs);
     const onScreen = pending.filter((it) => screen.hasPreview(it));
     // The rest of the list is more urgent than the previews that nobody sees.
-    return (onScreen.length > 0 || inbox.isSyncing ? onScreen : pending).slice(0, PAGE);
+    return (onScreen.length > 0 || inbox.isSyncing ? onScreen : pending).slice(0, this.#size.of(PAGE));
   }
 
   /** @returns {Promise<{ conversations: Row[], has_more: boolean } | undefined>} */
   async #fetch(/** @type {object} */ query) {
-    const { connection, inbox, intake, screen } = this.#core;
+    const { inbox, intake, screen } = this.#core;
     try {
-      const page = await patiently(() => connection.request("conversation:previews", query));
+      const page = await patiently(() => this.#size.request("conversation:previews", query));
       // A row that contradicts what is held is from a restored server, which `sync` handles.
       if (!page.conversations.every((/** @type {Row} */ row) => intake.row(row))) void inbox.sync();
       screen.update();

@@ -48,6 +48,7 @@ export function took(/** @type {Core} */ core, /** @type {Event} */ event) {
  * @param {Event[]} events
  */
 export function arrived(core, conversation, events) {
+  core.screen.changed(conversation);
   for (const event of events.filter(({ seq }) => seq > conversation.goneSeq)) {
     if (event.kind === "message" && event.sender_id !== core.userId) core.emitter.emit("message", event, conversation);
   }

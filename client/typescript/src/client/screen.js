@@ -80,6 +80,11 @@ export class Screen {
     return [...this.#lists.values()].some((ids) => ids.includes(id));
   }
 
+  /** A row that has news is checked for a new name. */
+  changed(/** @type {Conversation} */ conversation) {
+    if (this.#hasRow(conversation)) this.update();
+  }
+
   hasPreview(/** @type {Conversation} */ conversation) {
     return !this.isActive || this.#previews.has(conversation.id) || this.#hasRow(conversation);
   }

@@ -56,6 +56,8 @@ export class Conversation {
   #becameMemberSeq = 0;
   /** How many messages are not unread: those up to `readSeq`, and the user's own later ones. */
   #readCount = 0;
+  /** @type {number | null} `lastAtMs` from before the rows that brought no message, such as one for a reaction */
+  #earlierAtMs = null;
 
   /**
    * @param {string} id
@@ -132,6 +134,11 @@ export class Conversation {
     this.isOnlyWatched = false;
     /** @type {import("../rooms/open-room.js").OpenRoom | null} while a view watches it */
     this.room = null;
+  }
+
+  /** Its time in the list until its newest events are known. Only a message is sure to move it. */
+  get placeAtMs() {
+    return this.#earlierAtMs ?? this.lastAtMs;
   }
 
   get isGroup() {
@@ -333,6 +340,8 @@ export class Conversation {
   }
 
   applyRow(/** @type {import("../protocol.js").Row} */ row) {
+    if (!this.exists || row.last_message_no > this.newestNo) this.#earlierAtMs = null;
+    else if (row.last_at_ms > this.lastAtMs) this.#earlierAtMs ??= this.lastAtMs;
     this.exists = true;
     this.sinceSeq ||= row.last_seq;
     this.kind = row.kind;
@@ -395,7 +404,7 @@ export class Conversation {
     const wasCounted = event.message_no <= Math.max(this.newestNo, this.#readCount);
     this.newestNo = Math.max(this.newestNo, event.message_no);
     if (event.kind === "message") {
-      this.lastAtMs = Math.max(this.lastAtMs, event.created_at_ms);
+      if (event.created_at_ms >= this.lastAtMs) [this.lastAtMs, this.#earlierAtMs] = [event.created_at_ms, null];
       if (event.sender_id !== this.#me || event.silent) return;
       if (isReading(event)) this.readUpTo(event);
       else if (!wasCounted) this.#readCount++;

@@ -53,6 +53,27 @@ export function dropOutdatedPreview(/** @type {Conversation} */ { summary, log, 
 }
 
 /**
+ * The held deletions of unread messages that a summary has counted.
+ * @param {Pick<Conversation, "log" | "readSeq">} conversation
+ * @param {Summary} summary
+ */
+function deletionsSince({ log, readSeq }, { lastSeq }) {
+  return log.events.filter(({ kind, seq, message_seq: of = 0 }) => kind === "delete" && seq > lastSeq && of > readSeq && of <= lastSeq);
+}
+
+/**
+ * Whether only the unread events themselves can make the count exact. A preview may be missing, may already include a
+ * deletion that came after its row, or may count messages that will disappear.
+ */
+export function isCountUncertain(/** @type {Conversation} */ conversation) {
+  const { log, readSeq, summary, unread } = conversation;
+  if (unread === 0 || (log.last && log.firstSeq <= readSeq + 1)) return false;
+  if (!summary) return true;
+  const timer = (summary.message ?? log.events.findLast(isCounted))?.timer;
+  return timer?.from === "sending" || deletionsSince(conversation, summary).length > 0;
+}
+
+/**
  * How many unread messages are still there, and how many of those mention the user.
  * @param {Conversation} conversation
  * @param {string} me
@@ -69,11 +90,7 @@ export function unreadCounts({ unread, readSeq, log, summary }, me) {
   let [gone, mentions] = [goneOf(later), mentionsOf(later)];
   if (base) {
     const readSince = between(base.readSeq, readSeq);
-    const deletedSince = log.events.filter(
-      ({ kind, seq, message_seq: of = 0 }) =>
-        kind === "delete" && seq > base.lastSeq && of > readSeq && of <= base.lastSeq,
-    );
-    gone += Math.max(0, base.gone - goneOf(readSince)) + deletedSince.length;
+    gone += Math.max(0, base.gone - goneOf(readSince)) + deletionsSince({ log, readSeq }, base).length;
     mentions += Math.max(0, base.mentions - mentionsOf(readSince));
   }
   const visible = Math.max(0, unread - gone);

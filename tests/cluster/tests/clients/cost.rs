@@ -88,15 +88,19 @@ async fn opening_an_app_grows_at_most_with_the_nodes() {
     }
 }
 
-/// Adds rows by SQL, before the user's node has read the mailbox. Every tenth is unread.
-async fn add_rows(stage: &Stage, login: &Login, rows: i32) {
-    let (user, slots) =
-        (Uuid::from_bytes(login.user.to_bytes()), tertulia_shard_map::SlotCount::try_from(256).unwrap());
+/// Adds so many rows for each user by SQL, before their nodes have read the mailboxes. Every tenth is unread. The users' rows
+/// are mixed in the table, as when their conversations begin at different times.
+async fn add_rows(stage: &Stage, accounts: &[(i32, Login)]) {
+    let slot_count = tertulia_shard_map::SlotCount::try_from(256).unwrap();
+    let slots = Vec::from_iter(accounts.iter().map(|(_, login)| i32::from(slot_count.of_user(login.user).get())));
+    let users = Vec::from_iter(accounts.iter().map(|(_, login)| Uuid::from_bytes(login.user.to_bytes())));
+    let rows = Vec::from_iter(accounts.iter().map(|(rows, _)| *rows));
     let insert = "INSERT INTO inbox (slot, user_id, conversation_id, peer_id, large, joined_seq, last_event_id, last_seq, last_message_no, \
                       last_at_ms, read_seq, read_message_no, others_delivered_seq, others_read_seq, rev) \
-                  SELECT $1, $2, gen_random_uuid(), $2, false, 1, gen_random_uuid(), 1, 1, n, sign(n % 10), sign(n % 10), 0, 0, n \
-                  FROM generate_series(1, $3) n";
-    stage.sql.execute(insert, &[&i32::from(slots.of_user(login.user).get()), &user, &rows]).await.unwrap();
+                  SELECT slot, id, gen_random_uuid(), id, false, 1, gen_random_uuid(), 1, 1, n, sign(n % 10), sign(n % 10), 0, 0, n \
+                  FROM unnest($1::int[], $2::uuid[], $3::int[]) AS account (slot, id, rows), generate_series(1, rows) n \
+                  ORDER BY n::float / rows";
+    stage.sql.execute(insert, &[&slots, &users, &rows]).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -107,9 +111,11 @@ async fn a_notification_and_a_page_of_the_list_cost_the_same_for_any_account() {
         let stage = Stage::start(builder).await;
         let (mut sender, mut users) = (stage.cluster.connect(1, "sender").await, Vec::new());
         for rows in [20, 200, 2000, 20_000] {
-            let name = format!("phone-{rows}");
-            add_rows(&stage, &stage.cluster.login(&name).await, rows).await;
-            users.push((rows, stage.cluster.login_with_phone(&name).await));
+            users.push((rows, stage.cluster.login(&format!("phone-{rows}")).await));
+        }
+        add_rows(&stage, &users).await;
+        for (_, login) in &mut users {
+            *login = stage.cluster.login_with_phone(&login.name).await;
         }
         let periodic = stage.periodic_statements().await;
         let mut smallest = None;
@@ -178,6 +184,32 @@ async fn a_remembered_badge_follows_deletions_timers_reads_and_mutes() {
         let has_count =
             async || (bea.call(command("badge:get", &json!({}))).await == Reply::Badge(Badge { count })).then_some(());
         eventually(&format!("a badge of {count}"), has_count).await;
+    }
+}
+
+#[tokio::test]
+async fn the_badge_waits_for_a_paused_node() {
+    let builder = Cluster::builder().routers(1).set("node.node_timeout_ms", 8_000).set("router.hold_ms", 10_000);
+    let cluster = builder.start().await;
+    cluster.wait_for_level().await;
+    let mut seller = cluster.connect(1, "seller").await;
+    for buyer in 0..12 {
+        let mut buyer = cluster.connect(1, &format!("buyer-{buyer}")).await;
+        buyer.send(seller.user(), "kept", "hello").await;
+        let sent = buyer.send(seller.user(), "deleted", "oops").await;
+        let deletion = json!({ "conversation_id": sent.conversation_id, "message_id": sent.id, "temp_id": "deletion" });
+        assert!(matches!(buyer.call(command("dm:delete", &deletion)).await, Reply::Ack(_)));
+    }
+    let exact = Reply::Badge(Badge { count: 12 });
+    let mut badge = async || seller.call(command("badge:get", &json!({}))).await;
+    eventually("the badge", async || (badge().await == exact).then_some(())).await;
+    for node in (1..=3).map(Member::Node) {
+        cluster.pause(node);
+        let resume = async {
+            sleep(Duration::from_secs(4)).await;
+            cluster.resume(node);
+        };
+        assert_eq!(tokio::join!(badge(), resume).0, exact, "while {node} is paused");
     }
 }
 

@@ -6,11 +6,13 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::Cluster;
 use crate::{
-    Disks, Hosts, HttpResponse, Member, Strace, Sync, eventually,
+    Disks, Hosts, HttpResponse, Member, Strace, Sync, eventually, eventually_within,
     member::{Process, Signal},
 };
 
 const STOP_LIMIT: Duration = Duration::from_secs(20);
+/// A first start creates a partition for each slot, which takes long with many slots and nodes.
+const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// What the stores had at a time.
 #[derive(Debug)]
@@ -184,7 +186,7 @@ impl Cluster {
 
     /// Waits until the process serves; panics where it ends instead.
     pub async fn wait_ready(&self, member: Member) {
-        eventually(&format!("{member} to be ready"), async || {
+        eventually_within(&format!("{member} to be ready"), READY_WITHIN, async || {
             let ended = self.running.lock().get_mut(&member).map(Process::exit_status);
             match ended {
                 None => panic!("{member} was never started"),

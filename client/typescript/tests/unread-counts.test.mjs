@@ -1,0 +1,47 @@
+// Unread counts that a row's preview alone would get wrong.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { DIRECT, directEvent, directRow, ok, stage } from "./support/app.mjs";
+import { deletion } from "./support/events.mjs";
+import { until } from "./support/server.mjs";
+
+/** A connected client, whose one conversation has these events. Its row is from when the first `unread` had come. */
+async function clientWith(t, events, unread, preview) {
+  const { answers, connect, open, push, setRows } = await stage(t);
+  const last = events[unread - 1];
+  setRows(directRow({ last_seq: last.seq, last_event_id: last.id, last_message_no: last.message_no, unread: last.message_no, preview }));
+  answers.history = ({ after_seq = 0, before_seq = Infinity, limit }) => {
+    const page = events.filter(({ seq }) => seq > after_seq && seq < before_seq).slice(-limit);
+    return ok({ conversation_id: DIRECT, events: page, has_more: page[0].seq > 1, last_seq: events.length });
+  };
+  const client = await connect(await open());
+  return { client, push: (type, data) => push(client, type, data) };
+}
+
+const previewOf = (last_message, unread_visible) => ({ last_message, unread_visible, unread_mentions: 0 });
+const deleted = (seq) => directEvent(seq, { content: undefined, deleted_at_ms: 1 });
+
+test("unread messages leave the badge when they disappear", async (t) => {
+  const timed = { timer: { after_s: 1, from: "sending" }, created_at_ms: Date.now() };
+  const events = [directEvent(1), directEvent(2, timed), directEvent(3, timed)];
+  const { client } = await clientWith(t, events, 3, previewOf(events[2], 3));
+  await until("a badge of 1", () => client.badge === 1);
+});
+
+test("a deletion that the preview already includes is not subtracted again", async (t) => {
+  const removal = deletion(4, 1, { conversation_id: DIRECT, message_no: 3 });
+  const events = [deleted(1), directEvent(2), directEvent(3), removal];
+  const { client, push } = await clientWith(t, events, 2, previewOf(events[1], 1));
+  await push("dm:new", { message: events[2] });
+  await push("dm:deleted", { event: removal });
+  await until("all events", () => client.conversation(DIRECT).log.events.length === 4);
+  assert.equal(client.badge, 2);
+});
+
+test("a row without a preview is counted from all its unread messages", async (t) => {
+  const events = [deleted(1), ...Array.from({ length: 19 }, (_, index) => directEvent(index + 2))];
+  const { client } = await clientWith(t, events, 20, undefined);
+  await until("a badge of 19", () => client.badge === 19);
+});
