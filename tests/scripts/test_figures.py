@@ -69,6 +69,21 @@ class Copy(unittest.TestCase):
                 self.assertIn(complaint, checked.stderr)
                 self.assertEqual(checked.returncode, 1)
 
+    def test_a_day_counts_its_highest_rate_that_holds(self):
+        def rate(per_s, **fields):
+            latency = {"delivery_p95_ms": 200, "request_p95_ms": 500, "notification_p95_ms": 5000}
+            cpu = {"servers_cpu_us": 5000, "cpu_us": {"server": 2000, "postgres": 3000}}
+            whole = {"undelivered": 0, "unnotified": 0, "faults": {}}
+            return {"what": "messages", "per_s": per_s, **latency, **cpu, **whole, **fields}
+
+        mix = {"delivered": 5, "notified": 5, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
+        rates = [rate(100), rate(150), rate(200, request_p95_ms=501), rate(250, unnotified=1), rate(300, what="chats")]
+        run = {"client": "current", "users": 4000, "mix": mix, "rates": rates}
+        self.assertIn("no run of the load", self.measure("day", {**run, "mix": {**mix, "chats": 0}}).stderr)
+        self.assertEqual(self.measure("day", run).returncode, 0)
+        figure = json.loads(self.read("tests/bench/figures.json"))["day"]
+        self.assertEqual(figure, {"rate": 150, "servers_ms": 2, "postgres_ms": 3})
+
     def test_a_failed_run_or_another_load_sets_no_figure(self):
         before = self.read("tests/bench/figures.json")
         for name, run, complaint in [

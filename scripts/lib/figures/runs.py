@@ -11,8 +11,17 @@ Report = dict[str, Any]
 
 # The peer that each figure of throughput is from.
 PEERS = {"one_process": "tertulia", "cluster": "tertulia", "ejabberd": "ejabberd", "ceiling": "ceiling"}
-NAMES = [*PEERS, "session", "room"]
-FAULTS = ["lost", "duplicated", "out_of_order", "errors", "gaps", "resets", "disconnections"]
+NAMES = ["day", "crowd", *PEERS, "session", "room"]
+FAULTS = ["lost", "duplicated", "out_of_order", "errors", "gaps", "resets", "disconnections", "faults"]
+DAY_MIX = {"delivered": 5, "notified": 5, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
+# A rate of `scripts/bench day` holds if it exceeds none of these.
+DAY_LIMITS = {
+    "delivery_p95_ms": 200,
+    "request_p95_ms": 500,
+    "notification_p95_ms": 5000,
+    "undelivered": 0,
+    "unnotified": 0,
+}
 
 
 def reports_in(file: Path) -> Iterator[Report]:
@@ -40,6 +49,30 @@ def throughput(report: Report) -> Figure:
     }
 
 
+def day(report: Report) -> Figure:
+    """The highest rate that holds."""
+    held = [
+        rate
+        for rate in report["rates"]
+        if rate["what"] == "messages"
+        and not rate["faults"]
+        and all(rate[field] <= limit for field, limit in DAY_LIMITS.items())
+    ]
+    if not held:
+        raise ValueError("a run of the day has no rate that holds")
+    highest = max(held, key=lambda rate: rate["per_s"])
+    postgres_us = highest["cpu_us"]["postgres"]
+    return {
+        "rate": highest["per_s"],
+        "servers_ms": (highest["servers_cpu_us"] - postgres_us) / 1000,
+        "postgres_ms": postgres_us / 1000,
+    }
+
+
+def crowd(report: Report) -> Figure:
+    return {**day(report), "session_kb": sum(report["memory"].values()), "restart_s": report["restart"]["seconds"]}
+
+
 def session(report: Report) -> Figure:
     parts = {f"{part}_kb": report[f"{part}_kb_per_session"] for part in ["router", "node", "kernel"]}
     return {"total_kb": sum(parts.values()), **parts}
@@ -56,6 +89,13 @@ def room(report: Report) -> Figure:
 
 def figure_of(name: str, report: Report) -> Figure | None:
     """`None` if the report is of another load."""
+    if name in ("day", "crowd"):
+        if (report.get("client"), report.get("mix")) != ("current", DAY_MIX):
+            return None
+        if name == "crowd":
+            return crowd(report) if report["connected"] >= 100_000 else None
+        is_one_process = "server" in report["rates"][0]["cpu_us"]
+        return day(report) if report["users"] == 4000 and is_one_process else None
     if name == "session":
         return session(report) if report.get("sessions") == 100_000 else None
     if name == "room":

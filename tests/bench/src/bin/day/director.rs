@@ -38,7 +38,7 @@ const LOOK: Duration = Duration::from_millis(500);
 /// A phone stays offline for this long after it was written to, which is the most that a notification should take.
 pub const NOTIFIED_WITHIN: Duration = Duration::from_secs(5);
 /// The apps of a group that come to the foreground each second, before a run.
-const ARRIVALS_PER_S: f64 = 100.0;
+const ARRIVALS_PER_S: f64 = 40.0;
 const PICKS_MAX: usize = 1000;
 
 #[derive(Clone, Copy)]

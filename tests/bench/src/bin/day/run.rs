@@ -27,6 +27,8 @@ pub fn run(client: ClientKind, users: u32, groups: u32, run: &Run) -> anyhow::Re
     let (processes, count) = (Processes::find(&run.data)?, groups);
     let before = resident_kib(&processes)?;
     let mut groups = Groups::start(count)?;
+    // A group answers once its apps are restored. Those who arrive earlier would overload that.
+    wait_until(&mut groups, |current| current == 0)?;
     let connected = groups.ask::<usize>(&Order::Arrive)?.iter().sum();
     wait_until(&mut groups, |current| current == connected)?;
     let memory = Memory::each(before, resident_kib(&processes)?, connected);
