@@ -134,7 +134,10 @@ test("a new device asks for fewer rows after their page was lost", async (t) => 
   };
   (await open({ previews: "onScreen" })).start();
   await until("the sync", () => server.heardOf("sync").length > 0);
-  assert.deepEqual(server.heardOf("conversation:previews").map((it) => it.data.limit), [20, 10, 5]);
+  assert.deepEqual(
+    server.heardOf("conversation:previews").map((it) => it.data.limit),
+    [20, 10, 5],
+  );
 });
 
 test("presence follows the rows on screen", async (t) => {

@@ -11,7 +11,15 @@ import { until } from "./support/server.mjs";
 async function clientWith(t, events, unread, preview) {
   const { answers, connect, open, push, setRows } = await stage(t);
   const last = events[unread - 1];
-  setRows(directRow({ last_seq: last.seq, last_event_id: last.id, last_message_no: last.message_no, unread: last.message_no, preview }));
+  setRows(
+    directRow({
+      last_seq: last.seq,
+      last_event_id: last.id,
+      last_message_no: last.message_no,
+      unread: last.message_no,
+      preview,
+    }),
+  );
   answers.history = ({ after_seq = 0, before_seq = Infinity, limit }) => {
     const page = events.filter(({ seq }) => seq > after_seq && seq < before_seq).slice(-limit);
     return ok({ conversation_id: DIRECT, events: page, has_more: page[0].seq > 1, last_seq: events.length });

@@ -58,7 +58,9 @@ export function dropOutdatedPreview(/** @type {Conversation} */ { summary, log, 
  * @param {Summary} summary
  */
 function deletionsSince({ log, readSeq }, { lastSeq }) {
-  return log.events.filter(({ kind, seq, message_seq: of = 0 }) => kind === "delete" && seq > lastSeq && of > readSeq && of <= lastSeq);
+  return log.events.filter(
+    ({ kind, seq, message_seq: of = 0 }) => kind === "delete" && seq > lastSeq && of > readSeq && of <= lastSeq,
+  );
 }
 
 /**
