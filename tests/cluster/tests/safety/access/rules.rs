@@ -19,7 +19,7 @@ const PUBLIC: &str = "GET /, GET /app.js, GET /docs, GET /v1/openapi.json, GET /
 
 /// What names a conversation and succeeds for an outsider too: it has no effect there, and shows nothing.
 pub const IGNORES_OUTSIDERS: &str = "room:unwatch, room:unfollow, POST /v1/room/unfollow, dm:typing, history:batch, schedule:list, GET /v1/schedule, \
-    PUT /v1/conversations/{conversation_id}/mute, DELETE /v1/conversations/{conversation_id}/mute";
+    conversation:previews, PUT /v1/conversations/{conversation_id}/mute, DELETE /v1/conversations/{conversation_id}/mute";
 
 /// What shows the names of open groups to their whole team.
 const OPEN_GROUPS: &str = "group:browse, POST /v1/group/browse";
