@@ -130,7 +130,9 @@ impl Inbox {
 
     /// Forgets the request in flight, which is repeated after the next `welcome`.
     pub fn reset_in_flight(&mut self) {
-        if std::mem::take(&mut self.is_in_flight) {
+        let top = std::mem::replace(&mut self.top, TopOfList::Done);
+        let awaits_top = matches!(top, TopOfList::AwaitingRows | TopOfList::AwaitingNamesAndMessages);
+        if std::mem::take(&mut self.is_in_flight) || awaits_top {
             self.due = Some(Moment::default());
             self.lost_pages = HALVINGS_MAX.min(self.lost_pages + 1);
         }
@@ -157,7 +159,8 @@ impl Engine {
     fn load_top_of_list(&mut self, step: &mut Step<'_>) {
         self.inbox.top = match self.inbox.top {
             TopOfList::Wanted if self.level >= SCREENS => {
-                self.send_command(Command::Previews(PreviewQuery::newest(PREVIEWS_DEFAULT)), InFlight::TopRows, step);
+                let query = PreviewQuery::newest((PREVIEWS_DEFAULT >> self.inbox.lost_pages).max(1));
+                self.send_command(Command::Previews(query), InFlight::TopRows, step);
                 TopOfList::AwaitingRows
             }
             TopOfList::Wanted => TopOfList::Done,

@@ -19,10 +19,14 @@ fn online_at(level: tertulia_shard_map::Level, loaded: Loaded, rev: u64) -> Rig 
     for input in [Input::Stage(Stage::Foreground), Input::Token(Some("token".into())), Input::Opened] {
         rig.take(input);
     }
+    welcome_at(&mut rig, level, rev);
+    rig
+}
+
+fn welcome_at(rig: &mut Rig, level: tertulia_shard_map::Level, rev: u64) {
     let Reply::Welcome(welcome) = welcome(ANA, rev) else { panic!("no welcome") };
     let welcome = Welcome { level: Some(level), ..welcome };
-    answer(&mut rig, |it| matches!(it, Command::Hello(_)), Reply::Welcome(welcome));
-    rig
+    answer(rig, |it| matches!(it, Command::Hello(_)), Reply::Welcome(welcome));
 }
 
 fn receive(rig: &mut Rig, message: Event) {
@@ -154,6 +158,22 @@ fn a_sync_does_not_wait_for_a_refused_or_needless_top_of_the_list() {
     answer(&mut rig, is_previews, Reply::Error(ErrorReply::new(ErrorCode::Unavailable, "")));
     assert!(asks(&rig, is_sync_from_the_beginning));
     assert!(!asks(&online_at(SCREENS, Loaded { rev: Rev::new(3), ..loaded() }, 5), is_previews));
+}
+
+#[test]
+fn a_top_of_the_list_that_is_lost_with_its_connection_is_halved() {
+    let (mut rig, mut limits) = (online_at(SCREENS, loaded(), 5), Vec::new());
+    for _ in 0..7 {
+        limits.extend(rig.sent.drain(..).find_map(|(_, command)| match command {
+            Command::Previews(query) => query.limit,
+            _ => None,
+        }));
+        rig.take(Input::Closed { code: None });
+        rig.wait(1);
+        rig.take(Input::Opened);
+        welcome_at(&mut rig, SCREENS, 5);
+    }
+    assert_eq!(limits, [20, 10, 5, 2, 1, 1, 1]);
 }
 
 #[test]
