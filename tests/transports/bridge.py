@@ -41,7 +41,8 @@ async def drive(client, url, token):
         say({"type": "disconnected", "data": {}})
 
     try:
-        await client.connect(url, auth={"token": token})
+        # By default the client gives up after a second, which a busy router can exceed.
+        await client.connect(url, auth={"token": token}, wait_timeout=20)
     except socketio.exceptions.ConnectionError:
         return
     reader = asyncio.StreamReader(limit=1 << 22)
