@@ -15,7 +15,7 @@ use tertulia_wire::client::Format;
 use tokio::{
     sync::mpsc,
     task::{spawn_blocking, spawn_local},
-    time::{Instant, sleep_until},
+    time::{Instant, sleep, sleep_until},
 };
 
 use crate::{
@@ -37,8 +37,10 @@ const STAY: Duration = Duration::from_secs(2);
 const LOOK: Duration = Duration::from_millis(500);
 /// A phone stays offline for this long after it was written to, which is the most that a notification should take.
 pub const NOTIFIED_WITHIN: Duration = Duration::from_secs(5);
-/// The apps of a group that come to the foreground each second, before a run.
-const ARRIVALS_PER_S: f64 = 40.0;
+/// The most apps of a group that have come to the foreground before a run, and are not yet current.
+const ARRIVALS_AT_ONCE: usize = 50;
+/// A run fails if its apps take longer to arrive, or to come back.
+pub const CURRENT_WITHIN: Duration = Duration::from_secs(900);
 const PICKS_MAX: usize = 1000;
 
 #[derive(Clone, Copy)]
@@ -98,13 +100,7 @@ pub async fn serve(
 
     while let Some(line) = spawn_blocking(|| std::io::stdin().lines().next()).await? {
         let answer = match serde_json::from_str(&line?)? {
-            Order::Arrive => {
-                let count = (population.users * run.connected as usize / 100) as f64;
-                director
-                    .play(&[(Step::Foreground, ARRIVALS_PER_S)], Duration::from_secs_f64(count / ARRIVALS_PER_S))
-                    .await;
-                json!(director.users.iter().filter(|user| user.connected.is_some()).count())
-            }
+            Order::Arrive => json!(director.arrive(population.users * run.connected as usize / 100).await),
             Order::Play { mix, rate, seconds } => {
                 director.play(&steps(mix, rate), Duration::from_secs(seconds)).await;
                 json!(null)
@@ -162,6 +158,19 @@ fn steps(mix: Mix, messages_per_s: f64) -> [(Step, f64); 7] {
 }
 
 impl Director {
+    /// Brings apps to the foreground as fast as the servers take them, and returns their number.
+    async fn arrive(&mut self, count: usize) -> usize {
+        let (began, mut arrived) = (Instant::now(), 0);
+        while arrived < count && began.elapsed() < CURRENT_WITHIN {
+            if arrived < self.tally.borrow().current + ARRIVALS_AT_ONCE {
+                arrived += usize::from(self.take(Step::Foreground, Instant::now()).is_some());
+            } else {
+                sleep(Duration::from_millis(20)).await;
+            }
+        }
+        arrived
+    }
+
     /// Takes each step so many times a second, at even intervals.
     async fn play(&mut self, steps: &[(Step, f64)], time: Duration) {
         let (start, mut all) = (Instant::now(), Vec::new());

@@ -10,7 +10,7 @@ use tertulia_wire::client::{
     ClientEventKind, Command, CommandId, Format, Outbound, Push, Reply, SyncQuery, decode_outbound,
 };
 use tokio::{
-    sync::mpsc,
+    sync::{Semaphore, mpsc},
     time::{Instant, sleep, sleep_until},
 };
 
@@ -18,6 +18,9 @@ use crate::{app::App, tally::Tally};
 
 const MARK_INTERVAL: Duration = Duration::from_millis(400);
 const BACKOFF: Backoff = Backoff::from_millis(400, 15_000);
+/// Limits the apps between their `connect` and their welcome. They share a thread, so with thousands of them each would send
+/// its `hello` too late.
+static CONNECTING: Semaphore = Semaphore::const_new(200);
 const EMOJIS: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 
 pub enum Action {
@@ -119,7 +122,10 @@ impl Phone {
     ) -> anyhow::Result<()> {
         let hello = hello(&self.token, Some(self.app.rev).filter(|rev| *rev > Rev::ZERO));
         self.tally.borrow_mut().sent(&Command::Hello(hello.clone()));
-        let session = Session::greet(self.router, Format::Json, hello, Receive::Usual).await?;
+        let session = {
+            let _permit = CONNECTING.acquire().await?;
+            Session::greet(self.router, Format::Json, hello, Receive::Usual).await?
+        };
         self.tally.borrow_mut().answered(due);
         self.failures = 0;
         self.app.out.clear();

@@ -12,14 +12,13 @@ use tertulia_bench::processes::{Kind, Processes, kernel_kib};
 use crate::{
     Run,
     app::ClientKind,
-    director::NOTIFIED_WITHIN,
+    director::{CURRENT_WITHIN, NOTIFIED_WITHIN},
     groups::{Groups, Order},
     mix::Load,
     report::{Cpu, Memory, Rate, Report, Restart},
     tally::{Counts, now_ms},
 };
 
-const CURRENT_WITHIN: Duration = Duration::from_secs(600);
 /// Writes and notifications lag by up to so many seconds, so each load runs for that long before it is measured.
 const LEAD_IN_S: u64 = 5;
 
