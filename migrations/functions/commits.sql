@@ -218,6 +218,10 @@ BEGIN
                                  utc_offset, shown_seq, time_zone, previews)
             SELECT * FROM unnest(n_slot, n_user, n_conversation, n_handled, n_muted, n_quiet_from, n_quiet_to, n_utc_offset,
                                  n_shown, n_time_zone, n_previews)
+                AS x (slot, user_id, conversation, handled, muted, quiet_from, quiet_to, utc_offset, shown, time_zone, previews)
+            -- Marks need a row in device, as attempts do.
+            WHERE num_nonnulls(x.muted, x.quiet_from, x.previews) > 0
+               OR EXISTS (SELECT 1 FROM device d WHERE d.slot = x.slot AND d.user_id = x.user_id OFFSET 0)
             ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
                 handled_seq = greatest(n.handled_seq, excluded.handled_seq),
                 muted_until_ms = coalesce(excluded.muted_until_ms, n.muted_until_ms),

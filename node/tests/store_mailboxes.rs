@@ -1,5 +1,6 @@
 //! Mailboxes on a real Postgres: rows are read back as written, and only by the slot's owner.
 
+use futures_util::{FutureExt as _, future::try_join_all};
 use tertulia_node::store::{
     BlockKey, DeviceState, FoldBatch, InboxKey, LaneConnection, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch,
     PagePlan, ServedPair, Stamp, Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile,
@@ -288,6 +289,44 @@ async fn profiles_are_read_as_they_were_stored() {
 }
 
 #[tokio::test]
+async fn reads_that_wait_for_a_connection_share_a_statement_and_keep_their_own_results() {
+    let cluster = Cluster::builder().start_servers().await;
+    let (store, mut lane) = owner(&cluster).await;
+    let of = |user: u128| ProfileRecord { user: UserId::from_u128(user), ..profile(true, NameFrom::Own).record };
+    let profiles = (0..50).map(|user| (SLOT, StoredProfile { record: of(user), name_from: NameFrom::Own })).collect();
+    lane.fold(&FoldBatch { profiles, ..batch() }).await.expect("folds");
+    let read = |user, epoch| {
+        let store = &store;
+        Box::pin(async move { store.profiles(SLOT, epoch, &[UserId::from_u128(user)]).await })
+    };
+
+    let sql = cluster.sql(1).await;
+    sql.batch_execute("BEGIN; LOCK TABLE profile").await.expect("a lock");
+    let mut reads = Vec::new();
+    // Each of these takes a connection.
+    for user in 0..2 {
+        reads.push(read(user, EPOCH));
+        let waiting = "SELECT count(*) FROM pg_locks WHERE relation = 'profile'::regclass AND NOT granted \
+                       AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
+        while sql.query_one(waiting, &[]).await.expect("a count").get::<_, i64>(0) <= user as i64 {
+            assert!(reads.last_mut().expect("a read").now_or_never().is_none());
+        }
+    }
+    let (mut cancelled, mut deposed) = (read(2, EPOCH), read(2, Epoch::new(9)));
+    reads.extend((2..50).map(|user| read(user, EPOCH)));
+    for read in [&mut cancelled, &mut deposed].into_iter().chain(&mut reads) {
+        assert!(read.now_or_never().is_none());
+    }
+    drop(cancelled);
+    assert_eq!(store.pools()[0].waiting, 1);
+    sql.batch_execute("COMMIT").await.expect("the lock ends");
+
+    let (found, deposed) = tokio::join!(try_join_all(reads), deposed);
+    assert_eq!(found.expect("the store answers"), Vec::from_iter((0..50).map(|user| vec![of(user)])));
+    assert!(matches!(deposed, Err(StoreError::NotOwner)));
+}
+
+#[tokio::test]
 async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
     let cluster = Cluster::builder().start_servers().await;
     let (old, mut lane) = owner(&cluster).await;
@@ -355,19 +394,23 @@ async fn devices_and_notices_are_merged_and_only_the_owner_writes_and_reads_them
     let found = store.notices(SLOT, EPOCH, ANA, 99).await.expect("ours");
     assert_eq!((found.quiet, found.mutes), (quiet, vec![mute]));
     assert!(store.notices(SLOT, EPOCH, ANA, 100).await.expect("ours").mutes.is_empty(), "the mute is over");
-    let facts = store.notice_facts(SLOT, EPOCH, ANA, talk, BEA).await.expect("ours");
+    let (facts, devices) = store.notice_facts(SLOT, EPOCH, ANA, talk, BEA).await.expect("ours");
+    assert_eq!(devices, [kept[1].clone()]);
     assert_eq!((facts.muted_until_ms, facts.quiet, facts.blocked, facts.read_seq), (100, quiet, false, Seq::ZERO));
     assert!(!facts.disabled);
     let sql = cluster.sql(1).await;
     let disable = "INSERT INTO profile (slot, user_id, own_name, shares_presence, disabled) VALUES ($1, $2::text::uuid, false, true, true)";
     let ana = "00000000-0000-0000-0000-000000000001";
     sql.execute(disable, &[&i32::from(SLOT.get()), &ana]).await.expect("a profile");
-    assert!(store.notice_facts(SLOT, EPOCH, ANA, talk, BEA).await.expect("ours").disabled);
+    assert!(store.notice_facts(SLOT, EPOCH, ANA, talk, BEA).await.expect("ours").0.disabled);
     let row = sql.query_one(
         "SELECT handled_seq FROM notice WHERE conversation_id = $1::text::uuid",
         &[&"00000000-0000-0000-0000-000000000009"],
     );
     assert_eq!(row.await.expect("one row").get::<_, i64>(0), 7, "a mark only grows");
+    lane.keep_notices(&batch(vec![], vec![WrittenNotice::shown(BEA, talk, Seq::new(3))])).await.expect("it is taken");
+    let users = sql.query_one("SELECT count(DISTINCT user_id) FROM notice", &[]).await.expect("a count");
+    assert_eq!(users.get::<_, i64>(0), 1, "a mark that comes after the erasure of a user's devices leaves nothing");
 
     let late =
         NoticeBatch { slots: vec![(SLOT, Epoch::new(2))], ..batch(vec![device(3, DeviceState::Active)], vec![]) };

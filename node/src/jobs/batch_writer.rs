@@ -4,12 +4,12 @@
 //! A [`Writer`] defines the writes of one such round. This module has the queue, the fence and the recovery from a
 //! failed write.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use tertulia_runtime::{rpc::Responder, tasks::TaskSpec};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
 use tertulia_wire::cluster::{Answer, Refusal};
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, time::timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
@@ -29,6 +29,8 @@ pub trait Writer: Send + 'static {
     /// The most queued writes per store. Further ones are refused as `Overloaded`. The default suits writes of 128 KiB.
     const WAITING_MAX: usize = 256;
     const AT_ONCE: usize = 64;
+    /// How long writes that nobody waits for are held back, so that more of them share a commit.
+    const LINGER: Duration = Duration::ZERO;
 
     /// Called once for each write, in the order of their arrival.
     fn receive(&mut self, _write: &mut Self::Write) {}
@@ -129,6 +131,9 @@ async fn run<W: Writer>(
             () = stop.cancelled() => break,
             count = inputs.recv_many(&mut received, W::AT_ONCE) => if count == 0 { break },
         }
+        if !W::LINGER.is_zero() {
+            let _elapsed = timeout(W::LINGER, receive_more(&mut inputs, &mut received, W::AT_ONCE)).await;
+        }
         received.iter_mut().for_each(|work| writer.receive(&mut work.write));
         while !received.is_empty() {
             let first = received.remove(0);
@@ -149,6 +154,15 @@ async fn run<W: Writer>(
     }
     Round { slots: BTreeMap::new(), works: received }.refuse_all(&Refusal::NotServing);
     Ok(())
+}
+
+/// Receives until there are `most` writes, or somebody waits for one.
+async fn receive_more<T>(inputs: &mut mpsc::Receiver<Work<T>>, received: &mut Vec<Work<T>>, most: usize) {
+    while received.iter().all(|it| it.reply.is_none()) {
+        if inputs.recv_many(received, most - received.len()).await == 0 {
+            break;
+        }
+    }
 }
 
 /// The writes of one commit.

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::{NodeService, Shared, directory, mailboxes};
 use crate::{
     cluster::slots::Serving,
-    store::{PreviewDetail, ServedUser, UnreadRow, page_bytes},
+    store::{PreviewDetail, ServedSpan, ServedUser, UnreadRow, page_bytes},
 };
 
 const SLOTS_AT_ONCE: usize = 4;
@@ -88,8 +88,10 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
         ListCall::Rows { user, conversations } => {
             mailboxes::rows(shared, (slot, serving), user, &conversations).await.map(ListAnswer::Rows)
         }
-        ListCall::Previews { user, spans } => Ok(previews(shared, user, spans, PreviewDetail::Full).await),
-        ListCall::Counts { user, spans } => Ok(previews(shared, user, spans, PreviewDetail::Count).await),
+        ListCall::Previews { user, spans } => {
+            Ok(ListAnswer::Previews(previews(shared, user, spans, PreviewDetail::Full).await))
+        }
+        ListCall::Counts { user, spans } => Ok(ListAnswer::Previews(counts(shared, user, spans).await)),
         ListCall::Reactions(mut read) => {
             read.limit = read.limit.clamp(1, MEMBERS_PAGE_MAX);
             let page = store.reactions(at, &read).await.map_err(|error| shared.refusal(&error))?;
@@ -121,9 +123,37 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     }
 }
 
+/// Counts the spans that this node serves, and reads the log only where it must. A store or slot that fails is left out.
+async fn counts(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>) -> Vec<PreviewRecord> {
+    let Some(map) = shared.map.borrow().clone() else { return Vec::new() };
+    let mut by_store: BTreeMap<StoreId, Vec<ServedSpan>> = BTreeMap::new();
+    for span in spans {
+        let slot = slot_of_span(&map, &span);
+        if let Some(serving) = shared.table.get(slot) {
+            by_store.entry(serving.store).or_default().push(((slot, serving.epoch), span));
+        }
+    }
+    let mut reads = Vec::new();
+    for (store, spans) in by_store {
+        reads.push(async move {
+            let counts = shared.stores.get(&store)?.known_counts(user, &spans).await;
+            Some(counts.map_err(|error| shared.refusal(&error)).ok()?.into_iter().zip(spans))
+        });
+    }
+    let (mut found, mut unknown) = (Vec::new(), Vec::new());
+    for (count, (_, span)) in join_all(reads).await.into_iter().flatten().flatten() {
+        match count {
+            Some(count) => found.push(PreviewRecord::of_count(span.conversation, count)),
+            None => unknown.push(span),
+        }
+    }
+    found.extend(previews(shared, user, unknown, PreviewDetail::Count).await);
+    found
+}
+
 /// Reads the previews of each slot that this node serves, and returns as many as fit in a page. A slot that fails is
 /// left out.
-async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail: PreviewDetail) -> ListAnswer {
+async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail: PreviewDetail) -> Vec<PreviewRecord> {
     let mut by_slot: BTreeMap<Slot, Vec<UnreadSpan>> = BTreeMap::new();
     if let Some(map) = shared.map.borrow().as_ref() {
         spans.into_iter().for_each(|span| by_slot.entry(slot_of_span(map, &span)).or_default().push(span));
@@ -146,7 +176,7 @@ async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail:
             }
         }
     }
-    ListAnswer::Previews(all)
+    all
 }
 
 /// The users who are online and show that to the reader. A store that fails is left out.

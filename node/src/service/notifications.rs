@@ -104,7 +104,7 @@ pub(super) async fn notification(
     // This also flushes, so that the query sees the user's latest read mark.
     let unread = unread_rows(&shared, (slot, serving), user).await?;
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
-    let facts = facts.map_err(|error| shared.refusal(&error))?;
+    let (facts, devices) = facts.map_err(|error| shared.refusal(&error))?;
     // Two kinds of job can be needed although the tracker does not know them: a retried dead letter, and a job that a
     // former owner queued for a message that has not been redelivered here yet.
     let may_be_unknown = shared.notify.is_on() && (revived || facts.last_seq < seq);
@@ -124,7 +124,6 @@ pub(super) async fn notification(
     if let Some(why) = reason_against(facts, mentioned, clock::unix_ms()) {
         return unneeded(why);
     }
-    let devices = store.devices(slot, serving.epoch, user).await.map_err(|error| shared.refusal(&error))?;
     if devices.is_empty() {
         return unneeded(Unneeded::NoDevice);
     }

@@ -123,8 +123,8 @@ impl UserCall {
         let Self { ref shared, slot, serving, user } = *self;
         let none = ConversationId::from_u128(0);
         let facts = shared.store(serving)?.notice_facts(slot, serving.epoch, user, none, user).await;
-        let is_disabled = facts.map_err(|error| shared.refusal(&error))?.disabled;
-        let devices = if is_disabled { Vec::new() } else { self.devices().await? };
+        let (facts, devices) = facts.map_err(|error| shared.refusal(&error))?;
+        let devices = if facts.disabled { Vec::new() } else { devices };
         let sessions = timeout(LOOKUP_TIMEOUT, shared.mailboxes.sessions_of(slot, user)).await;
         let sessions = sessions.ok().flatten().unwrap_or_default();
         let is_connected =

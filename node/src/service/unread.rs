@@ -22,7 +22,7 @@ pub(super) async fn check(
     let row = rows.map_err(|error| shared.refusal(&error))?.pop().flatten().map(|stored| stored.row);
     // This read checks the fence, so it comes last and thereby validates the earlier read of the inbox row.
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
-    let facts = facts.map_err(|error| shared.refusal(&error))?;
+    let (facts, _) = facts.map_err(|error| shared.refusal(&error))?;
     Ok(match row.filter(|row| row.last_seq >= seq) {
         _ if facts.disabled => StillUnread::No(Unneeded::NoDevice),
         _ if facts.blocked => StillUnread::No(Unneeded::Blocked),

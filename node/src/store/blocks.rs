@@ -9,10 +9,12 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError, column, conversation_column,
+    ServedUser, Store, StoreError, column, conversation_column,
+    history::{owned, owner},
     look_up::{Column, column_of},
     meter::Query,
-    user_column,
+    of_users::{USER_COLUMNS, of_users},
+    user_column, user_from,
 };
 
 /// Uses the primary key.
@@ -21,11 +23,17 @@ const LOAD: &str = "SELECT want.ord, b.by_user, b.by_other \
      CROSS JOIN LATERAL (SELECT * FROM block x WHERE x.slot = $1 AND x.user_id = want.user_id AND x.other_id = want.other_id LIMIT 1) b";
 /// A page of the users whom a user has blocked, with an ownership check in the same snapshot. Uses the primary key's
 /// (slot, user_id).
-const PAGE: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                           AND f.incarnation = $4) AS owner, b.other_id \
-     FROM (VALUES (1)) one LEFT JOIN LATERAL \
-         (SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user \
-          AND ($6::uuid IS NULL OR x.other_id > $6) ORDER BY x.other_id LIMIT $7) b ON true";
+const PAGE: &str = concat!(
+    "SELECT ",
+    owner!(),
+    ", ARRAY(SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = $5 AND x.by_user \
+             AND ($6::uuid IS NULL OR x.other_id > $6) ORDER BY x.other_id LIMIT $7)"
+);
+/// The first [`FIRST_MAX`] users whom each user has blocked. Every app asks for them when it connects.
+pub(super) const FIRST: &str = of_users!(
+    "ARRAY(SELECT x.other_id FROM block x WHERE x.slot = $1 AND x.user_id = want.user_id AND x.by_user ORDER BY x.other_id LIMIT 501)"
+);
+const FIRST_MAX: u32 = 501;
 /// Whether each watcher may see a user's presence, with an ownership check in the same snapshot. Uses primary keys.
 pub(super) const SEEN: &str = "SELECT want.ord, found.* \
      FROM unnest($2::bigint[], $3::uuid[], $4::uuid[], $5::uuid[]) WITH ORDINALITY AS want (epoch, user_id, watcher_id, conversation_id, ord) \
@@ -89,18 +97,16 @@ impl Store {
         after: Option<UserId>,
         limit: u32,
     ) -> Result<BlocksPage, StoreError> {
-        let (claim, user) = (self.claim(slot, epoch), user_column(user));
-        let (after, one_more) = (after.map(user_column), i64::from(limit) + 1);
-        let rows = self.ask(Query::Blocks, PAGE, &claim.and(&[&user, &after, &one_more])).await?;
-        if !rows.first().ok_or(StoreError::Unreadable("blocks"))?.try_get::<_, bool>(0)? {
-            return Err(StoreError::NotOwner);
-        }
-        let mut users = Vec::with_capacity(rows.len());
-        for row in &rows {
-            if let Some(other) = row.try_get::<_, Option<Uuid>>(1)? {
-                users.push(UserId::from_bytes(other.into_bytes()));
-            }
-        }
+        let ids: Vec<Uuid> = if after.is_none() && limit < FIRST_MAX {
+            let rows = self.rows_of_users((Query::Blocks, FIRST), &[ServedUser { slot, epoch, user }], None).await?;
+            rows.first().ok_or(StoreError::Unreadable("blocks"))?.1.try_get(USER_COLUMNS)?
+        } else {
+            let (claim, user) = (self.claim(slot, epoch), user_column(user));
+            let (after, one_more) = (after.map(user_column), i64::from(limit) + 1);
+            let rows = self.ask(Query::Blocks, PAGE, &claim.and(&[&user, &after, &one_more])).await?;
+            owned(&rows)?.try_get(1)?
+        };
+        let mut users: Vec<UserId> = ids.into_iter().map(user_from).collect();
         let has_more = users.len() > limit as usize;
         users.truncate(limit as usize);
         Ok(BlocksPage { users, has_more })

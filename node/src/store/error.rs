@@ -1,5 +1,7 @@
 //! How a store's statement can fail, and what each failure says about its outcome.
 
+use std::sync::Arc;
+
 use deadpool_postgres::PoolError;
 use tertulia_shard_map::Slot;
 use tokio_postgres::error::{Severity, SqlState};
@@ -43,6 +45,9 @@ pub enum StoreError {
     Rejected(#[source] tokio_postgres::Error),
     #[error("unexpected data or state in the store: {0}")]
     Unreadable(&'static str),
+    /// The failure of a statement that several reads shared.
+    #[error(transparent)]
+    Merged(Arc<Self>),
 }
 
 impl From<tokio_postgres::Error> for StoreError {

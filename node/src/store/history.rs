@@ -25,17 +25,26 @@ macro_rules! owner {
     };
 }
 
+/// The first seq that the reader may read, from the conversation `c` and the reader's membership `m`. NULL if there is
+/// none. `$7`: see [`reader_columns`].
+macro_rules! first_seq {
+    () => {
+        "CASE WHEN $7 >= 2 THEN coalesce(c.floor_seq, 0) + 1 \
+              WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL AND NOT grant_has_expired(m.follows_until_ms)) \
+              THEN greatest(coalesce(m.first_seq, m.joined_seq), c.floor_seq + 1, CASE WHEN $7 = 0 THEN m.cleared_seq + 1 END) END"
+    };
+}
+
 /// Whether this node owns the slot, which seqs the reader may read, and the conversation's newest event. By primary
-/// keys, the end of the log by the partition's index on (conversation_id, seq). `$7`: see [`reader_columns`].
+/// keys, the end of the log by the partition's index on (conversation_id, seq).
 macro_rules! view {
     ($conversation:literal) => {
         concat!(
             "(SELECT ",
             owner!(),
-            " AS owner, CASE WHEN $7 >= 2 THEN coalesce(c.floor_seq, 0) + 1 \
-                             WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL AND NOT grant_has_expired(m.follows_until_ms)) \
-                             THEN greatest(coalesce(m.first_seq, m.joined_seq), c.floor_seq + 1, CASE WHEN $7 = 0 THEN m.cleared_seq + 1 END) \
-                        END AS first_seq, \
+            " AS owner, ",
+            $crate::store::history::first_seq!(),
+            " AS first_seq, \
                     least(CASE WHEN $7 < 2 THEN m.left_seq END, l.seq) AS last_seq, l.seq AS log_seq, l.id AS log_id, c.emptyings \
                FROM (VALUES (1)) one LEFT JOIN conversation c ON c.slot = $1 AND c.id = ",
             $conversation,
@@ -86,6 +95,7 @@ macro_rules! history {
         )
     };
 }
+pub(super) use first_seq;
 pub(super) use history;
 pub(super) use owner;
 pub(super) use responses;

@@ -214,22 +214,20 @@ impl Store {
         self.measured(query, reading).await
     }
 
-    /// Like [`ask_for`](Self::ask_for), for [`rows_of_keys`](Self::rows_of_keys).
+    /// Like [`ask_for`](Self::ask_for), for [`rows_of_keys`](Self::rows_of_keys). It calls `keys` once it has a connection.
     pub(super) async fn read_by_keys<K>(
         &self,
         user: Option<UserId>,
         query: Query,
         sql: &str,
-        keys: &[K],
+        keys: impl FnOnce() -> Vec<K>,
         slot: impl Fn(&K) -> Slot,
         columns: impl Fn(&[&K]) -> Vec<Column>,
     ) -> Result<Vec<(usize, Row)>, StoreError> {
-        if keys.is_empty() {
-            return Ok(Vec::new());
-        }
         let reading = async {
             let (_turn, client) = (self.turn(user).await?, self.reader().await?);
-            let answered = timeout(REPLY_TIMEOUT, self.rows_of_keys(&client, sql, keys, slot, columns)).await;
+            let keys = keys();
+            let answered = timeout(REPLY_TIMEOUT, self.rows_of_keys(&client, sql, &keys, slot, columns)).await;
             answered.map_err(|_| abandon(client))?
         };
         self.measured(query, reading).await

@@ -35,6 +35,7 @@ mod lane;
 mod lists;
 mod log;
 mod look_up;
+mod merged_reads;
 mod meter;
 mod moves;
 mod notices;
@@ -122,7 +123,7 @@ pub use notices::{
 pub use of_users::{HOT_USER_STATEMENTS, ServedUser};
 pub use open::{PerStore, Stores};
 pub use planned::PLANNING;
-pub use previews::PreviewDetail;
+pub use previews::{PreviewDetail, ServedSpan};
 pub use profiles::{NameFrom, StoredProfile};
 pub use push_attempts::{StoredAttempts, StoredShown};
 pub use reports::{Case, RemovalCursor};
@@ -182,6 +183,7 @@ pub struct Store {
     /// Connections for clients' reads, shared fairly through `turns`.
     pool: Pool,
     turns: Turns,
+    merged_reads: merged_reads::MergedReads,
     /// Limits searches to half of the pool.
     search_turns: Turns,
     /// Limits reads to one at a time while this node is a [guest](Self::set_guest).
@@ -239,6 +241,7 @@ impl Store {
             replication_dsn: Live::default(),
             pool,
             turns,
+            merged_reads: merged_reads::MergedReads::default(),
             search_turns,
             guest_turn: Turns::new(1),
             is_guest: Arc::default(),

@@ -11,20 +11,31 @@ use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError, conversation_column, conversation_from, counter, event_from, meter::Query, record::open,
-    slot_column, user_column,
+    Store, StoreError, conversation_column, conversation_from, counter, event_from, history::owner, meter::Query,
+    record::open, slot_column, user_column,
 };
 use crate::time_zones;
 
 /// The pseudo conversation id under which a user's global preferences are stored.
 pub(super) const ALL: ConversationId = ConversationId::from_u128(0);
 
-/// Checks the fence, and reads a user's active devices by the primary key's (slot, user_id).
-const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                              AND f.incarnation = $4) AS owner, \
-            d.device_id, d.platform, d.token, d.app_version, d.registered_at_ms, d.sign_in, \
-            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), d.options \
-     FROM (VALUES (1)) one LEFT JOIN device d ON d.slot = $1 AND d.user_id = $5 AND d.state = 1";
+/// Checks the fence, and reads a user's active devices by the primary key's (slot, user_id). `$columns` follow its own
+/// [`DEVICE_COLUMNS`] in each row.
+macro_rules! devices {
+    ($columns:literal, $joins:literal) => {
+        concat!(
+            "SELECT ",
+            owner!(),
+            ", d.device_id, d.platform, d.token, d.app_version, d.registered_at_ms, d.sign_in, p.fields, d.options",
+            $columns,
+            " FROM (VALUES (1)) one LEFT JOIN profile p ON p.slot = $1 AND p.user_id = $5 ",
+            $joins,
+            " LEFT JOIN device d ON d.slot = $1 AND d.user_id = $5 AND d.state = 1"
+        )
+    };
+}
+const DEVICE_COLUMNS: usize = 9;
+const DEVICES: &str = devices!("", "");
 /// Checks the fence, and reads notices by the primary key's (slot, user_id).
 const NOTICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
@@ -35,18 +46,14 @@ const NOTICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = 
 const KEPT: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                            AND f.incarnation = $4) AS owner, i.conversation_id, i.fields \
      FROM (VALUES (1)) one LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.fields IS NOT NULL";
-/// Checks the fence, and reads a notification's facts by primary keys.
-const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
-                            AND f.incarnation = $4) AS owner, \
-            (SELECT n.muted_until_ms FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = $6), \
-            a.quiet_from, a.quiet_to, a.utc_offset, \
-            EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $7 AND b.by_user), \
-            (SELECT i.read_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
-            EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = $5 AND p.disabled), \
-            (SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
-            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), a.time_zone, a.previews IS FALSE, \
-            (SELECT i.last_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6) \
-     FROM (VALUES (1)) one LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8";
+/// Adds a notification's facts, by primary keys.
+const FACTS: &str = devices!(
+    ", a.quiet_from, a.quiet_to, a.utc_offset, a.time_zone, a.previews IS FALSE, i.read_seq, i.last_seq, i.fields, \
+       (SELECT n.muted_until_ms FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = $6), \
+       EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $7 AND b.by_user), p.disabled IS TRUE",
+    "LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8 \
+     LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6"
+);
 /// A slot's users who have an active device. Scans all of the slot's devices, once per take-over.
 const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 AND d.state = 1";
 /// For users with a device, the conversations with unread events after their last notification. A large group's row
@@ -233,10 +240,8 @@ impl Store {
         user: UserId,
     ) -> Result<(Vec<StoredDevice>, SignOuts), StoreError> {
         let rows = self.ask(Query::Notifications, DEVICES, &self.claim(slot, epoch).and(&[&user_column(user)])).await?;
-        check_owner(&rows)?;
-        let devices = rows.iter().filter_map(|row| device(row, user).transpose()).collect::<Result<_, _>>()?;
-        let first = rows.first().ok_or(StoreError::Unreadable("notice"))?;
-        Ok((devices, open::<ProfileFields>(first, 7)?.value().sign_outs))
+        let (devices, profile) = devices_and_profile(&rows, user)?;
+        Ok((devices, profile.sign_outs))
     }
 
     /// A user's notices. Only mutes that end after `now_ms` are included.
@@ -272,6 +277,7 @@ impl Store {
         Ok(found)
     }
 
+    /// The facts, and the user's [`devices`](Self::devices).
     pub async fn notice_facts(
         &self,
         slot: Slot,
@@ -279,19 +285,24 @@ impl Store {
         user: UserId,
         conversation: ConversationId,
         sender: UserId,
-    ) -> Result<NoticeFacts, StoreError> {
-        let (claim, user, sender) = (self.claim(slot, epoch), user_column(user), user_column(sender));
+    ) -> Result<(NoticeFacts, Vec<StoredDevice>), StoreError> {
+        let (claim, user_id, sender) = (self.claim(slot, epoch), user_column(user), user_column(sender));
         let (conversation, all) = (conversation_column(conversation), conversation_column(ALL));
-        let rows = self.ask(Query::Notifications, FACTS, &claim.and(&[&user, &conversation, &sender, &all])).await?;
-        check_owner(&rows)?;
-        let row = rows.first().ok_or(StoreError::Unreadable("notice"))?;
-        let muted_until_ms = kept_mute(row, 8)?.or(row.try_get(1)?).unwrap_or(0);
+        let rows = self.ask(Query::Notifications, FACTS, &claim.and(&[&user_id, &conversation, &sender, &all])).await?;
+        let (mut devices, profile) = devices_and_profile(&rows, user)?;
+        devices.retain(|device| !device.is_signed_out(&profile.sign_outs));
+        let (row, first) = (&rows[0], DEVICE_COLUMNS);
         let seq = |column| row.try_get::<_, Option<i64>>(column).map(|seq| Seq::new(counter(seq.unwrap_or(0))));
-        let (read_seq, last_seq) = (seq(6)?, seq(12)?);
-        let is_banned = open::<ProfileFields>(row, 9)?.value().sanctions.ban(clock::unix_ms()).is_some();
-        let (blocked, disabled) = (row.try_get(5)?, is_banned || row.try_get(7)?);
-        let (quiet, hides_previews) = (quiet(row, 2, row.try_get(10)?)?, row.try_get(11)?);
-        Ok(NoticeFacts { muted_until_ms, quiet, blocked, disabled, read_seq, last_seq, hides_previews })
+        let facts = NoticeFacts {
+            quiet: quiet(row, first, row.try_get(first + 3)?)?,
+            hides_previews: row.try_get(first + 4)?,
+            read_seq: seq(first + 5)?,
+            last_seq: seq(first + 6)?,
+            muted_until_ms: kept_mute(row, first + 7)?.or(row.try_get(first + 8)?).unwrap_or(0),
+            blocked: row.try_get(first + 9)?,
+            disabled: row.try_get(first + 10)? || profile.sanctions.ban(clock::unix_ms()).is_some(),
+        };
+        Ok((facts, devices))
     }
 
     /// The slot's users who have a device.
@@ -351,6 +362,13 @@ pub(super) fn check_owner(rows: &[Row]) -> Result<(), StoreError> {
 
 pub(super) fn user(row: &Row, index: usize) -> Result<UserId, StoreError> {
     Ok(UserId::from_bytes(row.try_get::<_, Uuid>(index)?.into_bytes()))
+}
+
+/// Reads the columns of [`devices!`].
+fn devices_and_profile(rows: &[Row], user: UserId) -> Result<(Vec<StoredDevice>, ProfileFields), StoreError> {
+    check_owner(rows)?;
+    let devices = rows.iter().filter_map(|row| device(row, user).transpose()).collect::<Result<_, _>>()?;
+    Ok((devices, open::<ProfileFields>(&rows[0], 7)?.value()))
 }
 
 /// `None` for the all-NULL row that the outer join returns when there is no device.

@@ -1,12 +1,14 @@
 //! Reads something of each of many users in one statement, whatever slots they are in. The same snapshot checks that
 //! this node owns each user's slot.
 
+use futures_util::FutureExt as _;
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tokio_postgres::Row;
 
 use super::{
     Store, StoreError, column,
     look_up::{Column, column_of},
+    merged_reads::{Rows, WaitingUsers},
     meter::Query,
     user_column,
 };
@@ -35,7 +37,9 @@ macro_rules! of_users {
 pub(super) use of_users;
 
 /// Frequent statements, by name. A test checks their query plans.
-pub const HOT_USER_STATEMENTS: [(&str, &str); 5] = [
+pub const HOT_USER_STATEMENTS: [(&str, &str); 7] = [
+    ("first blocks", super::blocks::FIRST),
+    ("intact", super::previews::INTACT),
     ("key devices", super::keys::DEVICES),
     ("profiles", super::profiles::PROFILES),
     ("show presence", super::lists::SHOW_PRESENCE),
@@ -47,16 +51,41 @@ pub const HOT_USER_STATEMENTS: [(&str, &str); 5] = [
 pub(super) const USER_COLUMNS: usize = 2;
 
 impl Store {
-    /// Each user's rows, once, in any order. `other` is the user who asks, and becomes `$6`.
+    /// Each user's rows, once, in any order. `other` is the user who asks, and becomes `$6`. Without one, the read can
+    /// be [merged](super::merged_reads) with others.
     pub(super) async fn rows_of_users(
         &self,
-        (query, sql): (Query, &str),
+        (query, sql): (Query, &'static str),
         users: &[ServedUser],
         other: Option<UserId>,
     ) -> Result<Vec<(UserId, Row)>, StoreError> {
         let mut users = users.to_vec();
         users.sort_unstable_by_key(|it| it.user);
         users.dedup_by_key(|it| it.user);
+        let rows = if users.is_empty() {
+            Vec::new()
+        } else if other.is_some() {
+            self.read_users((query, sql), || users.clone(), other).await?
+        } else {
+            let start = |waiting: WaitingUsers| {
+                let store = self.clone();
+                async move { store.read_users((query, sql), || waiting.take(), None).await }.boxed()
+            };
+            self.merged_reads.read(sql, &users, start).await?
+        };
+        let owned = |(index, row): (usize, Row)| match row.try_get(1)? {
+            true => Ok((users[index].user, row)),
+            false => Err(StoreError::NotOwner),
+        };
+        rows.into_iter().map(owned).collect()
+    }
+
+    async fn read_users(
+        &self,
+        (query, sql): (Query, &'static str),
+        users: impl FnOnce() -> Vec<ServedUser>,
+        other: Option<UserId>,
+    ) -> Result<Rows, StoreError> {
         let (node, incarnation) = self.writer_columns();
         let columns = |users: &[&ServedUser]| {
             let mut columns: Vec<Column> = vec![
@@ -68,11 +97,6 @@ impl Store {
             columns.extend(other.map(|other| Box::new(user_column(other)) as Column));
             columns
         };
-        let rows = self.read_by_keys(other, query, sql, &users, |it| it.slot, columns).await?;
-        let owned = |(index, row): (usize, Row)| match row.try_get(1)? {
-            true => Ok((users[index].user, row)),
-            false => Err(StoreError::NotOwner),
-        };
-        rows.into_iter().map(owned).collect()
+        self.read_by_keys(other, query, sql, users, |it| it.slot, columns).await
     }
 }

@@ -12,7 +12,8 @@ use uuid::Uuid;
 
 use super::{
     Store, StoreError, column, conversation_column, counter,
-    history::{owned, owner, responses, shown, view},
+    history::{first_seq, owned, owner, responses, shown, view},
+    look_up::{Column, column_of},
     meter::Query,
     record::{open, record_columns},
     user_column,
@@ -62,6 +63,22 @@ pub(super) const PREVIEWS: &str = concat!(
 /// The columns before the last message.
 const PREVIEW_COLUMNS: usize = 4;
 
+/// The conversations in which the user can read everything after a seq, and nothing was ever removed without an event.
+/// Checks the fence, and reads by primary keys.
+pub(super) const INTACT: &str = concat!(
+    "SELECT want.ord FROM unnest($2::bigint[], $3::uuid[], $8::bigint[]) WITH ORDINALITY AS want (epoch, id, read, ord) \
+     CROSS JOIN LATERAL (SELECT 1 FROM conversation c, member m \
+         WHERE c.slot = $1 AND c.id = want.id AND m.slot = $1 AND m.conversation_id = want.id AND m.user_id = $6 \
+           AND EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = want.epoch AND f.node = $4 \
+                       AND f.incarnation = $5 OFFSET 0) \
+           AND c.emptyings = 0 AND ",
+    first_seq!(),
+    " <= greatest(want.read, 1) OFFSET 0) intact"
+);
+
+/// A span, and the slot and epoch at which this node serves its conversation.
+pub type ServedSpan = ((Slot, Epoch), UnreadSpan);
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PreviewDetail {
     /// Only `unread_visible`.
@@ -70,42 +87,54 @@ pub enum PreviewDetail {
 }
 
 impl Store {
-    /// A preview for each span, in any order. It is empty where the user is not a member.
-    pub async fn previews(
-        &self,
-        at: (Slot, Epoch),
-        user: UserId,
-        spans: &[UnreadSpan],
-        detail: PreviewDetail,
-    ) -> Result<Vec<PreviewRecord>, StoreError> {
-        let as_of = self.unread_counts.as_of(at);
-        let (mut found, mut missing) = (Vec::with_capacity(spans.len()), Vec::new());
-        for span in spans {
-            let usable = as_of.filter(|_| detail == PreviewDetail::Count);
-            match usable.and_then(|as_of| self.unread_counts.get(as_of, user, span)) {
-                Some(count) => found.push(PreviewRecord::of_count(span.conversation, count)),
-                None => missing.push(*span),
+    /// For each span, in order, its `unread_visible` if that is known without a read of the log. It is known if it is
+    /// remembered, or if the span has only unread messages, because a deletion would be one more event.
+    pub async fn known_counts(&self, user: UserId, spans: &[ServedSpan]) -> Result<Vec<Option<u64>>, StoreError> {
+        let (mut counts, mut candidates) = (Vec::with_capacity(spans.len()), Vec::new());
+        for (index, &(at, span)) in spans.iter().enumerate() {
+            let as_of = self.unread_counts.as_of(at);
+            counts.push(as_of.and_then(|as_of| self.unread_counts.get(as_of, user, &span)));
+            let events = span.last_seq.and_then(|last| last.get().checked_sub(span.read_seq.get()));
+            if counts[index].is_none() && events == Some(span.unread) {
+                candidates.extend(as_of.map(|as_of| (index, as_of)));
             }
         }
-        if missing.is_empty() {
-            return Ok(found);
+        if candidates.is_empty() {
+            return Ok(counts);
         }
-        for (preview, span) in self.read_previews(at, user, &missing, detail).await?.into_iter().zip(missing) {
-            if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
-                self.unread_counts.insert(as_of, user, span, preview.unread_visible);
-            }
-            found.push(preview);
+        let ((node, incarnation), as_member) = (self.writer_columns(), 0_i32);
+        let keys = || candidates.iter().map(|&(index, _)| spans[index]).collect();
+        let columns = |keys: &[&ServedSpan]| -> Vec<Column> {
+            vec![
+                column_of(keys, |((_, epoch), _)| column(epoch.get())),
+                column_of(keys, |(_, span)| conversation_column(span.conversation)),
+                Box::new(node),
+                Box::new(incarnation),
+                Box::new(user_column(user)),
+                Box::new(as_member),
+                column_of(keys, |(_, span)| column(span.read_seq.get())),
+            ]
+        };
+        for (key, _) in
+            self.read_by_keys(Some(user), Query::Lists, INTACT, keys, |it: &ServedSpan| it.0.0, columns).await?
+        {
+            let (index, as_of) = candidates[key];
+            let (_, span) = spans[index];
+            self.unread_counts.insert(as_of, user, span, span.unread);
+            counts[index] = Some(span.unread);
         }
-        Ok(found)
+        Ok(counts)
     }
 
-    async fn read_previews(
+    /// A preview for each span, in order. It is empty where the user is not a member.
+    pub async fn previews(
         &self,
         (slot, epoch): (Slot, Epoch),
         user: UserId,
         spans: &[UnreadSpan],
         detail: PreviewDetail,
     ) -> Result<Vec<PreviewRecord>, StoreError> {
+        let as_of = self.unread_counts.as_of((slot, epoch));
         let ids: Vec<Uuid> = spans.iter().map(|it| conversation_column(it.conversation)).collect();
         let read: Vec<i64> = spans.iter().map(|it| column(it.read_seq.get())).collect();
         let last: Vec<Option<i64>> = spans.iter().map(|it| it.last_seq.map(|seq| column(seq.get()))).collect();
@@ -114,7 +143,14 @@ impl Store {
         let params = claim.and(&[&ids, &reader, &as_member, &read, &last, &EVENTS_MAX, &is_full]);
         let rows = self.ask_for(Some(user), Query::Lists, PREVIEWS, &params).await?;
         owned(&rows)?;
-        rows.iter().zip(spans).map(|(row, span)| preview(row, user, span)).collect()
+        let remembered = |(row, span): (&Row, &UnreadSpan)| {
+            let preview = preview(row, user, span)?;
+            if let Some(as_of) = as_of.filter(|_| span.unread > 0) {
+                self.unread_counts.insert(as_of, user, *span, preview.unread_visible);
+            }
+            Ok(preview)
+        };
+        rows.iter().zip(spans).map(remembered).collect()
     }
 }
 

@@ -1,6 +1,9 @@
 //! Batches the writes of devices, notification state and preferences.
 
-use std::collections::{BTreeMap, HashMap, btree_map::Entry};
+use std::{
+    collections::{BTreeMap, HashMap, btree_map::Entry},
+    time::Duration,
+};
 
 use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, Slot, UserId, device_id};
@@ -104,6 +107,7 @@ impl Writer for NoticeWriter {
     const WHAT: &str = "notifications";
     const WAITING_MAX: usize = 4096;
     const AT_ONCE: usize = 512;
+    const LINGER: Duration = Duration::from_millis(200);
 
     /// A new write means that a new round begins, so drop the last round's devices.
     fn receive(&mut self, _: &mut Write) {

@@ -149,6 +149,30 @@ async fn a_notification_and_a_page_of_the_list_cost_the_same_for_any_account() {
 }
 
 #[tokio::test]
+async fn the_first_notification_costs_no_statement_for_each_unread_conversation() {
+    let fcm = FakeFcm::start().await;
+    let builder = Cluster::builder().nodes(1).workers(1).notifying_by(&fcm).set("push.push_after_ms", 200);
+    let stage = Stage::start(builder).await;
+    let mut sender = stage.cluster.connect(1, "sender").await;
+    let accounts = [("warm", 10), ("few", 10), ("some", 200)];
+    for (name, conversations) in accounts {
+        stage.account(name, conversations).await;
+    }
+    let (periodic, mut works) = (stage.periodic_statements().await, Vec::new());
+    for (sent, (name, conversations)) in accounts.into_iter().enumerate() {
+        // The messages so far are older than the phone, so they cause no notification.
+        let user = stage.cluster.login_with_phone(name).await.user;
+        stage.reset().await;
+        sender.send(user, "new", "hello").await;
+        let notification = fcm.wait_for(sent + 1, Duration::from_secs(20)).await.pop().unwrap();
+        assert_eq!(notification.data["badge"], (conversations / 10 + 1).to_string());
+        stage.wait_for_background_work().await;
+        works.push(stage.work(&periodic).await);
+    }
+    assert!(works[2].statements < works[1].statements + 10, "{works:#?}");
+}
+
+#[tokio::test]
 async fn a_remembered_badge_follows_deletions_timers_reads_and_mutes() {
     let cluster = Cluster::builder().nodes(2).routers(1).patient().start().await;
     cluster.wait_for_level().await;
