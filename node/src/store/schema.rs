@@ -39,6 +39,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V29__answers"
     "V30__backup_time"
     "V31__fewer_plans"
+    "V32__marks_need_a_device"
 );
 
 macro_rules! functions {
@@ -232,6 +233,6 @@ mod tests {
     #[test]
     fn changing_the_sql_functions_requires_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (31, "3b5eb3d1e96d6b5d"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (32, "75a00f44e31bfa20"), "the hash may change only with the number");
     }
 }

@@ -1,0 +1,1 @@
+-- Changes only functions: a notification's marks are not written for a user whose devices were erased.
