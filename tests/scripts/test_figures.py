@@ -47,15 +47,14 @@ class Copy(unittest.TestCase):
 
     def test_new_runs_reach_every_page_and_the_chart(self):
         self.assertIn("**7,777** (7,100 to 9,000) | 307 / 150 | 50 / 100 |", self.read("docs/concepts/performance.md"))
-        self.assertEqual(self.read("README.md").count("7,777"), 2)
-        self.assertIn("carry 7,777 messages", self.read("docs/operate/production.md"))
+        self.assertEqual(self.read("README.md").count("7,777"), 1)
         self.assertRegex(self.read("docs/images/peers.svg"), 'Tertulia</text><rect [^>]*width="460".*>7,777<')
         self.assertEqual(figures(self.root, "--check").returncode, 0)
 
     def test_a_wrong_or_unlisted_mention_fails(self):
         for name, old, new, complaint in [
-            ("README.md", "carries 7,777", "carries 8,000", "README.md is out of date"),
-            ("README.md", "it carries 7,777", "it does 7,777", 'has the passage "it carries'),
+            ("README.md", "Tertulia 7,777", "Tertulia 8,000", "README.md is out of date"),
+            ("README.md", "it carries", "it does", 'has the passage "it carries'),
             ("README.md", "## Limits", "It can do 20,000 messages a second.", '"20,000 messages a second"'),
             ("docs/operate/production.md", "\n", "\nIt is 7,777.\n", 'production.md has "7,777"'),
             ("docs/images/peers.svg", 'width="460"', 'width="470"', "peers.svg is out of date"),
@@ -83,6 +82,14 @@ class Copy(unittest.TestCase):
         self.assertEqual(self.measure("day", run).returncode, 0)
         figure = json.loads(self.read("tests/bench/figures.json"))["day"]
         self.assertEqual(figure, {"rate": 150, "servers_ms": 2, "postgres_ms": 3})
+        self.assertIn("it carries 150 messages", self.read("README.md"))
+        self.assertIn("carry 150 messages", self.read("docs/operate/production.md"))
+
+    def test_only_a_crowd_sets_the_memory_of_a_phone(self):
+        run = {"client": "current", "connected": 100_000, "memory": {"routers_kb": 20, "nodes_kb": 10, "kernel_kb": 3}}
+        self.assertIn("no run of the load", self.measure("phone", {**run, "connected": 1000}).stderr)
+        self.assertEqual(self.measure("phone", run).returncode, 0)
+        self.assertIn("33 KB, of which 3.0 KB", self.read("README.md"))
 
     def test_a_failed_run_or_another_load_sets_no_figure(self):
         before = self.read("tests/bench/figures.json")

@@ -21,13 +21,12 @@ def table_row(title: str, name: str, emphasis: str = "") -> str:
 
 MENTIONS = {
     "README.md": [
-        "it carries {one_process[rate]:,.0f} messages a second",
-        "two routers carries {cluster[rate]:,.0f} on the same",
+        "it carries {day[rate]:,.0f} messages a second",
         "The latest release is {release}.",
         "Tertulia {one_process[rate]:,.0f}, ejabberd {ejabberd[rate]:,.0f}, "
         "and a minimal server without a cluster {ceiling[rate]:,.0f}.",
         "one process has {times_ejabberd:.1f} times ejabberd's rate",
-        "{session[total_kb]:.0f} KB, of which {session[kernel_kb]:.1f} KB are the kernel's",
+        "{phone[total_kb]:.0f} KB, of which {phone[kernel_kb]:.1f} KB are the kernel's",
         "arrives within {room[p99_s]:.2f} s (p99)",
     ],
     "docs/concepts/performance.md": [
@@ -35,9 +34,12 @@ MENTIONS = {
         "| " + table_row("the cluster", "cluster"),
         table_row("ejabberd", "ejabberd"),
         table_row("the ceiling", "ceiling"),
-        "| memory, for a session | {session[total_kb]:.0f} KB |",
+        "| **{day[rate]:,.0f}** | {day[servers_ms]:.1f} / {day[postgres_ms]:.1f} |",
+        "takes {phone[total_kb]:.0f} KB: {phone[routers_kb]:.1f} in a router, "
+        "{phone[nodes_kb]:.1f} in the nodes and {phone[kernel_kb]:.1f} in the kernel",
+        "| memory, for a connected user | {phone[total_kb]:.0f} KB |",
     ],
-    "docs/operate/production.md": ["carry {one_process[rate]:,.0f} messages a second"],
+    "docs/operate/production.md": ["carry {day[rate]:,.0f} messages a second"],
     "tests/bench/README.md": [
         "takes {session[total_kb]:.0f} KB: {session[router_kb]:.1f} in the router, "
         "{session[node_kb]:.1f} in the nodes and {session[kernel_kb]:.1f} in the kernel",

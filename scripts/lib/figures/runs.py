@@ -11,7 +11,7 @@ Report = dict[str, Any]
 
 # The peer that each figure of throughput is from.
 PEERS = {"one_process": "tertulia", "cluster": "tertulia", "ejabberd": "ejabberd", "ceiling": "ceiling"}
-NAMES = ["day", "crowd", *PEERS, "session", "room"]
+NAMES = ["day", "phone", *PEERS, "session", "room"]
 FAULTS = ["lost", "duplicated", "out_of_order", "errors", "gaps", "resets", "disconnections", "faults"]
 DAY_MIX = {"delivered": 5, "notified": 5, "foregrounds": 4, "chats": 4, "reactions": 1, "first_starts": 0.01}
 # A rate of `scripts/bench day` holds if it exceeds none of these.
@@ -69,8 +69,8 @@ def day(report: Report) -> Figure:
     }
 
 
-def crowd(report: Report) -> Figure:
-    return {**day(report), "session_kb": sum(report["memory"].values()), "restart_s": report["restart"]["seconds"]}
+def phone(report: Report) -> Figure:
+    return {"total_kb": sum(report["memory"].values()), **report["memory"]}
 
 
 def session(report: Report) -> Figure:
@@ -89,13 +89,13 @@ def room(report: Report) -> Figure:
 
 def figure_of(name: str, report: Report) -> Figure | None:
     """`None` if the report is of another load."""
-    if name in ("day", "crowd"):
+    if name == "day":
         if (report.get("client"), report.get("mix")) != ("current", DAY_MIX):
             return None
-        if name == "crowd":
-            return crowd(report) if report["connected"] >= 100_000 else None
         is_one_process = "server" in report["rates"][0]["cpu_us"]
         return day(report) if report["users"] == 4000 and is_one_process else None
+    if name == "phone":
+        return phone(report) if report.get("client") == "current" and report["connected"] >= 100_000 else None
     if name == "session":
         return session(report) if report.get("sessions") == 100_000 else None
     if name == "room":

@@ -89,7 +89,7 @@ async fn register_devices(users: &[SignedIn], router: SocketAddr) -> anyhow::Res
     let http = reqwest::Client::builder().no_proxy().build()?;
     let register = async |(user, signed_in): (usize, &SignedIn)| {
         let device = json!({
-            "token": format!("phone-{user}"), "platform": if user % 2 == 0 { "android" } else { "ios" },
+            "token": format!("phone-{}", signed_in.user.user_id), "platform": if user % 2 == 0 { "android" } else { "ios" },
             "app_version": "1.0", "provider": "fcm", "events": true, "withdraw": true,
         });
         let request = http.post(format!("http://{router}/v1/devices/register")).bearer_auth(&signed_in.token);
