@@ -39,7 +39,8 @@ impl WaitingUsers {
 
 /// The newest read of each statement. Each of its callers drives it, so it ends only when all have cancelled.
 #[derive(Clone, Default)]
-pub(super) struct MergedReads(Arc<Mutex<HashMap<&'static str, (WaitingUsers, WeakShared<Reading>)>>>);
+pub(super) struct MergedReads(Arc<Mutex<HashMap<&'static str, NewestRead>>>);
+type NewestRead = (WaitingUsers, WeakShared<Reading>);
 
 impl MergedReads {
     /// The rows of these users. `start` is called if there is no read to join.
