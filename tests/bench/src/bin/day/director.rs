@@ -168,6 +168,8 @@ impl Director {
                 sleep(Duration::from_millis(20)).await;
             }
         }
+        // Until then, these apps would neither act nor leave.
+        sleep(STAY).await;
         arrived
     }
 
