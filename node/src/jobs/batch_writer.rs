@@ -19,6 +19,8 @@ use crate::{
 };
 
 const RETRY_AFTER_MS: u64 = 250;
+/// How long writes that can wait are held back, so that more of them share a commit.
+const LINGER: Duration = Duration::from_millis(200);
 
 /// One kind of data that is written in rounds, on a lane of its own.
 pub trait Writer: Send + 'static {
@@ -29,8 +31,11 @@ pub trait Writer: Send + 'static {
     /// The most queued writes per store. Further ones are refused as `Overloaded`. The default suits writes of 128 KiB.
     const WAITING_MAX: usize = 256;
     const AT_ONCE: usize = 64;
-    /// How long writes that nobody waits for are held back, so that more of them share a commit.
-    const LINGER: Duration = Duration::ZERO;
+
+    /// Whether the write may be held back for [`LINGER`], and so be lost if its slot moves or the node stops.
+    fn can_wait(_write: &Self::Write) -> bool {
+        false
+    }
 
     /// Called once for each write, in the order of their arrival.
     fn receive(&mut self, _write: &mut Self::Write) {}
@@ -131,9 +136,7 @@ async fn run<W: Writer>(
             () = stop.cancelled() => break,
             count = inputs.recv_many(&mut received, W::AT_ONCE) => if count == 0 { break },
         }
-        if !W::LINGER.is_zero() {
-            let _elapsed = timeout(W::LINGER, receive_more(&mut inputs, &mut received, W::AT_ONCE)).await;
-        }
+        let _elapsed = timeout(LINGER, receive_more::<W>(&mut inputs, &mut received)).await;
         received.iter_mut().for_each(|work| writer.receive(&mut work.write));
         while !received.is_empty() {
             let first = received.remove(0);
@@ -156,10 +159,10 @@ async fn run<W: Writer>(
     Ok(())
 }
 
-/// Receives until there are `most` writes, or somebody waits for one.
-async fn receive_more<T>(inputs: &mut mpsc::Receiver<Work<T>>, received: &mut Vec<Work<T>>, most: usize) {
-    while received.iter().all(|it| it.reply.is_none()) {
-        if inputs.recv_many(received, most - received.len()).await == 0 {
+/// Receives until the round is full, or has a write that cannot wait.
+async fn receive_more<W: Writer>(inputs: &mut mpsc::Receiver<Work<W::Write>>, received: &mut Vec<Work<W::Write>>) {
+    while received.iter().all(|it| W::can_wait(&it.write)) {
+        if inputs.recv_many(received, W::AT_ONCE - received.len()).await == 0 {
             break;
         }
     }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use futures_util::future::join_all;
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::{ConversationId, NodeId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, NodeId, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{UnreadSpan, call},
@@ -21,8 +21,6 @@ pub(super) struct Badge {
     counts: BTreeMap<ConversationId, u64>,
     /// Unread messages in conversations that are not counted individually.
     further: u64,
-    /// The newest event that had reached each conversation's inbox row.
-    last_seqs: BTreeMap<ConversationId, Seq>,
 }
 
 impl Badge {
@@ -33,11 +31,6 @@ impl Badge {
     pub fn of(&self, conversation: ConversationId) -> u64 {
         self.counts.get(&conversation).copied().unwrap_or(0)
     }
-
-    /// Whether the mailbox is known to have had no event of the conversation after `seq`.
-    pub fn has_nothing_after(&self, conversation: ConversationId, seq: Seq) -> bool {
-        self.last_seqs.get(&conversation).is_some_and(|last| *last <= seq)
-    }
 }
 
 impl Notifier {
@@ -45,7 +38,6 @@ impl Notifier {
         let (spans, further) = self.ask(trace, Key::User(user), call::notify::Unread { user }).await?;
         let mut counts: BTreeMap<ConversationId, u64> = BTreeMap::new();
         let mut by_node: BTreeMap<NodeId, Vec<UnreadSpan>> = BTreeMap::new();
-        let last_seqs = spans.iter().filter_map(|span| Some((span.conversation, span.last_seq?))).collect();
         for span in spans {
             counts.insert(span.conversation, span.unread);
             if let Ok(target) = self.routes.target(Key::Conversation(span.conversation)) {
@@ -60,6 +52,6 @@ impl Notifier {
         for found in join_all(calls).await.into_iter().flatten() {
             counts.extend(found.into_iter().map(|it| (it.conversation, it.unread_visible)));
         }
-        Ok(Badge { counts, further, last_seqs })
+        Ok(Badge { counts, further })
     }
 }

@@ -32,7 +32,7 @@ use crate::{
 
 impl Notifier {
     pub(super) async fn notify(&self, sending: Sending<'_>, job: PushJob) -> Result<Vec<DeviceResult>, EarlyExit> {
-        let (message, log_seq) = self.message(job).await?;
+        let message = self.message(job).await?;
         let body = decode_message(&message.body).map_err(|_| finished("unreadable"))?;
         let mentioned = body.mentions_all || body.mentions.contains(&job.user);
         let PushJob { user, conversation, seq, event, trace } = job;
@@ -60,10 +60,9 @@ impl Notifier {
         let image = pictures.find(|url| previews && is_shown(url, &self.picture_hosts));
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
-        // The mailbox withdraws a notification only for deletions that reach it after its first answer above. So if it
-        // may have had a newer event by its second, check again that the message is not deleted.
-        if devices.iter().any(NotificationDevice::takes_withdrawals) && !badge.has_nothing_after(conversation, log_seq)
-        {
+        // Check again that the message is not deleted: the mailbox withdraws a notification only for deletions after
+        // its answer above.
+        if devices.iter().any(NotificationDevice::takes_withdrawals) {
             self.message(job).await?;
         }
         for (device, options) in devices.into_iter().zip(options) {
@@ -110,8 +109,8 @@ impl Notifier {
         self.routes.with_texts(|| serde_json::to_string(&event), trace).await.ok()?.ok()
     }
 
-    /// The message, as the user may see it now, and the end of its log.
-    async fn message(&self, job: PushJob) -> Result<(EventRecord, Seq), EarlyExit> {
+    /// The message, as the user may see it now.
+    async fn message(&self, job: PushJob) -> Result<EventRecord, EarlyExit> {
         let before = Seq::new(job.seq.get().saturating_sub(1));
         let read = HistoryRead {
             conversation: job.conversation,
@@ -127,7 +126,7 @@ impl Notifier {
         let message = message.ok_or(finished("not_visible"))?;
         match message.since.as_ref().and_then(|since| since.deleted_at_ms) {
             Some(_) => Err(finished("deleted")),
-            None => Ok((message, page.last_seq)),
+            None => Ok(message),
         }
     }
 }

@@ -1,9 +1,6 @@
 //! Batches the writes of devices, notification state and preferences.
 
-use std::{
-    collections::{BTreeMap, HashMap, btree_map::Entry},
-    time::Duration,
-};
+use std::collections::{BTreeMap, HashMap, btree_map::Entry};
 
 use tertulia_runtime::clock;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, Slot, UserId, device_id};
@@ -107,7 +104,15 @@ impl Writer for NoticeWriter {
     const WHAT: &str = "notifications";
     const WAITING_MAX: usize = 4096;
     const AT_ONCE: usize = 512;
-    const LINGER: Duration = Duration::from_millis(200);
+
+    /// A slot's next owner withdraws only the notifications that are stored as shown, so those are written at once.
+    fn can_wait(write: &Write) -> bool {
+        match write {
+            Write::Notice(notice) => notice.shown.is_none(),
+            Write::Attempts(..) => true,
+            Write::Device(..) | Write::Settings(_) | Write::Erase(_) => false,
+        }
+    }
 
     /// A new write means that a new round begins, so drop the last round's devices.
     fn receive(&mut self, _: &mut Write) {
@@ -230,6 +235,7 @@ fn end(devices: &mut Devices, device: DeviceId, state: DeviceState) -> Option<Ch
 
 #[cfg(test)]
 mod tests {
+    use tertulia_shard_map::Seq;
     use tertulia_wire::cluster::{NewDevice, Platform};
 
     use super::*;
@@ -245,6 +251,13 @@ mod tests {
             sign_in: None,
             options: Default::default(),
         })
+    }
+
+    #[test]
+    fn that_a_phone_shows_a_notification_is_written_at_once() {
+        let (conversation, seq) = (ConversationId::from_u128(2), Seq::new(3));
+        assert!(!NoticeWriter::can_wait(&Write::Notice(WrittenNotice::shown(ANA, conversation, seq))));
+        assert!(NoticeWriter::can_wait(&Write::Notice(WrittenNotice::handled(ANA, conversation, seq))));
     }
 
     #[test]
